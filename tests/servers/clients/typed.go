@@ -181,6 +181,7 @@ func usePod(ctx context.Context, typed kubernetes.Interface) error {
 	return pods.Delete(ctx, "typed", metav1.DeleteOptions{GracePeriodSeconds: ptr.To[int64](0)})
 }
 
+// useDefinition defines a kind and leaves it in place. Discovery lists a deleted kind for a moment, and an informer on it would never sync.
 func useDefinition(ctx context.Context, client apiextensions.Interface) error {
 	definitions := client.ApiextensionsV1().CustomResourceDefinitions()
 	plural := "things." + *namespace + ".example.com"
@@ -199,7 +200,7 @@ func useDefinition(ctx context.Context, client apiextensions.Interface) error {
 		return err
 	}
 	say(line{"did": "define", "versions": created.Spec.Versions, "names": created.Spec.Names.Kind})
-	return definitions.Delete(ctx, plural, metav1.DeleteOptions{})
+	return nil
 }
 
 // definitionSchema has each form that a part of a schema can have.
