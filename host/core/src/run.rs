@@ -6,45 +6,37 @@
 use std::any::Any;
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::Duration;
 
-use serde_json::{Map, Value};
-use sha2::{Digest, Sha256};
-
-use crate::authorization::{
-    AuthorizedOperation, Caller, Denied, authorize, authorize_handover, held_by,
-};
+use self::identity::{jitter, run_id};
+use self::leaf::LeafRun;
 use crate::ceiling::Ceiling;
 use crate::configurator::{Configurator, Phase};
 use crate::content::ContentDigest;
 use crate::desired::DesiredSet;
-use crate::digest::digest_of;
 use crate::document::Document;
 use crate::fault::{Fault, FaultKind, Reaction};
 use crate::handler::{
-    CallFault, Cause, Context, Event, HandlerError, HandlerInput, HandlerOutput, Outcome,
-    ResourceObject, StatusUpdate, Wake, WatchEvent, WatchedObject,
+    CallFault, Event, HandlerInput, HandlerOutput, Outcome, StatusUpdate, WatchEvent,
 };
-use crate::machine::action::{Entry, Role};
-use crate::machine::event::{End, LeafFailure, LeafOutput};
-use crate::machine::state::NodeError;
+use crate::machine::action::Role;
+use crate::machine::event::LeafOutput;
 use crate::module::RunModule;
 use crate::output::{self, Applied, OutputRules, SetRule};
-use crate::parking::Server;
-use crate::plan::{
-    self, Conclusion, EntryId, Failure, InvalidRequest, Kept, Plan, PlanRules, PlannedAction,
-    PlannedStep,
-};
-use crate::request::{
-    KubernetesRequest, ObjectKey, ObjectRef, Operation, Request, Requests, SinkName,
-};
+use crate::plan::{self, Conclusion, EntryId, Kept, Plan};
+use crate::request::{ObjectRef, SinkName};
 use crate::result::{RequestResult, ResultEntry};
-use crate::retry::{self, Decision, Tries, Verdict};
+use crate::retry::Tries;
 use crate::time::Timestamp;
 
+pub use failure::host_failure;
 pub use outcome::{Departed, Finish, Pause, RunEnd, RunOutcome, SetOutcome};
 pub use unready::{LONGEST_WAIT, UnreadyPlan};
 
+mod authorization;
+mod failure;
+mod identity;
+mod input;
+mod leaf;
 mod outcome;
 mod unready;
 
@@ -135,36 +127,6 @@ pub struct Call {
     pub handler: String,
     /// What it sees.
     pub input: Arc<HandlerInput>,
-}
-
-/// The entry of a machine's leaf that a run is for.
-#[derive(Debug, Clone)]
-struct LeafRun {
-    /// The phase that the object is in; the one that the run goes through has the leaf's handler.
-    phase: String,
-    chain: [Phase; 1],
-    entry: Entry,
-    /// Whether requests were sent that may be sent but once.
-    is_sent: bool,
-    output: Option<LeafOutput>,
-    failure: Option<LeafFailure>,
-}
-
-impl LeafRun {
-    /// Ends the entry with this failure, unless it has failed already.
-    fn fail(&mut self, failure: Failure, retry_after: Option<Duration>, tries: Tries) -> Finish {
-        let fault = &failure.fault;
-        // A server that is away may have carried out what it did not answer.
-        let may_be_done = self.is_sent && failure.reaction == Reaction::Park;
-        self.failure.get_or_insert_with(|| LeafFailure {
-            error: NodeError::new(fault.to_string()),
-            is_fatal: failure.reaction == Reaction::Fail,
-            is_unknown: fault.kind == FaultKind::OutcomeUnknown || may_be_done,
-            retry_after,
-        });
-        let failures = tries.failures.saturating_add(1);
-        Finish::Failed { failure, failures }
-    }
 }
 
 /// What handlers said about the objects, beside their requests.
@@ -270,145 +232,6 @@ impl Run {
         }
     }
 
-    /// Begins the entry of a leaf, of an object that is in this phase; `results` are those of the leaf before it. The first
-    /// step is always a call of its handler.
-    ///
-    /// A request or a handler that fails ends the run: the machine decides what follows. Only what waits for a sink rests.
-    #[must_use]
-    pub fn enter_leaf(
-        start: RunStart,
-        phase: &str,
-        entry: Entry,
-        results: Vec<(String, ResultEntry)>,
-        now: Timestamp,
-    ) -> (Self, Step) {
-        let id = visit_id(&start.configurator.uid, phase, entry.visit, &start.members);
-        let mut run = Self::new(start, id, now);
-        run.tries = Tries {
-            failures: entry.attempt.saturating_sub(1),
-            refusals: 0,
-        };
-        run.results = results;
-        run.args.clone_from(&entry.args);
-        run.leaf = Some(Box::new(LeafRun {
-            phase: phase.to_owned(),
-            chain: [Phase {
-                name: entry.path.clone(),
-                handler: entry.handler.clone(),
-            }],
-            entry,
-            is_sent: false,
-            output: None,
-            failure: None,
-        }));
-        let step = run.enter();
-        (run, step)
-    }
-
-    /// How the entry of a leaf ended, once the run has finished, and the results that the next leaf gets. `None` for a run
-    /// that is none of a leaf, or has not finished.
-    pub fn take_end(&mut self) -> Option<(End, Vec<(String, ResultEntry)>)> {
-        let leaf = self.leaf.as_mut()?;
-        let end = match (leaf.output.take(), leaf.failure.take()) {
-            // An outcome `failed` comes with notes that an error has not.
-            (Some(output), failure)
-                if failure.is_none() || matches!(output.outcome, Outcome::Failed(_)) =>
-            {
-                End::Output(Box::new(output))
-            }
-            (_, failure) => End::Failed(failure?),
-        };
-        Some((end, std::mem::take(&mut self.results)))
-    }
-
-    /// Whether these requests may be sent but once, and the machine must hear of it first.
-    #[must_use]
-    pub fn is_once(&self, plan: &Plan) -> bool {
-        self.leaf
-            .as_ref()
-            .is_some_and(|leaf| leaf.entry.once && !leaf.is_sent)
-            && plan.steps.iter().any(PlannedStep::is_effect)
-    }
-
-    /// Requests that may be sent but once are about to be: from now on nothing of this run is tried again.
-    pub fn note_sending(&mut self) {
-        if let Some(leaf) = &mut self.leaf {
-            leaf.is_sent = true;
-        }
-    }
-
-    /// Returns whether requests were sent that may be sent but once.
-    #[must_use]
-    pub fn has_sent_once(&self) -> bool {
-        self.leaf.as_ref().is_some_and(|leaf| leaf.is_sent)
-    }
-
-    /// The entry of the leaf has failed like this, although its requests went well.
-    pub fn fail_leaf(&mut self, failure: Failure) -> Step {
-        if let Some(leaf) = &mut self.leaf {
-            leaf.output = None;
-        }
-        let failure = Failure {
-            reaction: match failure.reaction {
-                Reaction::Park => Reaction::Restart,
-                reaction => reaction,
-            },
-            ..failure
-        };
-        self.react(failure)
-    }
-
-    /// The host could not do its own part before the plan was executed. Nothing was sent, so the run begins again or waits for the sink.
-    pub fn on_host_failure(&mut self, failure: Failure) -> Step {
-        match failure.reaction {
-            Reaction::Park => self.react(failure),
-            Reaction::Resend | Reaction::Restart | Reaction::Fail => {
-                Step::Finish(self.begin_again(failure))
-            }
-        }
-    }
-
-    /// Every phase went through, but the host could not write what the handlers said of the objects: the run begins again.
-    pub fn begin_again(&mut self, failure: Failure) -> Finish {
-        if self.leaf.is_some() {
-            return match self.fail_leaf(failure) {
-                Step::Finish(finish) => finish,
-                Step::Call(_)
-                | Step::Execute(_)
-                | Step::Reconcile(_)
-                | Step::Dismantle
-                | Step::Pause(_) => Finish::Succeeded,
-            };
-        }
-        if self.members.len() > 1 && failure.reaction != Reaction::Park {
-            return Finish::Split { failure };
-        }
-        let Verdict {
-            decision,
-            failure,
-            tries,
-        } = self.decide(failure);
-        match decision {
-            Decision::Resend { after } | Decision::Restart { after } | Decision::Park { after } => {
-                Finish::Restart {
-                    after,
-                    failure,
-                    tries,
-                }
-            }
-            Decision::Fail => Finish::Failed {
-                failure,
-                failures: tries.failures,
-            },
-        }
-    }
-
-    /// The token of the entry that the run is for.
-    #[must_use]
-    pub fn token(&self) -> Option<u64> {
-        self.leaf.as_ref().map(|leaf| leaf.entry.token)
-    }
-
     /// The same for the same objects with the same content, also after a restart of the host; for a leaf, as long as its
     /// phase does not begin anew.
     #[must_use]
@@ -461,124 +284,10 @@ impl Run {
             .map_or("", |phase| phase.name.as_str())
     }
 
-    /// The number of the entry: see [`Context::entry`].
+    /// The number of the entry: see [`Context::entry`](crate::handler::Context::entry).
     #[must_use]
     pub fn entry(&self) -> u32 {
         self.leaf.as_ref().map_or(1, |leaf| leaf.entry.entry)
-    }
-
-    fn plan_rules<'a>(&'a self, namespace: &'a str) -> PlanRules<'a> {
-        PlanRules {
-            configurator: &self.configurator.key,
-            capabilities: &self.configurator.capabilities,
-            ceiling: &self.ceiling,
-            namespace,
-            entry: self.entry_id(),
-        }
-    }
-
-    /// Plans requests that come before the deletion of an object's set. They go side by side.
-    ///
-    /// # Errors
-    /// When one cannot be sent as it is, whatever the rules say.
-    pub fn plan_pre_terminate(&self, requests: Vec<Request>) -> Result<Plan, InvalidRequest> {
-        let first = self.members.first();
-        let entry = EntryId {
-            run: first.map_or("", |member| &member.uid),
-            phase: "pre-terminate",
-            number: 0,
-        };
-        let rules = PlanRules {
-            entry,
-            ..self.plan_rules(first.map_or("", |member| &member.key.namespace))
-        };
-        let requests = Requests {
-            resource_requests: requests,
-            ..Requests::default()
-        };
-        Plan::of(requests, &Kept::default(), rules)
-    }
-
-    /// Returns the step with another operation, authorized like any other.
-    #[must_use]
-    pub fn with_operation(&self, step: &PlannedStep, operation: Operation) -> PlannedStep {
-        let first = self.members.first();
-        let rules = self.plan_rules(first.map_or("", |member| &member.key.namespace));
-        let request = Request {
-            operation,
-            ..step.request.clone()
-        };
-        let action = match rules.authorize(&request) {
-            Ok(authorized) => PlannedAction::Send(Box::new(authorized)),
-            Err(denied) => PlannedAction::Refuse(denied.into_fault()),
-        };
-        PlannedStep {
-            request,
-            action,
-            on_error: step.on_error,
-        }
-    }
-
-    /// Authorizes an operation on a member of the object's set, which this field manager sends.
-    ///
-    /// # Errors
-    /// As [`authorize`].
-    pub fn authorize_member(
-        &self,
-        operation: &Operation,
-        field_manager: &str,
-    ) -> Result<AuthorizedOperation, Denied> {
-        let caller = self.caller_of_members(field_manager);
-        let capabilities = &self.configurator.capabilities;
-        authorize(operation, caller, capabilities, &self.ceiling)
-    }
-
-    /// Authorizes the patch of a member that changes nothing but which manager owns which field, as [`authorize_handover`] does. This field
-    /// manager sends it.
-    ///
-    /// # Errors
-    /// As [`authorize`].
-    pub fn authorize_handover(
-        &self,
-        target: &KubernetesRequest,
-        managed_fields: &Value,
-        field_manager: &str,
-    ) -> Result<AuthorizedOperation, Denied> {
-        let caller = self.caller_of_members(field_manager);
-        let capabilities = &self.configurator.capabilities;
-        authorize_handover(target, managed_fields, caller, capabilities, &self.ceiling)
-    }
-
-    fn caller_of_members<'a>(&'a self, field_manager: &'a str) -> Caller<'a> {
-        let first = self.members.first();
-        Caller {
-            field_manager,
-            namespace: first.map_or("", |member| &member.key.namespace),
-            partition: &self.configurator.key.namespace,
-            effect: &self.id,
-        }
-    }
-
-    /// Checks that the members of a set may be watched that are of the same kind and in the same namespace as this object.
-    ///
-    /// # Errors
-    /// [`FaultKind::ResourcePermission`]; the message says whose rules lack one.
-    pub fn check_watch(&self, key: &ObjectKey) -> Result<(), Fault> {
-        held_by(&self.configurator.capabilities, &self.ceiling, |rules| {
-            rules.check_wait(key)
-        })
-    }
-
-    /// Returns whether the run is an entry of a machine's leaf.
-    #[must_use]
-    pub fn is_of_leaf(&self) -> bool {
-        self.leaf.is_some()
-    }
-
-    /// Returns the phase that a machine's object is in; empty in a chain.
-    #[must_use]
-    pub fn visited_phase(&self) -> &str {
-        self.leaf.as_ref().map_or("", |leaf| leaf.phase.as_str())
     }
 
     /// Identifies the entry that the run is in.
@@ -664,36 +373,6 @@ impl Run {
         self.attached.take()
     }
 
-    /// Returns how a run ends that was to rest and cannot be kept meanwhile. Phases begin again after the same wait. An entry of a machine has
-    /// failed, and is made again as its phase says.
-    pub fn end_in_place_of(&mut self, pause: Pause) -> Finish {
-        let (after, failure, tries) = match pause {
-            Pause::Resend {
-                after,
-                failure,
-                tries,
-            }
-            | Pause::Park {
-                after,
-                failure,
-                tries,
-            } => (after, failure, tries),
-            Pause::Members { .. } | Pause::Unready { .. } => {
-                let message = "the run cannot wait for objects to become ready, because there is no memory for the answers that it would keep";
-                let fault = Fault::new(FaultKind::ResourceGeneric, message);
-                return self.begin_again(host_failure(fault, Reaction::Restart));
-            }
-        };
-        match &mut self.leaf {
-            None => Finish::Restart {
-                after,
-                failure,
-                tries,
-            },
-            Some(leaf) => leaf.fail(failure, Some(after), tries),
-        }
-    }
-
     /// Goes on after a [`Step::Pause`]: with the members of the set or the rest of the plan if the run waits for objects, and with another call
     /// of the handler with the same input otherwise.
     pub fn resume(&mut self) -> Step {
@@ -725,7 +404,7 @@ impl Run {
             partition: &self.configurator.key.namespace,
         };
         if let Err(fault) = output::check(&output, rules) {
-            return self.react(handler_failure(fault, Reaction::Fail));
+            return self.refuse_output(fault);
         }
         self.pending = Effects {
             statuses: output.statuses,
@@ -745,7 +424,7 @@ impl Run {
         if let Outcome::Wait(wake) = &output.outcome
             && let Err(fault) = self.check_wait(wake)
         {
-            return self.react(handler_failure(fault, Reaction::Fail));
+            return self.refuse_output(fault);
         }
         if let Outcome::Failed(error) = output.outcome {
             self.settle_effects();
@@ -768,12 +447,7 @@ impl Run {
         let rules = self.plan_rules(namespace);
         let plan = match Plan::of(output.requests, &self.kept, rules) {
             Ok(plan) => Arc::new(plan),
-            Err(invalid) => {
-                return self.react(handler_failure(
-                    output::invalid_request(invalid),
-                    Reaction::Fail,
-                ));
-            }
+            Err(invalid) => return self.refuse_output(output::invalid_request(invalid)),
         };
         let refused = plan.refused(now);
         let is_empty = plan.steps.is_empty();
@@ -783,11 +457,6 @@ impl Run {
             None if is_empty => self.on_results(Vec::new(), now),
             None => Step::Execute(plan),
         }
-    }
-
-    /// The output cannot be carried out, whatever happens. Nothing of it was sent.
-    pub fn refuse_output(&mut self, fault: Fault) -> Step {
-        self.react(handler_failure(fault, Reaction::Fail))
     }
 
     /// What the requests came to: one result for each, in order.
@@ -899,10 +568,6 @@ impl Run {
         }
     }
 
-    fn role(&self) -> Option<Role> {
-        self.leaf.as_ref().map(|leaf| leaf.entry.role)
-    }
-
     /// Where every object of a batch is refused for now, the batch waits as a whole.
     fn spare_the_whole(&self, concluded: &mut Conclusion) {
         let charged = &mut concluded.charged;
@@ -913,13 +578,6 @@ impl Run {
         if concluded.failure.is_none() && self.members.iter().all(parks) {
             concluded.failure = std::mem::take(charged).into_values().next();
         }
-    }
-
-    /// Whether the handler may wait for these objects.
-    fn check_wait(&self, wake: &Wake) -> Result<(), Fault> {
-        wake.objects
-            .iter()
-            .try_for_each(|key| self.check_watch(key))
     }
 
     fn phases(&self) -> &[Phase] {
@@ -941,250 +599,6 @@ impl Run {
         self.effects.statuses.extend(statuses);
         self.effects.events.extend(events);
     }
-
-    fn enter(&self) -> Step {
-        if self.members.is_empty() {
-            return Step::Finish(Finish::Succeeded);
-        }
-        let Some(phase) = self.phases().get(self.position) else {
-            let is_dismantled = matches!(self.set, SetProgress::Dismantled);
-            let has_set = self.chain == Chain::Deletion && self.configurator.sets.is_some();
-            return match has_set && !is_dismantled {
-                true => Step::Dismantle,
-                false => Step::Finish(Finish::Succeeded),
-            };
-        };
-        let mut objects = self.members.iter().map(|member| WatchedObject {
-            object: member.object.clone(),
-            event: member.event,
-        });
-        let resource_object = if self.is_batch() {
-            ResourceObject::Batch(objects.collect())
-        } else {
-            match objects.next() {
-                Some(object) => ResourceObject::One(object),
-                None => return Step::Finish(Finish::Succeeded),
-            }
-        };
-        let context = match &self.leaf {
-            Some(leaf) => self.leaf_context(leaf),
-            None => self.context(phase),
-        };
-        let entry = self.leaf.as_ref().map(|leaf| &leaf.entry);
-        let input = HandlerInput {
-            resource_object,
-            request_results: self.results.clone(),
-            pass_through_args: self.args.clone(),
-            last: entry.and_then(|entry| entry.last.clone()),
-            outputs: entry.map(|entry| entry.outputs.clone()).unwrap_or_default(),
-            plan: None,
-            context,
-        };
-        Step::Call(Box::new(Call {
-            handler: phase.handler.clone(),
-            input: Arc::new(input),
-        }))
-    }
-
-    fn context(&self, phase: &Phase) -> Context {
-        Context {
-            configurator: self.configurator.key.name.clone(),
-            phase: phase.name.clone(),
-            node: phase.name.clone(),
-            entry: 1,
-            attempt: self.tries.failures.saturating_add(1),
-            cause: if self.tries.failures == 0 {
-                Cause::Entered
-            } else {
-                Cause::Retry
-            },
-            now: self.entered,
-            seed: chance(&self.id, &phase.name, 1),
-            parameters: self.configurator.parameters.clone(),
-            run_id: self.id.clone(),
-        }
-    }
-
-    fn leaf_context(&self, leaf: &LeafRun) -> Context {
-        let entry = &leaf.entry;
-        Context {
-            configurator: self.configurator.key.name.clone(),
-            phase: leaf.phase.clone(),
-            node: entry.path.clone(),
-            entry: entry.entry,
-            attempt: entry.attempt,
-            cause: entry.cause.clone(),
-            now: self.entered,
-            seed: chance(&self.id, &entry.path, entry.entry),
-            parameters: overlaid(&self.configurator.parameters, &entry.parameters),
-            run_id: self.id.clone(),
-        }
-    }
-
-    fn on_call_fault(&mut self, fault: &CallFault) -> Step {
-        let (reaction, retry_after) = match fault {
-            CallFault::Handler(HandlerError { fatal: true, .. })
-            | CallFault::InputTooLarge { .. }
-            | CallFault::OutputTooLarge { .. }
-            | CallFault::StatusTooLarge { .. }
-            | CallFault::InvalidOutput { .. }
-            | CallFault::UnknownHandler { .. } => (Reaction::Fail, None),
-            CallFault::Handler(error) => (Reaction::Restart, error.retry_after),
-            CallFault::Trap { .. }
-            | CallFault::Deadline { .. }
-            | CallFault::Memory { .. }
-            | CallFault::Stack { .. }
-            | CallFault::Host { .. } => (Reaction::Restart, None),
-        };
-        if let (Some(leaf), CallFault::Handler(error)) = (&mut self.leaf, fault) {
-            leaf.failure = Some(LeafFailure {
-                error: NodeError::from(error),
-                is_fatal: error.fatal,
-                is_unknown: false,
-                retry_after: error.retry_after,
-            });
-        }
-        let message = format!("phase {:?}: {fault}", self.phase());
-        let is_of_module = !matches!(fault, CallFault::Host { .. });
-        let fault = Fault::new(FaultKind::ResourceGeneric, message).with_retry_after(retry_after);
-        self.react(Failure {
-            is_of_module,
-            ..handler_failure(fault, reaction)
-        })
-    }
-
-    fn react(&mut self, failure: Failure) -> Step {
-        let is_parked = failure.reaction == Reaction::Park;
-        if let Some(leaf) = &mut self.leaf
-            && (leaf.is_sent || !is_parked)
-        {
-            let retry_after = failure.retry_after(&self.configurator.retry);
-            return Step::Finish(leaf.fail(failure, retry_after, self.tries));
-        }
-        if self.members.len() > 1 && !is_parked {
-            return Step::Finish(Finish::Split { failure });
-        }
-        let Verdict {
-            decision,
-            failure,
-            tries,
-        } = self.decide(failure);
-        match decision {
-            Decision::Resend { after } => Step::Pause(Pause::Resend {
-                after,
-                failure,
-                tries,
-            }),
-            Decision::Restart { after } => Step::Finish(Finish::Restart {
-                after,
-                failure,
-                tries,
-            }),
-            Decision::Park { after } => Step::Pause(Pause::Park {
-                after,
-                failure,
-                tries,
-            }),
-            Decision::Fail => Step::Finish(Finish::Failed {
-                failure,
-                failures: tries.failures,
-            }),
-        }
-    }
-
-    fn decide(&mut self, failure: Failure) -> Verdict {
-        let jitter = jitter(&self.id, self.tries);
-        let verdict = retry::decide(failure, self.tries, &self.configurator.retry, jitter);
-        self.tries = verdict.tries;
-        verdict
-    }
-}
-
-fn handler_failure(fault: Fault, reaction: Reaction) -> Failure {
-    Failure {
-        request_name: String::new(),
-        server: fault.kind.sink().map(Server::behind).map(Box::new),
-        fault,
-        reaction,
-        is_of_module: true,
-    }
-}
-
-/// A failure of the host: nothing that a handler has done.
-#[must_use]
-pub fn host_failure(fault: Fault, reaction: Reaction) -> Failure {
-    Failure {
-        is_of_module: false,
-        ..handler_failure(fault, reaction)
-    }
-}
-
-fn run_id(configurator_uid: &str, chain: Chain, members: &[Member]) -> String {
-    let chain: &[u8] = match chain {
-        Chain::Phases => b"phases",
-        Chain::Deletion => b"deletion",
-    };
-    let contents: Vec<_> = members
-        .iter()
-        .map(|member| member.content.bytes())
-        .collect();
-    let members = members.iter().zip(&contents);
-    let members = members.flat_map(|(member, content)| [member.uid.as_bytes(), content]);
-    digest_of(
-        [configurator_uid.as_bytes(), chain]
-            .into_iter()
-            .chain(members),
-    )
-}
-
-/// Names all entries of one visit to a phase.
-fn visit_id(configurator_uid: &str, phase: &str, visit: u64, members: &[Member]) -> String {
-    let visit = visit.to_be_bytes();
-    let parts = [
-        configurator_uid.as_bytes(),
-        b"machine",
-        phase.as_bytes(),
-        &visit,
-    ];
-    let members = members.iter().map(|member| member.uid.as_bytes());
-    digest_of(parts.into_iter().chain(members))
-}
-
-/// Parameters, with those of others laid over them: of two with the same name, the last counts.
-fn overlaid(parameters: &Document, over: &[Document]) -> Document {
-    if over.is_empty() {
-        return parameters.clone();
-    }
-    let fields = |document: &Document| match document.to_value() {
-        Value::Object(fields) => fields,
-        _ => Map::new(),
-    };
-    let mut all = fields(parameters);
-    for document in over {
-        all.extend(fields(document));
-    }
-    Document::of(&all).unwrap_or_else(|_| parameters.clone())
-}
-
-/// The seed of a handler: below 2^53, so that it is the same number in every language.
-fn chance(run_id: &str, node: &str, entry: u32) -> u64 {
-    seed(run_id, node, entry) >> 11
-}
-
-/// Chooses the wait after one more failure than these.
-fn jitter(run_id: &str, tries: Tries) -> u64 {
-    seed(run_id, "backoff", tries.failures.saturating_add(1))
-}
-
-fn seed(run_id: &str, node: &str, entry: u32) -> u64 {
-    let mut hash = Sha256::new();
-    hash.update(run_id.as_bytes());
-    hash.update([0]);
-    hash.update(node.as_bytes());
-    hash.update(entry.to_be_bytes());
-    let digest = hash.finalize();
-    let bytes = digest.iter().take(8);
-    bytes.fold(0, |seed, byte| (seed << 8) | u64::from(*byte))
 }
 
 #[cfg(test)]

@@ -1,4 +1,5 @@
 use std::collections::{BTreeMap, VecDeque};
+use std::time::Duration;
 
 use expect_test::{Expect, expect};
 use proptest::prelude::*;
@@ -10,10 +11,10 @@ use crate::fixtures::{
     answered, apply, asks, at, configurator, content, document, get, key, member, post, put, secret,
 };
 use crate::graph::order::Order;
-use crate::handler::EventType;
+use crate::handler::{Cause, EventType, HandlerError, ResourceObject};
 use crate::module::RunModule;
 use crate::plan::attempt::{Attempt, AttemptOutcome, StepEnd};
-use crate::plan::{PlannedAction, PlannedStep};
+use crate::plan::{Failure, PlannedAction, PlannedStep};
 use crate::request::{
     BatchErrorStrategy, ExecuteStrategy, KubernetesVerb, OnError, Operation, Request, SecretVerb,
 };

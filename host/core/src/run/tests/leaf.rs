@@ -2,6 +2,8 @@
 
 use super::*;
 use crate::handler::HandlerState;
+use crate::machine::action::Entry;
+use crate::machine::event::End;
 
 fn entry() -> Entry {
     Entry {

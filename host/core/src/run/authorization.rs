@@ -1,0 +1,123 @@
+//! Checks operations against the capabilities of a run.
+
+use serde_json::Value;
+
+use super::Run;
+use crate::authorization::{
+    AuthorizedOperation, Caller, Denied, authorize, authorize_handover, held_by,
+};
+use crate::fault::Fault;
+use crate::handler::Wake;
+use crate::plan::{EntryId, InvalidRequest, Kept, Plan, PlanRules, PlannedAction, PlannedStep};
+use crate::request::{KubernetesRequest, ObjectKey, Operation, Request, Requests};
+
+impl Run {
+    pub(super) fn plan_rules<'a>(&'a self, namespace: &'a str) -> PlanRules<'a> {
+        PlanRules {
+            configurator: &self.configurator.key,
+            capabilities: &self.configurator.capabilities,
+            ceiling: &self.ceiling,
+            namespace,
+            entry: self.entry_id(),
+        }
+    }
+
+    /// Plans requests that come before the deletion of an object's set. They go side by side.
+    ///
+    /// # Errors
+    /// When one cannot be sent as it is, whatever the rules say.
+    pub fn plan_pre_terminate(&self, requests: Vec<Request>) -> Result<Plan, InvalidRequest> {
+        let first = self.members.first();
+        let entry = EntryId {
+            run: first.map_or("", |member| &member.uid),
+            phase: "pre-terminate",
+            number: 0,
+        };
+        let rules = PlanRules {
+            entry,
+            ..self.plan_rules(first.map_or("", |member| &member.key.namespace))
+        };
+        let requests = Requests {
+            resource_requests: requests,
+            ..Requests::default()
+        };
+        Plan::of(requests, &Kept::default(), rules)
+    }
+
+    /// Returns the step with another operation, authorized like any other.
+    #[must_use]
+    pub fn with_operation(&self, step: &PlannedStep, operation: Operation) -> PlannedStep {
+        let first = self.members.first();
+        let rules = self.plan_rules(first.map_or("", |member| &member.key.namespace));
+        let request = Request {
+            operation,
+            ..step.request.clone()
+        };
+        let action = match rules.authorize(&request) {
+            Ok(authorized) => PlannedAction::Send(Box::new(authorized)),
+            Err(denied) => PlannedAction::Refuse(denied.into_fault()),
+        };
+        PlannedStep {
+            request,
+            action,
+            on_error: step.on_error,
+        }
+    }
+
+    /// Authorizes an operation on a member of the object's set, which this field manager sends.
+    ///
+    /// # Errors
+    /// As [`authorize`].
+    pub fn authorize_member(
+        &self,
+        operation: &Operation,
+        field_manager: &str,
+    ) -> Result<AuthorizedOperation, Denied> {
+        let caller = self.caller_of_members(field_manager);
+        let capabilities = &self.configurator.capabilities;
+        authorize(operation, caller, capabilities, &self.ceiling)
+    }
+
+    /// Authorizes the patch of a member that changes nothing but which manager owns which field, as [`authorize_handover`] does. This field
+    /// manager sends it.
+    ///
+    /// # Errors
+    /// As [`authorize`].
+    pub fn authorize_handover(
+        &self,
+        target: &KubernetesRequest,
+        managed_fields: &Value,
+        field_manager: &str,
+    ) -> Result<AuthorizedOperation, Denied> {
+        let caller = self.caller_of_members(field_manager);
+        let capabilities = &self.configurator.capabilities;
+        authorize_handover(target, managed_fields, caller, capabilities, &self.ceiling)
+    }
+
+    fn caller_of_members<'a>(&'a self, field_manager: &'a str) -> Caller<'a> {
+        let first = self.members.first();
+        Caller {
+            field_manager,
+            namespace: first.map_or("", |member| &member.key.namespace),
+            partition: &self.configurator.key.namespace,
+            effect: &self.id,
+        }
+    }
+
+    /// Checks that the members of a set may be watched that are of the same kind and in the same namespace as this object.
+    ///
+    /// # Errors
+    /// [`FaultKind::ResourcePermission`]; the message says whose rules lack one.
+    pub fn check_watch(&self, key: &ObjectKey) -> Result<(), Fault> {
+        held_by(&self.configurator.capabilities, &self.ceiling, |rules| {
+            rules.check_wait(key)
+        })
+    }
+
+    /// Whether the handler may wait for these objects.
+    pub(super) fn check_wait(&self, wake: &Wake) -> Result<(), Fault> {
+        wake.objects
+            .iter()
+            .try_for_each(|key| self.check_watch(key))
+    }
+}

@@ -1,0 +1,190 @@
+//! Decides how a run continues after a failure.
+
+use super::identity::jitter;
+use super::{Finish, Pause, Run, Step};
+use crate::fault::{Fault, FaultKind, Reaction};
+use crate::handler::{CallFault, HandlerError};
+use crate::machine::event::LeafFailure;
+use crate::machine::state::NodeError;
+use crate::parking::Server;
+use crate::plan::Failure;
+use crate::retry::{self, Decision, Verdict};
+
+impl Run {
+    /// The host could not do its own part before the plan was executed. Nothing was sent, so the run begins again or waits for the sink.
+    pub fn on_host_failure(&mut self, failure: Failure) -> Step {
+        match failure.reaction {
+            Reaction::Park => self.react(failure),
+            Reaction::Resend | Reaction::Restart | Reaction::Fail => {
+                Step::Finish(self.begin_again(failure))
+            }
+        }
+    }
+
+    /// Every phase went through, but the host could not write what the handlers said of the objects: the run begins again.
+    pub fn begin_again(&mut self, failure: Failure) -> Finish {
+        if self.leaf.is_some() {
+            return match self.fail_leaf(failure) {
+                Step::Finish(finish) => finish,
+                Step::Call(_)
+                | Step::Execute(_)
+                | Step::Reconcile(_)
+                | Step::Dismantle
+                | Step::Pause(_) => Finish::Succeeded,
+            };
+        }
+        if self.members.len() > 1 && failure.reaction != Reaction::Park {
+            return Finish::Split { failure };
+        }
+        let Verdict {
+            decision,
+            failure,
+            tries,
+        } = self.decide(failure);
+        match decision {
+            Decision::Resend { after } | Decision::Restart { after } | Decision::Park { after } => {
+                Finish::Restart {
+                    after,
+                    failure,
+                    tries,
+                }
+            }
+            Decision::Fail => Finish::Failed {
+                failure,
+                failures: tries.failures,
+            },
+        }
+    }
+
+    /// Returns how a run ends that was to rest and cannot be kept meanwhile. Phases begin again after the same wait. An entry of a machine has
+    /// failed, and is made again as its phase says.
+    pub fn end_in_place_of(&mut self, pause: Pause) -> Finish {
+        let (after, failure, tries) = match pause {
+            Pause::Resend {
+                after,
+                failure,
+                tries,
+            }
+            | Pause::Park {
+                after,
+                failure,
+                tries,
+            } => (after, failure, tries),
+            Pause::Members { .. } | Pause::Unready { .. } => {
+                let message = "the run cannot wait for objects to become ready, because there is no memory for the answers that it would keep";
+                let fault = Fault::new(FaultKind::ResourceGeneric, message);
+                return self.begin_again(host_failure(fault, Reaction::Restart));
+            }
+        };
+        match &mut self.leaf {
+            None => Finish::Restart {
+                after,
+                failure,
+                tries,
+            },
+            Some(leaf) => leaf.fail(failure, Some(after), tries),
+        }
+    }
+
+    /// The output cannot be carried out, whatever happens. Nothing of it was sent.
+    pub fn refuse_output(&mut self, fault: Fault) -> Step {
+        self.react(handler_failure(fault, Reaction::Fail))
+    }
+
+    pub(super) fn on_call_fault(&mut self, fault: &CallFault) -> Step {
+        let (reaction, retry_after) = match fault {
+            CallFault::Handler(HandlerError { fatal: true, .. })
+            | CallFault::InputTooLarge { .. }
+            | CallFault::OutputTooLarge { .. }
+            | CallFault::StatusTooLarge { .. }
+            | CallFault::InvalidOutput { .. }
+            | CallFault::UnknownHandler { .. } => (Reaction::Fail, None),
+            CallFault::Handler(error) => (Reaction::Restart, error.retry_after),
+            CallFault::Trap { .. }
+            | CallFault::Deadline { .. }
+            | CallFault::Memory { .. }
+            | CallFault::Stack { .. }
+            | CallFault::Host { .. } => (Reaction::Restart, None),
+        };
+        if let (Some(leaf), CallFault::Handler(error)) = (&mut self.leaf, fault) {
+            leaf.failure = Some(LeafFailure {
+                error: NodeError::from(error),
+                is_fatal: error.fatal,
+                is_unknown: false,
+                retry_after: error.retry_after,
+            });
+        }
+        let message = format!("phase {:?}: {fault}", self.phase());
+        let is_of_module = !matches!(fault, CallFault::Host { .. });
+        let fault = Fault::new(FaultKind::ResourceGeneric, message).with_retry_after(retry_after);
+        self.react(Failure {
+            is_of_module,
+            ..handler_failure(fault, reaction)
+        })
+    }
+
+    pub(super) fn react(&mut self, failure: Failure) -> Step {
+        let is_parked = failure.reaction == Reaction::Park;
+        if let Some(leaf) = &mut self.leaf
+            && (leaf.is_sent || !is_parked)
+        {
+            let retry_after = failure.retry_after(&self.configurator.retry);
+            return Step::Finish(leaf.fail(failure, retry_after, self.tries));
+        }
+        if self.members.len() > 1 && !is_parked {
+            return Step::Finish(Finish::Split { failure });
+        }
+        let Verdict {
+            decision,
+            failure,
+            tries,
+        } = self.decide(failure);
+        match decision {
+            Decision::Resend { after } => Step::Pause(Pause::Resend {
+                after,
+                failure,
+                tries,
+            }),
+            Decision::Restart { after } => Step::Finish(Finish::Restart {
+                after,
+                failure,
+                tries,
+            }),
+            Decision::Park { after } => Step::Pause(Pause::Park {
+                after,
+                failure,
+                tries,
+            }),
+            Decision::Fail => Step::Finish(Finish::Failed {
+                failure,
+                failures: tries.failures,
+            }),
+        }
+    }
+
+    fn decide(&mut self, failure: Failure) -> Verdict {
+        let jitter = jitter(&self.id, self.tries);
+        let verdict = retry::decide(failure, self.tries, &self.configurator.retry, jitter);
+        self.tries = verdict.tries;
+        verdict
+    }
+}
+
+fn handler_failure(fault: Fault, reaction: Reaction) -> Failure {
+    Failure {
+        request_name: String::new(),
+        server: fault.kind.sink().map(Server::behind).map(Box::new),
+        fault,
+        reaction,
+        is_of_module: true,
+    }
+}
+
+/// A failure of the host: nothing that a handler has done.
+#[must_use]
+pub fn host_failure(fault: Fault, reaction: Reaction) -> Failure {
+    Failure {
+        is_of_module: false,
+        ..handler_failure(fault, reaction)
+    }
+}

@@ -1,0 +1,109 @@
+//! Builds the input of a handler.
+
+use std::sync::Arc;
+
+use serde_json::{Map, Value};
+
+use super::identity::chance;
+use super::leaf::LeafRun;
+use super::{Call, Chain, Finish, Run, SetProgress, Step};
+use crate::configurator::Phase;
+use crate::document::Document;
+use crate::handler::{Cause, Context, HandlerInput, ResourceObject, WatchedObject};
+
+impl Run {
+    pub(super) fn enter(&self) -> Step {
+        if self.members.is_empty() {
+            return Step::Finish(Finish::Succeeded);
+        }
+        let Some(phase) = self.phases().get(self.position) else {
+            let is_dismantled = matches!(self.set, SetProgress::Dismantled);
+            let has_set = self.chain == Chain::Deletion && self.configurator.sets.is_some();
+            return match has_set && !is_dismantled {
+                true => Step::Dismantle,
+                false => Step::Finish(Finish::Succeeded),
+            };
+        };
+        let mut objects = self.members.iter().map(|member| WatchedObject {
+            object: member.object.clone(),
+            event: member.event,
+        });
+        let resource_object = if self.is_batch() {
+            ResourceObject::Batch(objects.collect())
+        } else {
+            match objects.next() {
+                Some(object) => ResourceObject::One(object),
+                None => return Step::Finish(Finish::Succeeded),
+            }
+        };
+        let context = match &self.leaf {
+            Some(leaf) => self.leaf_context(leaf),
+            None => self.context(phase),
+        };
+        let entry = self.leaf.as_ref().map(|leaf| &leaf.entry);
+        let input = HandlerInput {
+            resource_object,
+            request_results: self.results.clone(),
+            pass_through_args: self.args.clone(),
+            last: entry.and_then(|entry| entry.last.clone()),
+            outputs: entry.map(|entry| entry.outputs.clone()).unwrap_or_default(),
+            plan: None,
+            context,
+        };
+        Step::Call(Box::new(Call {
+            handler: phase.handler.clone(),
+            input: Arc::new(input),
+        }))
+    }
+
+    fn context(&self, phase: &Phase) -> Context {
+        Context {
+            configurator: self.configurator.key.name.clone(),
+            phase: phase.name.clone(),
+            node: phase.name.clone(),
+            entry: 1,
+            attempt: self.tries.failures.saturating_add(1),
+            cause: if self.tries.failures == 0 {
+                Cause::Entered
+            } else {
+                Cause::Retry
+            },
+            now: self.entered,
+            seed: chance(&self.id, &phase.name, 1),
+            parameters: self.configurator.parameters.clone(),
+            run_id: self.id.clone(),
+        }
+    }
+
+    fn leaf_context(&self, leaf: &LeafRun) -> Context {
+        let entry = &leaf.entry;
+        Context {
+            configurator: self.configurator.key.name.clone(),
+            phase: leaf.phase.clone(),
+            node: entry.path.clone(),
+            entry: entry.entry,
+            attempt: entry.attempt,
+            cause: entry.cause.clone(),
+            now: self.entered,
+            seed: chance(&self.id, &entry.path, entry.entry),
+            parameters: overlaid(&self.configurator.parameters, &entry.parameters),
+            run_id: self.id.clone(),
+        }
+    }
+}
+
+/// Parameters, with those of others laid over them: of two with the same name, the last counts.
+fn overlaid(parameters: &Document, over: &[Document]) -> Document {
+    if over.is_empty() {
+        return parameters.clone();
+    }
+    let fields = |document: &Document| match document.to_value() {
+        Value::Object(fields) => fields,
+        _ => Map::new(),
+    };
+    let mut all = fields(parameters);
+    for document in over {
+        all.extend(fields(document));
+    }
+    Document::of(&all).unwrap_or_else(|_| parameters.clone())
+}

@@ -1,0 +1,163 @@
+//! A run that is one entry of a machine's leaf.
+
+use std::time::Duration;
+
+use super::identity::visit_id;
+use super::{Finish, Run, RunStart, Step};
+use crate::configurator::Phase;
+use crate::fault::{FaultKind, Reaction};
+use crate::handler::Outcome;
+use crate::machine::action::{Entry, Role};
+use crate::machine::event::{End, LeafFailure, LeafOutput};
+use crate::machine::state::NodeError;
+use crate::plan::{Failure, Plan, PlannedStep};
+use crate::result::ResultEntry;
+use crate::retry::Tries;
+use crate::time::Timestamp;
+
+/// The entry of a machine's leaf that a run is for.
+#[derive(Debug, Clone)]
+pub(super) struct LeafRun {
+    /// The phase that the object is in; the one that the run goes through has the leaf's handler.
+    pub(super) phase: String,
+    pub(super) chain: [Phase; 1],
+    pub(super) entry: Entry,
+    /// Whether requests were sent that may be sent but once.
+    pub(super) is_sent: bool,
+    pub(super) output: Option<LeafOutput>,
+    pub(super) failure: Option<LeafFailure>,
+}
+
+impl LeafRun {
+    /// Ends the entry with this failure, unless it has failed already.
+    pub(super) fn fail(
+        &mut self,
+        failure: Failure,
+        retry_after: Option<Duration>,
+        tries: Tries,
+    ) -> Finish {
+        let fault = &failure.fault;
+        // A server that is away may have carried out what it did not answer.
+        let may_be_done = self.is_sent && failure.reaction == Reaction::Park;
+        self.failure.get_or_insert_with(|| LeafFailure {
+            error: NodeError::new(fault.to_string()),
+            is_fatal: failure.reaction == Reaction::Fail,
+            is_unknown: fault.kind == FaultKind::OutcomeUnknown || may_be_done,
+            retry_after,
+        });
+        let failures = tries.failures.saturating_add(1);
+        Finish::Failed { failure, failures }
+    }
+}
+
+impl Run {
+    /// Begins the entry of a leaf, of an object that is in this phase; `results` are those of the leaf before it. The first
+    /// step is always a call of its handler.
+    ///
+    /// A request or a handler that fails ends the run: the machine decides what follows. Only what waits for a sink rests.
+    #[must_use]
+    pub fn enter_leaf(
+        start: RunStart,
+        phase: &str,
+        entry: Entry,
+        results: Vec<(String, ResultEntry)>,
+        now: Timestamp,
+    ) -> (Self, Step) {
+        let id = visit_id(&start.configurator.uid, phase, entry.visit, &start.members);
+        let mut run = Self::new(start, id, now);
+        run.tries = Tries {
+            failures: entry.attempt.saturating_sub(1),
+            refusals: 0,
+        };
+        run.results = results;
+        run.args.clone_from(&entry.args);
+        run.leaf = Some(Box::new(LeafRun {
+            phase: phase.to_owned(),
+            chain: [Phase {
+                name: entry.path.clone(),
+                handler: entry.handler.clone(),
+            }],
+            entry,
+            is_sent: false,
+            output: None,
+            failure: None,
+        }));
+        let step = run.enter();
+        (run, step)
+    }
+
+    /// How the entry of a leaf ended, once the run has finished, and the results that the next leaf gets. `None` for a run
+    /// that is none of a leaf, or has not finished.
+    pub fn take_end(&mut self) -> Option<(End, Vec<(String, ResultEntry)>)> {
+        let leaf = self.leaf.as_mut()?;
+        let end = match (leaf.output.take(), leaf.failure.take()) {
+            // An outcome `failed` comes with notes that an error has not.
+            (Some(output), failure)
+                if failure.is_none() || matches!(output.outcome, Outcome::Failed(_)) =>
+            {
+                End::Output(Box::new(output))
+            }
+            (_, failure) => End::Failed(failure?),
+        };
+        Some((end, std::mem::take(&mut self.results)))
+    }
+
+    /// Whether these requests may be sent but once, and the machine must hear of it first.
+    #[must_use]
+    pub fn is_once(&self, plan: &Plan) -> bool {
+        self.leaf
+            .as_ref()
+            .is_some_and(|leaf| leaf.entry.once && !leaf.is_sent)
+            && plan.steps.iter().any(PlannedStep::is_effect)
+    }
+
+    /// Requests that may be sent but once are about to be: from now on nothing of this run is tried again.
+    pub fn note_sending(&mut self) {
+        if let Some(leaf) = &mut self.leaf {
+            leaf.is_sent = true;
+        }
+    }
+
+    /// Returns whether requests were sent that may be sent but once.
+    #[must_use]
+    pub fn has_sent_once(&self) -> bool {
+        self.leaf.as_ref().is_some_and(|leaf| leaf.is_sent)
+    }
+
+    /// The entry of the leaf has failed like this, although its requests went well.
+    pub fn fail_leaf(&mut self, failure: Failure) -> Step {
+        if let Some(leaf) = &mut self.leaf {
+            leaf.output = None;
+        }
+        let failure = Failure {
+            reaction: match failure.reaction {
+                Reaction::Park => Reaction::Restart,
+                reaction => reaction,
+            },
+            ..failure
+        };
+        self.react(failure)
+    }
+
+    /// The token of the entry that the run is for.
+    #[must_use]
+    pub fn token(&self) -> Option<u64> {
+        self.leaf.as_ref().map(|leaf| leaf.entry.token)
+    }
+
+    /// Returns whether the run is an entry of a machine's leaf.
+    #[must_use]
+    pub fn is_of_leaf(&self) -> bool {
+        self.leaf.is_some()
+    }
+
+    /// Returns the phase that a machine's object is in; empty in a chain.
+    #[must_use]
+    pub fn visited_phase(&self) -> &str {
+        self.leaf.as_ref().map_or("", |leaf| leaf.phase.as_str())
+    }
+
+    pub(super) fn role(&self) -> Option<Role> {
+        self.leaf.as_ref().map(|leaf| leaf.entry.role)
+    }
+}
