@@ -3,6 +3,7 @@
 mod capabilities;
 mod chain;
 mod flows;
+mod handler;
 mod machine;
 mod namespace;
 pub mod policy;

@@ -14,6 +14,7 @@ pub mod machine;
 mod module;
 pub mod object_set;
 mod parameters;
+mod pipeline;
 pub mod policy;
 mod scope;
 mod sets;
@@ -39,6 +40,7 @@ pub use self::module::{
     SecretReference,
 };
 pub use self::parameters::{ParametersReference, ParametersSourceSpec};
+pub use self::pipeline::PipelineStepSpec;
 pub use self::scope::{get, is_configurator, kind_of, list, read, segment_of};
 pub use self::sets::SetsSpec;
 pub use self::status::{

@@ -10,6 +10,7 @@ use crate::glob;
 use crate::handler::{CallLimits, WatchEvent};
 use crate::machine::phase::Machine;
 use crate::partition::Partition;
+use crate::pipeline::HandlerRef;
 use crate::projection::Projection;
 use crate::request::ObjectRef;
 use crate::service_account::ServiceAccount;
@@ -143,12 +144,12 @@ pub struct Ending {
 }
 
 /// One stage of the chain.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq)]
 pub struct Phase {
     /// Unique among the phases of its chain.
     pub name: String,
-    /// The handler's name.
-    pub handler: String,
+    /// The handler or the pipeline.
+    pub handler: HandlerRef,
 }
 
 /// A machine, and how its objects are kept.
@@ -195,7 +196,7 @@ impl Configurator {
 }
 
 /// What happens when an object goes.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq)]
 pub struct Deletion {
     /// How a deletion is noticed.
     pub by: DeletionBy,

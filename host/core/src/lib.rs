@@ -37,6 +37,7 @@ pub mod module;
 pub mod output;
 pub mod parking;
 pub mod partition;
+pub mod pipeline;
 pub mod plan;
 pub mod projection;
 pub mod queue;

@@ -44,6 +44,13 @@ pub struct OutputRules<'a> {
     pub partition: &'a str,
 }
 
+impl OutputRules<'_> {
+    /// Returns the namespace of requests that name none.
+    fn namespace(&self) -> &str {
+        self.members.first().map_or("", |member| &member.namespace)
+    }
+}
+
 /// Whether a handler may return a set.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SetRule<'a> {
@@ -73,36 +80,10 @@ pub fn check(output: &HandlerOutput, rules: OutputRules<'_>) -> Result<(), Fault
         check_set(rules)?;
     }
     let requests = &output.requests.resource_requests;
-    if requests.len() > rules.max_requests {
-        return Err(invalid(format!(
-            "{} requests; limits.requests allows {}",
-            requests.len(),
-            rules.max_requests
-        )));
-    }
-    check_names(requests)?;
-    if output.requests.execute_strategy == ExecuteStrategy::Graph {
-        check_graph(requests)?;
-    } else if let Some(request) = requests.iter().find(|request| is_of_graph(request)) {
-        return Err(invalid(format!(
-            "request {:?}: `depends-on` and `ready-when` are valid with the strategy `graph` only",
-            request.name
-        )));
-    }
-    check_applies(requests, rules.applied)?;
-    let default_namespace = rules
-        .members
-        .first()
-        .map_or("", |member| member.namespace.as_str());
-    for request in requests {
-        check_request(request, rules, default_namespace).map_err(|fault| Fault {
-            message: format!("request {:?}: {}", request.name, fault.message),
-            ..fault
-        })?;
-    }
+    check_requests(requests, output.requests.execute_strategy, rules)?;
     if let Some(set) = &output.desired {
         let defaults = Defaults {
-            namespace: default_namespace,
+            namespace: rules.namespace(),
             partition: rules.partition,
         };
         check_writes(set, requests, defaults).map_err(invalid)?;
@@ -133,6 +114,51 @@ pub fn check(output: &HandlerOutput, rules: OutputRules<'_>) -> Result<(), Fault
         if !is_object(status.status.as_str()) {
             return Err(invalid("a status must be a JSON object".to_owned()));
         }
+    }
+    Ok(())
+}
+
+/// Checks the reads of a pipeline's step.
+///
+/// # Errors
+/// As [`check`], and when a read may change something.
+pub(crate) fn check_reads(reads: &[Request], rules: OutputRules<'_>) -> Result<(), Fault> {
+    if let Some(read) = reads.iter().find(|read| read.operation.is_mutating()) {
+        return Err(invalid(format!(
+            "the read {} may change something; return it in `requests`",
+            quoted(&read.name)
+        )));
+    }
+    check_requests(reads, ExecuteStrategy::Parallel, rules)
+}
+
+fn check_requests(
+    requests: &[Request],
+    strategy: ExecuteStrategy,
+    rules: OutputRules<'_>,
+) -> Result<(), Fault> {
+    if requests.len() > rules.max_requests {
+        return Err(invalid(format!(
+            "{} requests; limits.requests allows {}",
+            requests.len(),
+            rules.max_requests
+        )));
+    }
+    check_names(requests)?;
+    if strategy == ExecuteStrategy::Graph {
+        check_graph(requests)?;
+    } else if let Some(request) = requests.iter().find(|request| is_of_graph(request)) {
+        return Err(invalid(format!(
+            "request {:?}: `depends-on` and `ready-when` are valid with the strategy `graph` only",
+            request.name
+        )));
+    }
+    check_applies(requests, rules.applied)?;
+    for request in requests {
+        check_request(request, rules).map_err(|fault| Fault {
+            message: format!("request {:?}: {}", request.name, fault.message),
+            ..fault
+        })?;
     }
     Ok(())
 }
@@ -297,11 +323,7 @@ fn apply_of(request: &Request) -> Option<(&Request, &KubernetesRequest)> {
 
 const NO_URL: &str = "the URL is none of http or https with a host";
 
-fn check_request(
-    request: &Request,
-    rules: OutputRules<'_>,
-    default_namespace: &str,
-) -> Result<(), Fault> {
+fn check_request(request: &Request, rules: OutputRules<'_>) -> Result<(), Fault> {
     if request.once && !rules.is_leaf {
         return Err(unsupported(
             "`once` is valid in nodes of a machine only".to_owned(),
@@ -318,7 +340,7 @@ fn check_request(
         ));
     }
     check_of(request.of.as_ref(), rules).map_err(invalid)?;
-    check_operation(request, default_namespace)
+    check_operation(request, rules.namespace())
 }
 
 /// Checks what a request asks for, whatever the output is.
@@ -437,7 +459,7 @@ pub(crate) fn invalid_request(InvalidRequest { name, why }: InvalidRequest) -> F
     clippy::needless_pass_by_value,
     reason = "the shape that map_err wants"
 )]
-fn invalid(message: String) -> Fault {
+pub(crate) fn invalid(message: String) -> Fault {
     Fault::new(
         FaultKind::ResourceGeneric,
         format!("the output is invalid: {message}"),
@@ -445,7 +467,7 @@ fn invalid(message: String) -> Fault {
 }
 
 #[expect(clippy::needless_pass_by_value, reason = "the same shape as `invalid`")]
-fn unsupported(message: String) -> Fault {
+pub(crate) fn unsupported(message: String) -> Fault {
     Fault::new(
         FaultKind::UnsupportedResourceOperation,
         format!("the output asks for too much: {message}"),

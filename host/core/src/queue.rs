@@ -32,6 +32,7 @@ mod lines;
 mod objects;
 mod outcomes;
 pub mod pace;
+mod requeue;
 mod servers;
 mod slot;
 mod starts;

@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use self::identity::{jitter, run_id};
 use self::leaf::LeafRun;
+use self::pipeline::PipelineRun;
 use crate::ceiling::Ceiling;
 use crate::configurator::{Configurator, Phase};
 use crate::content::ContentDigest;
@@ -22,6 +23,7 @@ use crate::machine::action::Role;
 use crate::machine::event::LeafOutput;
 use crate::module::RunModule;
 use crate::output::{self, Applied, OutputRules, SetRule};
+use crate::pipeline::HandlerRef;
 use crate::plan::{self, Conclusion, EntryId, Kept, Plan};
 use crate::request::{ObjectRef, SinkName};
 use crate::result::{RequestResult, ResultEntry};
@@ -38,6 +40,7 @@ mod identity;
 mod input;
 mod leaf;
 mod outcome;
+mod pipeline;
 mod unready;
 
 /// One object of a run.
@@ -118,6 +121,8 @@ pub struct SetRequest {
     pub taken: Vec<String>,
     /// Whether the next handler sees the members.
     pub needs_results: bool,
+    /// Whether a pipeline stopped before its last step. The set lacks the entries of the skipped steps, so the host deletes no member.
+    pub is_partial: bool,
 }
 
 /// A call of a handler.
@@ -163,6 +168,9 @@ pub struct Run {
     module: RunModule,
     attached: Option<Attachment>,
     set: SetProgress,
+    /// `Some` from the first call of a pipeline until it has produced its plan.
+    pipeline: Option<Box<PipelineRun>>,
+    requeue_at: Option<Timestamp>,
 }
 
 /// How far a run has come with the object's set.
@@ -190,7 +198,7 @@ impl Run {
     #[must_use]
     pub fn start(start: RunStart, now: Timestamp) -> (Self, Step) {
         let id = run_id(&start.configurator.uid, start.chain, &start.members);
-        let run = Self::new(start, id, now);
+        let mut run = Self::new(start, id, now);
         let step = run.enter();
         (run, step)
     }
@@ -229,6 +237,8 @@ impl Run {
             leaf: None,
             attached: None,
             set: SetProgress::default(),
+            pipeline: None,
+            requeue_at: None,
         }
     }
 
@@ -343,13 +353,11 @@ impl Run {
         }
     }
 
-    /// The name of the handler of the phase that the run is in; empty when it has finished.
+    /// Returns the handler of the current phase, or of the last phase if the run has finished. `None`: the chain is empty.
     #[must_use]
-    pub fn handler(&self) -> &str {
-        self.phases()
-            .get(self.position)
-            .or_else(|| self.phases().last())
-            .map_or("", |phase| phase.handler.as_str())
+    pub fn handler(&self) -> Option<&HandlerRef> {
+        let phase = self.phases().get(self.position).or(self.phases().last())?;
+        Some(&phase.handler)
     }
 
     /// Returns the bytes of the answers that a run keeps while it rests: those that the handler is called with, those that are not asked for
@@ -385,25 +393,35 @@ impl Run {
 
     /// What the call came to.
     pub fn on_call(&mut self, called: Result<HandlerOutput, CallFault>, now: Timestamp) -> Step {
-        let output = match called {
-            Ok(output) => output,
-            Err(fault) => return self.on_call_fault(&fault),
-        };
-        let refs: Vec<ObjectRef> = self
-            .members
+        match called {
+            Err(fault) => self.on_call_fault(&fault),
+            Ok(output) if self.pipeline.is_some() => self.on_step(output, now),
+            Ok(output) => self.on_output(output, false, now),
+        }
+    }
+
+    fn keys(&self) -> Vec<ObjectRef> {
+        self.members
             .iter()
             .map(|member| member.key.clone())
-            .collect();
-        let rules = OutputRules {
-            members: &refs,
+            .collect()
+    }
+
+    fn output_rules<'a>(&'a self, members: &'a [ObjectRef]) -> OutputRules<'a> {
+        OutputRules {
+            members,
             is_batch: self.is_batch(),
             max_requests: self.configurator.max_requests,
             applied: &self.applied,
             is_leaf: self.role().is_some_and(|role| role != Role::Upkeep),
             sets: self.set_rule(),
             partition: &self.configurator.key.namespace,
-        };
-        if let Err(fault) = output::check(&output, rules) {
+        }
+    }
+
+    /// Continues with the output of a handler or of a whole pipeline. See [`SetRequest::is_partial`].
+    fn on_output(&mut self, output: HandlerOutput, is_partial: bool, now: Timestamp) -> Step {
+        if let Err(fault) = output::check(&output, self.output_rules(&self.keys())) {
             return self.refuse_output(fault);
         }
         self.pending = Effects {
@@ -440,15 +458,21 @@ impl Run {
                 taken: names.flatten().cloned().collect(),
                 needs_results: self.role() == Some(Role::Node)
                     || self.position + 1 < self.phases().len(),
+                is_partial,
             }));
+        } else if let SetProgress::Returned(_) = self.set {
+            // An earlier attempt returned this set, and this one did not.
+            self.set = SetProgress::None;
         }
         self.next_args = output.pass_through_args;
-        let namespace = refs.first().map_or("", |key| key.namespace.as_str());
-        let rules = self.plan_rules(namespace);
-        let plan = match Plan::of(output.requests, &self.kept, rules) {
-            Ok(plan) => Arc::new(plan),
-            Err(invalid) => return self.refuse_output(output::invalid_request(invalid)),
-        };
+        match Plan::of(output.requests, &self.kept, self.plan_rules()) {
+            Ok(plan) => self.execute(Arc::new(plan), now),
+            Err(invalid) => self.refuse_output(output::invalid_request(invalid)),
+        }
+    }
+
+    /// Hands a plan to the host, unless it is empty or refused.
+    fn execute(&mut self, plan: Arc<Plan>, now: Timestamp) -> Step {
         let refused = plan.refused(now);
         let is_empty = plan.steps.is_empty();
         self.plan = Some(plan.clone());
@@ -471,6 +495,9 @@ impl Run {
         }
         self.waiting = None;
         self.learn_secrets(&results);
+        if self.pipeline.is_some() {
+            return self.on_reads(&plan, results);
+        }
         // Whoever is entered after a leaf sees what it has caught.
         let is_last = self.leaf.is_none() && self.position + 1 >= self.phases().len();
         let mut concluded = plan::conclude(&plan, results, is_last, self.is_batch());

@@ -55,12 +55,19 @@ impl Terminal {
 
 impl RunObserver for Terminal {
     fn called(&self, run: &Run, call: &Call, result: &Result<HandlerOutput, CallFault>) {
+        if let Some(step) = run.pipeline_step() {
+            let reads = matches!(result, Ok(output) if !output.reads.is_empty());
+            return self.note(run, (!reads).then(|| step.name.clone()));
+        }
         let is_quiet =
             matches!(result, Ok(output) if !output.requests.resource_requests.is_empty());
         self.note(run, (!is_quiet).then(|| call.input.context.phase.clone()));
     }
 
     fn executed(&self, run: &Run, phase: &str, plan: &Plan, results: &[RequestResult]) {
+        if run.pipeline_step().is_some() {
+            return;
+        }
         let failed: Vec<String> = results
             .iter()
             .filter_map(|result| {

@@ -736,6 +736,7 @@ impl Drive {
             own_writes: self.own_writes,
             has_written: self.has_written,
             holds_readiness: self.holds_readiness,
+            requeue_at: self.run.requeue_at(),
             run: self.run,
         }
     }

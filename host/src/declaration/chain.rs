@@ -2,6 +2,7 @@
 
 use configurator_core::configurator::{BatchOptions, Phase};
 
+use super::handler::handler_ref;
 use super::{DeclarationError, check_name, count, span, wrong};
 use crate::resource::{BatchSpec, ChainPhaseSpec};
 
@@ -19,12 +20,18 @@ pub(super) fn root_chain(specs: &[ChainPhaseSpec]) -> Result<Vec<Phase>, Declara
 /// Checks phases: each has a name of its own, and the handler that is declared, or the one of the same name.
 pub(super) fn phases(path: &str, specs: &[ChainPhaseSpec]) -> Result<Vec<Phase>, DeclarationError> {
     let mut phases: Vec<Phase> = Vec::with_capacity(specs.len());
-    for (index, ChainPhaseSpec { name, handler }) in specs.iter().enumerate() {
+    for (index, spec) in specs.iter().enumerate() {
+        let name = &spec.name;
         let earlier = phases.iter().map(|phase| phase.name.as_str());
         check_name(&format!("{path}[{index}].name"), name, earlier)?;
+        let handler = handler_ref(
+            &format!("{path}[{index}].pipeline"),
+            spec.handler.as_deref(),
+            spec.pipeline.as_deref(),
+        )?;
         phases.push(Phase {
             name: name.clone(),
-            handler: handler.as_ref().unwrap_or(name).clone(),
+            handler: handler.unwrap_or_else(|| name.as_str().into()),
         });
     }
     Ok(phases)

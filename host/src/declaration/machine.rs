@@ -13,6 +13,7 @@ use configurator_core::machine::phase::{
 use configurator_schema::cel::Condition;
 
 use self::tree::Trees;
+use super::handler::{handler_ref, parameters};
 use super::{DeclarationError, Flows, span, wrong};
 use crate::resource::machine::{
     ErrorActionSpec, ErrorCodeSpec, MachineSpec, ModuleUpgradeSpec, NodeSpec, PhaseSpec,
@@ -100,6 +101,7 @@ fn phase(
     let node = NodeSpec {
         name: Some(spec.name.clone()),
         handler: spec.handler.clone(),
+        pipeline: spec.pipeline.clone(),
         serial: spec.serial.clone(),
         parallel: spec.parallel.clone(),
         flow: spec.flow.clone(),
@@ -112,6 +114,7 @@ fn phase(
     };
     let has_work = [
         node.handler.is_some(),
+        node.pipeline.is_some(),
         node.serial.is_some(),
         node.parallel.is_some(),
         node.flow.is_some(),
@@ -158,7 +161,12 @@ fn phase(
             }
         }
     }
-    if is_at_rest.is_none() && spec.upkeep.is_some() {
+    let upkeep = handler_ref(
+        &format!("{path}.upkeepPipeline"),
+        spec.upkeep.as_deref(),
+        spec.upkeep_pipeline.as_deref(),
+    )?;
+    if is_at_rest.is_none() && upkeep.is_some() {
         let message =
             "only a stable or terminal phase has an upkeep: elsewhere, the nodes return the set";
         return Err(wrong(&format!("{path}.upkeep"), message));
@@ -182,8 +190,8 @@ fn phase(
     Ok(Phase {
         name: spec.name.clone(),
         kind,
-        parameters: tree::parameters(path, &spec.parameters)?,
-        upkeep: spec.upkeep.clone(),
+        parameters: parameters(path, &spec.parameters)?,
+        upkeep,
     })
 }
 

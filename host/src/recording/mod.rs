@@ -16,7 +16,7 @@ pub(crate) use self::taking::{Again, Taking};
 use configurator_core::desired::Content;
 use configurator_core::document::Document;
 use configurator_core::handler::{CallFault, CallLimits, HandlerInput, HandlerOutput};
-use configurator_core::request::{ObjectRef, Operation};
+use configurator_core::request::{ObjectRef, Operation, Request};
 use configurator_core::result::RequestResult;
 use configurator_core::time::Timestamp;
 use configurator_guest::digest::Digest;
@@ -66,6 +66,23 @@ pub struct RecordedCall {
     pub results: Vec<RequestResult>,
     /// Whether there are stand-ins.
     pub has_stand_ins: bool,
+}
+
+impl RecordedCall {
+    /// Finds the request that a result of this call answers. In a pipeline it may be a read, or a request of an earlier step.
+    fn request(&self, name: &str) -> Option<&Request> {
+        let output = self.result.as_ref().ok()?;
+        let planned = self
+            .input
+            .plan
+            .iter()
+            .flat_map(|plan| &plan.requests.resource_requests);
+        let own = output
+            .reads
+            .iter()
+            .chain(&output.requests.resource_requests);
+        own.chain(planned).find(|request| request.name == name)
+    }
 }
 
 /// What a handler has returned, as recordings have it: without the values of secrets that it has made.

@@ -75,11 +75,8 @@ impl Recording {
             }
         }
         for call in &self.calls {
-            let requests = call.result.as_ref().map(|output| &output.requests);
-            let requests = requests.map_or(&[][..], |requests| &requests.resource_requests);
-            for request in requests {
-                let mut results = call.results.iter();
-                if let Some(result) = results.find(|result| result.request_name == request.name) {
+            for result in &call.results {
+                if let Some(request) = call.request(&result.request_name) {
                     let of = request.of.as_ref().map(ToString::to_string);
                     let object = of.as_ref().or(self.objects.first());
                     world.learn(request, result, object.map_or("*", String::as_str));

@@ -5,6 +5,8 @@ use kube::core::Duration;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::PipelineStepSpec;
+
 /// Phases that each run passes, one after another. Nothing is persisted between runs.
 #[derive(KubeSchema, Serialize, Deserialize, Clone, Debug, PartialEq, Eq, Default)]
 #[serde(rename_all = "camelCase")]
@@ -32,6 +34,10 @@ pub struct ChainPhaseSpec {
     /// The handler of the phase. Defaults to the name of the phase.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub handler: Option<String>,
+    /// Handlers that edit one plan in turn, in place of `handler`. The host executes the plan after the last step.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 64))]
+    pub pipeline: Option<Vec<PipelineStepSpec>>,
 }
 
 /// Limits of a batch.

@@ -8,6 +8,8 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use super::PipelineStepSpec;
+
 /// A state machine. Each object is in one of its phases, and its progress is persisted, until it reaches a terminal phase.
 #[derive(KubeSchema, Serialize, Deserialize, Clone, Debug, PartialEq, Default)]
 #[serde(rename_all = "camelCase")]
@@ -90,6 +92,10 @@ pub struct PhaseSpec {
     /// The handler.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub handler: Option<String>,
+    /// Handlers that edit one plan in turn, in place of `handler`. The host executes the plan after the last step.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 64))]
+    pub pipeline: Option<Vec<PipelineStepSpec>>,
     /// Nodes that run one after another.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "nodes")]
@@ -101,7 +107,7 @@ pub struct PhaseSpec {
     /// The name of a flow in `spec.machine.flows`, or of a Flow resource.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub flow: Option<String>,
-    /// With a handler: its requests are never sent twice. If their outcome is unknown, a person decides.
+    /// With a handler or a pipeline: its requests are never sent twice. If their outcome is unknown, a person decides.
     #[serde(default, skip_serializing_if = "is_default")]
     pub once: bool,
     /// The next phase when the work is done. Without it the object stays in this phase.
@@ -126,6 +132,10 @@ pub struct PhaseSpec {
     /// Without it, changes by others are reported and not corrected. Needs `spec.sets`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub upkeep: Option<String>,
+    /// A pipeline in place of `upkeep`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 64))]
+    pub upkeep_pipeline: Option<Vec<PipelineStepSpec>>,
     /// A description for people.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub description: String,
@@ -144,7 +154,7 @@ pub struct PhaseSpec {
     pub timeout: Option<Duration>,
 }
 
-/// A node of a tree: a handler, a flow, or nodes in series or in parallel. Deeper nodes have the same fields.
+/// A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Deeper nodes have the same fields.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Default)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(transform = open)]
@@ -155,6 +165,10 @@ pub struct NodeSpec {
     /// The handler.
     #[serde(default, alias = "className", skip_serializing_if = "Option::is_none")]
     pub handler: Option<String>,
+    /// Handlers that edit one plan in turn, in place of `handler`. The host executes the plan after the last step.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 64))]
+    pub pipeline: Option<Vec<PipelineStepSpec>>,
     /// Nodes that run one after another.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "any_nodes")]
@@ -166,7 +180,7 @@ pub struct NodeSpec {
     /// The name of a flow in `spec.machine.flows`, or of a Flow resource.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub flow: Option<String>,
-    /// With a handler: its requests are never sent twice. If their outcome is unknown, a person decides.
+    /// With a handler or a pipeline: its requests are never sent twice. If their outcome is unknown, a person decides.
     #[serde(default, skip_serializing_if = "is_default")]
     pub once: bool,
     /// A description for people.
@@ -336,7 +350,7 @@ pub(super) fn any_object(_: &mut SchemaGenerator) -> Schema {
 }
 
 /// The API server prunes what it does not know; it does not want to be told.
-fn open(schema: &mut Schema) {
+pub(super) fn open(schema: &mut Schema) {
     schema.remove("additionalProperties");
 }
 

@@ -190,6 +190,7 @@ impl<'a> SetRun<'a> {
             generation: generation_of(member),
         };
         if hold.is_none()
+            && !request.is_partial
             && !request.needs_results
             && self.sets.is_complete(&member.uid, &completed)
         {
@@ -210,7 +211,11 @@ impl<'a> SetRun<'a> {
         if let Some(idle) = idle {
             self.sets.restore(*idle, &mut set, self.clock.now());
         }
-        if set.stored.termination_policy != termination {
+        // A skipped step of a pipeline may be the one that protects the set from deletion.
+        let keeps_policy = request.is_partial
+            && request.set.termination_policy.is_none()
+            && !set.stored.termination_policy.is_empty();
+        if !keeps_policy && set.stored.termination_policy != termination {
             set.stored.termination_policy = termination;
             // A deletion after a restart knows the policy from the inventory alone.
             if !set.members.is_empty() {
@@ -221,7 +226,8 @@ impl<'a> SetRun<'a> {
             return Err(unsupported("the set has no entries"));
         };
         let (checked, change) = (wanted.checked.clone(), change_of(wanted));
-        let pruning = match self.is_canary {
+        let keeps_members = self.is_canary || request.is_partial;
+        let pruning = match keeps_members {
             true => Pruning::Suspended,
             false => pruning_of(&object, &change, options),
         };
@@ -230,7 +236,7 @@ impl<'a> SetRun<'a> {
         set.completed = None;
         let rest = self.turn(&mut set, &inbox, goal, hold).await?;
         let lacks_kind = set.lacks_kind();
-        if let Rest::Complete = rest {
+        if let (Rest::Complete, false) = (&rest, request.is_partial) {
             self.keep_pre_terminate(&mut set, &request.set.pre_terminate)
                 .await?;
         }
@@ -238,8 +244,8 @@ impl<'a> SetRun<'a> {
             (Rest::Complete, true) => self.results(&set).await?,
             _ => Vec::new(),
         };
-        // A canary leaves members that have no entry, which go once it is promoted.
-        if let (Rest::Complete, None, false) = (&rest, hold, self.is_canary) {
+        // Members without an entry may be left, which a later run must prune.
+        if let (Rest::Complete, None, false) = (&rest, hold, keeps_members) {
             set.completed = Some(completed);
         }
         Ok(match self.put(set, &inbox, rest) {

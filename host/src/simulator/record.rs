@@ -164,6 +164,9 @@ impl RunObserver for Arc<Recorder> {
             view.insert("entry".into(), context.entry.into());
             view.insert("cause".into(), view::cause(&context.cause));
         }
+        if let Some(step) = run.pipeline_step() {
+            view.insert("step".into(), step.name.as_str().into());
+        }
         view.insert("attempt".into(), context.attempt.into());
         match result {
             Ok(output) => {
@@ -179,6 +182,7 @@ impl RunObserver for Arc<Recorder> {
                         .collect();
                     view.insert("passes".into(), args.into());
                 }
+                view::pipeline_edits(output, &mut view);
                 view::said(output, &mut view);
                 let statuses: Vec<Value> = output
                     .statuses

@@ -63,6 +63,13 @@ pub(super) fn said(output: &HandlerOutput, view: &mut Map<String, Value>) {
     }
 }
 
+/// Adds the reads and removals of a pipeline's step.
+pub(super) fn pipeline_edits(output: &HandlerOutput, view: &mut Map<String, Value>) {
+    let reads: Vec<Value> = output.reads.iter().map(request).collect();
+    unless_default(view, "reads", &reads);
+    unless_default(view, "removeFromPlan", &output.remove_from_plan);
+}
+
 /// The requests of an output: the strategy where it is not the default, then each request.
 pub(super) fn requests(requests: &Requests) -> Vec<Value> {
     let mut lines = Vec::new();

@@ -43,7 +43,7 @@ pub enum Pruning {
     },
     /// Everything: a person confirmed it.
     Confirmed,
-    /// Nothing, and nothing is recreated: a module under canary decided. A set is ready although members are left that have no entry.
+    /// Nothing, and nothing is recreated: the set comes from a canary, or from a pipeline that stopped early. A set is ready although members are left that have no entry.
     Suspended,
 }
 
@@ -498,7 +498,7 @@ fn rejected(
     {
         return Some(match input.pruning {
             Pruning::Suspended => Step::Waiting(format!(
-                "{} is recreated when the canary is promoted",
+                "{} is recreated when the canary is promoted or the pipeline completes",
                 entry.key
             )),
             Pruning::UpTo { .. } | Pruning::Confirmed => Step::Replace {

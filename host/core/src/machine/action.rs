@@ -6,6 +6,7 @@ use super::phase::Phase;
 use super::tree::RecoverFrom;
 use crate::document::Document;
 use crate::handler::{Cause, HandlerState};
+use crate::pipeline::HandlerRef;
 use crate::time::Timestamp;
 
 /// What is to be done, in this order.
@@ -42,8 +43,8 @@ pub struct Entry {
     pub path: String,
     /// How often any phase had begun from its first step when this one did: tells turns of the same leaf apart.
     pub visit: u64,
-    /// The handler's name.
-    pub handler: String,
+    /// The handler or the pipeline.
+    pub handler: HandlerRef,
     /// Counts from 1.
     pub entry: u32,
     /// Counts from 1 within an entry.
@@ -78,13 +79,23 @@ pub enum Role {
 impl Entry {
     /// The entry of a handler that belongs to a phase without work. It knows nothing of earlier ones.
     #[must_use]
-    pub fn of_phase(role: Role, token: u64, phase: &Phase, visit: u64, handler: &str) -> Self {
+    pub fn of_phase(
+        role: Role,
+        token: u64,
+        phase: &Phase,
+        visit: u64,
+        handler: HandlerRef,
+    ) -> Self {
+        let name = match &handler {
+            HandlerRef::Named(name) => name,
+            HandlerRef::Pipeline(_) => "pipeline",
+        };
         Self {
             token,
             role,
-            path: [&phase.name, "/", handler].concat(),
+            path: [&phase.name, "/", name].concat(),
             visit,
-            handler: handler.to_owned(),
+            handler,
             entry: 1,
             attempt: 1,
             cause: Cause::Entered,

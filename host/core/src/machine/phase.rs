@@ -7,6 +7,7 @@ use std::time::Duration;
 use super::state::NodeState;
 use super::tree::{Node, NodeKind};
 use crate::document::Document;
+use crate::pipeline::HandlerRef;
 
 /// A checked declaration: the phases that it names exist.
 ///
@@ -38,7 +39,7 @@ pub struct Phase {
     /// The parameters of checks and of the upkeep, laid over those of the Configurator. A tree has its own.
     pub parameters: Option<Document>,
     /// The handler that returns the object's set while nothing is done in the phase. `None`: what others do to members is only told.
-    pub upkeep: Option<String>,
+    pub upkeep: Option<HandlerRef>,
 }
 
 /// What happens in a phase.
@@ -173,10 +174,8 @@ impl Machine {
         let mut handlers = Vec::new();
         for phase in &self.phases {
             if let Some(upkeep) = &phase.upkeep {
-                handlers.push((
-                    format!("the upkeep of phase {:?}", phase.name),
-                    upkeep.as_str(),
-                ));
+                let place = format!("the upkeep of phase {:?}", phase.name);
+                handlers.extend(upkeep.names().map(|name| (place.clone(), name)));
             }
             match &phase.kind {
                 PhaseKind::Active { tree, .. } => {
@@ -225,7 +224,11 @@ impl Machine {
 
 fn leaves<'m>(node: &'m Node, path: &str, handlers: &mut Vec<(String, &'m str)>) {
     if let NodeKind::Leaf { handler, .. } = &node.kind {
-        handlers.push((format!("the node {path:?}"), handler));
+        handlers.extend(
+            handler
+                .names()
+                .map(|name| (format!("the node {path:?}"), name)),
+        );
     }
     for child in node.children() {
         leaves(child, &[path, "/", &child.name].concat(), handlers);

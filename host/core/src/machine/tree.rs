@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::digest::digest_of;
 use crate::document::{Document, DocumentError};
 use crate::handler::View;
+use crate::pipeline::HandlerRef;
 
 /// A node of the tree. Siblings have different names, none of which is empty or has a `/` in it.
 ///
@@ -35,10 +36,10 @@ pub struct Node {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum NodeKind {
-    /// One handler.
+    /// One handler, or one pipeline.
     Leaf {
-        /// Its name in the module.
-        handler: String,
+        /// The handler or the pipeline.
+        handler: HandlerRef,
         /// Whether its requests are never sent a second time.
         once: bool,
     },
@@ -146,7 +147,7 @@ impl Node {
         Self::new(
             handler.clone(),
             NodeKind::Leaf {
-                handler,
+                handler: HandlerRef::Named(handler),
                 once: false,
             },
         )

@@ -169,8 +169,8 @@ impl<R> Queue<R> {
                         is_looping: false,
                     });
                 }
-                if let Some(resync) = live.resync {
-                    self.timers.remove(&resync);
+                for timer in live.resync.iter().chain(&live.requeue) {
+                    self.timers.remove(timer);
                 }
             }
             self.settle(&key, false);
@@ -233,6 +233,7 @@ impl<R> Queue<R> {
                     awaited: None,
                     guard: LoopGuard::default(),
                     resync: None,
+                    requeue: None,
                     occasion: observed.appeared,
                     deletion_done: false,
                     renews: false,
@@ -257,8 +258,8 @@ impl<R> Queue<R> {
         if std::mem::take(&mut slot.is_given_up) {
             self.actions.push(Action::Recover { key: key.clone() });
         }
-        if let Some(resync) = live.resync {
-            self.timers.remove(&resync);
+        for timer in live.resync.iter().chain(&live.requeue) {
+            self.timers.remove(timer);
         }
         let was_running = matches!(slot.work, Work::Running(_));
         if !was_running {

@@ -28,6 +28,9 @@ impl<R> Queue<R> {
             return self.finish_call(now);
         };
         self.note_writes(&outcome, now);
+        for member in &outcome.members {
+            self.schedule_requeue(member, outcome.requeue_at);
+        }
         let RunOutcome {
             end,
             run,

@@ -52,6 +52,8 @@ pub(super) struct Live {
     pub(super) awaits_canary_run: bool,
     pub(super) guard: LoopGuard,
     pub(super) resync: Option<TimerKey>,
+    /// The requeue that its last run asked for.
+    pub(super) requeue: Option<TimerKey>,
     /// See [`Member::occasion`](crate::run::Member::occasion).
     pub(super) occasion: Option<Timestamp>,
     pub(super) deletion_done: bool,

@@ -13,6 +13,7 @@ use crate::run::{Departed, Finish, LONGEST_WAIT, Pause, RunEnd, RunOutcome};
 
 mod pace;
 mod renewal;
+mod requeue;
 
 /// A queue, its clock, and the runs that it has under way.
 struct Bench {

@@ -15,6 +15,7 @@ pub(super) type TimerKey = (Timestamp, u64);
 pub(super) enum Timer {
     Delay(ObjectRef),
     Resync(ObjectRef),
+    Requeue(ObjectRef),
     OwnWrite(ObjectRef),
     Overdue(ObjectRef),
     Paused(Ticket),
@@ -75,6 +76,7 @@ impl<R> Queue<R> {
                     }
                 }
             }
+            Timer::Requeue(key) => self.requeue(&key, now),
             Timer::OwnWrite(key) => {
                 if let Some(live) = self.live_mut(&key) {
                     live.awaited = None;

@@ -12,12 +12,13 @@ use crate::plan::{EntryId, InvalidRequest, Kept, Plan, PlanRules, PlannedAction,
 use crate::request::{KubernetesRequest, ObjectKey, Operation, Request, Requests};
 
 impl Run {
-    pub(super) fn plan_rules<'a>(&'a self, namespace: &'a str) -> PlanRules<'a> {
+    pub(super) fn plan_rules(&self) -> PlanRules<'_> {
+        let first = self.members.first();
         PlanRules {
             configurator: &self.configurator.key,
             capabilities: &self.configurator.capabilities,
             ceiling: &self.ceiling,
-            namespace,
+            namespace: first.map_or("", |member| &member.key.namespace),
             entry: self.entry_id(),
         }
     }
@@ -35,7 +36,7 @@ impl Run {
         };
         let rules = PlanRules {
             entry,
-            ..self.plan_rules(first.map_or("", |member| &member.key.namespace))
+            ..self.plan_rules()
         };
         let requests = Requests {
             resource_requests: requests,
@@ -47,8 +48,7 @@ impl Run {
     /// Returns the step with another operation, authorized like any other.
     #[must_use]
     pub fn with_operation(&self, step: &PlannedStep, operation: Operation) -> PlannedStep {
-        let first = self.members.first();
-        let rules = self.plan_rules(first.map_or("", |member| &member.key.namespace));
+        let rules = self.plan_rules();
         let request = Request {
             operation,
             ..step.request.clone()

@@ -114,7 +114,11 @@ impl Run {
                 retry_after: error.retry_after,
             });
         }
-        let message = format!("phase {:?}: {fault}", self.phase());
+        let message = match self.pipeline {
+            // `react` names the step.
+            Some(_) => fault.to_string(),
+            None => format!("phase {:?}: {fault}", self.phase()),
+        };
         let is_of_module = !matches!(fault, CallFault::Host { .. });
         let fault = Fault::new(FaultKind::ResourceGeneric, message).with_retry_after(retry_after);
         self.react(Failure {
@@ -123,7 +127,11 @@ impl Run {
         })
     }
 
-    pub(super) fn react(&mut self, failure: Failure) -> Step {
+    pub(super) fn react(&mut self, mut failure: Failure) -> Step {
+        if let Some(step) = self.pipeline_step() {
+            failure.fault.message = format!("step {:?}: {}", step.name, failure.fault.message);
+        }
+        self.pipeline = None;
         let is_parked = failure.reaction == Reaction::Park;
         if let Some(leaf) = &mut self.leaf
             && (leaf.is_sent || !is_parked)

@@ -12,7 +12,15 @@ use crate::document::Document;
 use crate::handler::{Cause, Context, HandlerInput, ResourceObject, WatchedObject};
 
 impl Run {
-    pub(super) fn enter(&self) -> Step {
+    /// Starts the current phase from its beginning.
+    pub(super) fn enter(&mut self) -> Step {
+        let is_pipeline = self.position < self.phases().len() && !self.steps().is_empty();
+        self.pipeline = is_pipeline.then(Box::default);
+        self.call()
+    }
+
+    /// Returns the next call. After the last phase, returns the step that ends the run.
+    pub(super) fn call(&self) -> Step {
         if self.members.is_empty() {
             return Step::Finish(Finish::Succeeded);
         }
@@ -41,7 +49,7 @@ impl Run {
             None => self.context(phase),
         };
         let entry = self.leaf.as_ref().map(|leaf| &leaf.entry);
-        let input = HandlerInput {
+        let mut input = HandlerInput {
             resource_object,
             request_results: self.results.clone(),
             pass_through_args: self.args.clone(),
@@ -50,8 +58,11 @@ impl Run {
             plan: None,
             context,
         };
+        self.adapt_to_step(&mut input);
+        let step = self.pipeline_step().map(|step| step.handler.as_str());
+        let handler = step.or(phase.handler.names().next()).unwrap_or_default();
         Step::Call(Box::new(Call {
-            handler: phase.handler.clone(),
+            handler: handler.to_owned(),
             input: Arc::new(input),
         }))
     }
@@ -93,7 +104,7 @@ impl Run {
 }
 
 /// Parameters, with those of others laid over them: of two with the same name, the last counts.
-fn overlaid(parameters: &Document, over: &[Document]) -> Document {
+pub(super) fn overlaid(parameters: &Document, over: &[Document]) -> Document {
     if over.is_empty() {
         return parameters.clone();
     }

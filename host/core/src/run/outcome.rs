@@ -144,6 +144,8 @@ pub struct RunOutcome<R> {
     pub has_written: bool,
     /// Whether a `bootstrapDep` request of it has not succeeded.
     pub holds_readiness: bool,
+    /// The time at which a pipeline wants the objects to run again.
+    pub requeue_at: Option<Timestamp>,
 }
 
 impl<R> RunOutcome<R> {
@@ -158,6 +160,7 @@ impl<R> RunOutcome<R> {
             own_writes: Vec::new(),
             has_written: false,
             holds_readiness: false,
+            requeue_at: None,
         }
     }
 
@@ -171,6 +174,7 @@ impl<R> RunOutcome<R> {
             own_writes: self.own_writes,
             has_written: self.has_written,
             holds_readiness: self.holds_readiness,
+            requeue_at: self.requeue_at,
         }
     }
 }

@@ -26,6 +26,7 @@ mod failure;
 mod graph;
 mod laws;
 mod leaf;
+mod pipeline;
 mod sets;
 
 /// The sinks of a test: a request fails with the faults that are scripted for its name, one after another, and then

@@ -306,7 +306,10 @@ pub(super) fn check_handlers(
         .phases
         .iter()
         .chain(&configurator.deletion.phases);
-    let phases = phases.map(|phase| (format!("phase {:?}", phase.name), phase.handler.as_str()));
+    let phases = phases.flat_map(|phase| {
+        let names = phase.handler.names();
+        names.map(|name| (format!("phase {:?}", phase.name), name))
+    });
     let machine = configurator.machine.as_ref();
     let nodes = machine.into_iter().flat_map(|mode| mode.machine.handlers());
     for (place, handler) in phases.chain(nodes) {

@@ -9,6 +9,7 @@ use configurator_core::machine::phase::{PhaseKind, When};
 use configurator_core::machine::state::{NodeError, State};
 use configurator_core::machine::tree::{Node, NodeKind};
 use configurator_core::module::RunModule;
+use configurator_core::pipeline::HandlerRef;
 use configurator_core::run::{Member, Pause, Run, RunEnd, RunOutcome, RunStart, Step};
 use futures::FutureExt as _;
 use futures::future::abortable;
@@ -78,11 +79,11 @@ impl MachineRun {
     pub(super) fn enter(&mut self, mut entry: Entry, module: RunModule) -> Result<(), TurnEnd> {
         let start = self.leaf_start(module)?;
         let module = self.context.rollout.chosen(&start.module);
-        if module.description().handler(&entry.handler).is_none() {
+        let is_missing = |name: &&str| module.description().handler(name).is_none();
+        if let Some(name) = entry.handler.names().find(is_missing) {
             // Its tree was declared for another module.
             let message = format!(
-                "the module does not have the handler {:?} any more; it has: {}",
-                entry.handler,
+                "the module does not have the handler {name:?} any more; it has: {}",
                 module.handler_names()
             );
             self.not_entered(&entry, message, true);
@@ -141,7 +142,8 @@ impl MachineRun {
             }
             Some(When::Handler(handler)) => {
                 let visit = self.standing.state.visit;
-                let entry = Entry::of_phase(Role::Check, token, phase, visit, handler);
+                let entry =
+                    Entry::of_phase(Role::Check, token, phase, visit, handler.as_str().into());
                 let start = self.leaf_start(self.context.rollout.choose(&self.start.members))?;
                 let now = self.context.clock.now();
                 let (run, step) = Run::enter_leaf(start, &phase.name, entry, Vec::new(), now);
@@ -204,7 +206,7 @@ impl MachineRun {
             return None;
         }
         let (end, results) = run.take_end()?;
-        let key = self.results_key(run.phase(), run.handler());
+        let key = self.results_key(run.phase(), run.handler()?);
         self.standing.results.insert(key, results);
         Some(Event::Ended { token, end })
     }
@@ -298,8 +300,8 @@ impl MachineRun {
     }
 
     /// Under which key the results of this handler are kept, which is that of the leaf or a remedy in its place.
-    pub(super) fn results_key(&self, path: &str, handler: &str) -> String {
-        match self.handler_of(path) == handler {
+    pub(super) fn results_key(&self, path: &str, handler: &HandlerRef) -> String {
+        match self.handler_of(path) == Some(handler) {
             true => path.to_owned(),
             false => [path, REMEDY].concat(),
         }
@@ -311,11 +313,11 @@ impl MachineRun {
         self.machine.tree_of(phase, root)
     }
 
-    pub(super) fn handler_of(&self, path: &str) -> &str {
+    pub(super) fn handler_of(&self, path: &str) -> Option<&HandlerRef> {
         let tree = self.tree(&self.standing.state.phase);
         match tree.and_then(|tree| tree.at(path)).map(|node| &node.kind) {
-            Some(NodeKind::Leaf { handler, .. }) => handler,
-            _ => "",
+            Some(NodeKind::Leaf { handler, .. }) => Some(handler),
+            _ => None,
         }
     }
 

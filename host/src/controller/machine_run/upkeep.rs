@@ -40,7 +40,7 @@ impl MachineRun {
         match &phase.upkeep {
             Some(handler) => {
                 let visit = self.standing.state.visit;
-                let entry = Entry::of_phase(Role::Upkeep, UPKEEP, phase, visit, handler);
+                let entry = Entry::of_phase(Role::Upkeep, UPKEEP, phase, visit, handler.clone());
                 let now = context.clock.now();
                 let (run, step) = Run::enter_leaf(start, &phase.name, entry, Vec::new(), now);
                 self.drive(run, step, LeafEnd::Upkeep);

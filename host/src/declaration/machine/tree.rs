@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use configurator_core::document::Document;
 use configurator_core::handler::View;
 use configurator_core::machine::tree::{
     Flow, Node, NodeKind, NodeRetry, RecoverFrom, WhenUnfinished,
@@ -11,6 +10,7 @@ use configurator_core::machine::tree::{
 use serde_json::Value;
 
 use super::{Flows, more_than_nothing};
+use crate::declaration::handler::{handler_ref, parameters};
 use crate::declaration::{DeclarationError, span, wrong};
 use crate::resource::machine::{
     FlowSpec, NodeRetrySpec, NodeSpec, RecoverFromSpec, ViewSpec, WhenUnfinishedSpec,
@@ -72,6 +72,7 @@ impl<'a> Trees<'a> {
         }
         let own = [
             ("handler", spec.handler.is_some()),
+            ("pipeline", spec.pipeline.is_some()),
             ("serial", spec.serial.is_some()),
             ("parallel", spec.parallel.is_some()),
             ("flow", spec.flow.is_some()),
@@ -84,27 +85,32 @@ impl<'a> Trees<'a> {
         match own.as_slice() {
             [_] => {}
             [] => {
-                let message = "no handler: say handler, serial, parallel or flow";
+                let message = "no handler: set handler, pipeline, serial, parallel or flow";
                 return Err(wrong(path, message));
             }
             [_, second, ..] => {
                 let message = format!(
-                    "a node is one of handler, serial, parallel and flow; this is {}",
+                    "a node is one of handler, pipeline, serial, parallel and flow; this is {}",
                     own.join(" and ")
                 );
                 return Err(wrong(&format!("{path}.{second}"), &message));
             }
         }
-        if spec.once && spec.handler.is_none() {
+        let handler = handler_ref(
+            &format!("{path}.pipeline"),
+            spec.handler.as_deref(),
+            spec.pipeline.as_deref(),
+        )?;
+        if spec.once && handler.is_none() {
             let message = "is for a handler: say it where the requests are made";
             return Err(wrong(&format!("{path}.once"), message));
         }
-        let kind = if let Some(handler) = &spec.handler {
-            if handler.is_empty() {
+        let kind = if let Some(handler) = handler {
+            if spec.handler.as_deref() == Some("") {
                 return Err(wrong(&format!("{path}.handler"), "must not be empty"));
             }
             NodeKind::Leaf {
-                handler: handler.clone(),
+                handler,
                 once: spec.once,
             }
         } else if let Some(flow) = &spec.flow {
@@ -257,7 +263,14 @@ impl NodeSpec {
 fn step(step: &Value) -> Value {
     let mut step = step.clone();
     if let Value::Object(fields) = &mut step {
-        const WORK: [&str; 5] = ["handler", "className", "serial", "parallel", "flow"];
+        const WORK: [&str; 6] = [
+            "handler",
+            "className",
+            "pipeline",
+            "serial",
+            "parallel",
+            "flow",
+        ];
         if !WORK.iter().any(|name| fields.contains_key(*name))
             && let Some(name) = fields.get("stepName").cloned()
         {
@@ -281,16 +294,4 @@ fn retry(path: &str, spec: &NodeRetrySpec) -> Result<NodeRetry, DeclarationError
         threshold: spec.threshold,
         delay: delay.transpose()?,
     })
-}
-
-/// Checks the parameters of a node, or of a phase. `None`: there are none.
-pub(super) fn parameters(
-    path: &str,
-    spec: &BTreeMap<String, Value>,
-) -> Result<Option<Document>, DeclarationError> {
-    let parameters = Value::Object(spec.clone().into_iter().collect());
-    (!spec.is_empty())
-        .then(|| Document::of(&parameters))
-        .transpose()
-        .map_err(|error| wrong(&format!("{path}.parameters"), &error.to_string()))
 }

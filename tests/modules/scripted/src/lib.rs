@@ -34,6 +34,10 @@ struct Script {
     #[serde(rename = "ifNamed")]
     _if_named: IgnoredAny,
     requests: Vec<ScriptedRequest>,
+    /// In a pipeline: requests that only read.
+    reads: Vec<ScriptedRequest>,
+    remove_from_plan: Vec<String>,
+    stop: bool,
     serial: bool,
     graph: bool,
     status: Option<Value>,
@@ -280,6 +284,13 @@ fn play(script: &Value, input: &Input) -> Result<Output, HandlerError> {
     }
     for request in std::mem::take(&mut script.requests) {
         output.push(made(request, input)?);
+    }
+    for read in std::mem::take(&mut script.reads) {
+        output = output.read(made(read, input)?);
+    }
+    output.remove_from_plan = std::mem::take(&mut script.remove_from_plan);
+    if script.stop {
+        output = output.stop();
     }
     turned(output, script, input)
 }

@@ -596,7 +596,7 @@ fn an_immutable_field_is_changed_by_recreation_only_if_the_entry_says_so() {
         expect![[r#"
             progressing
               job: failed: the server says no
-              batch: waiting: ConfigMap shop/batch is recreated when the canary is promoted
+              batch: waiting: ConfigMap shop/batch is recreated when the canary is promoted or the pipeline completes
         "#]],
     );
     server.pruning = Pruning::Confirmed;

@@ -7,6 +7,7 @@ use crate::machine::action::{Action, Entry, Notice, Role};
 use crate::machine::phase::Remedy;
 use crate::machine::state::{NodeError, NodeState, Turn};
 use crate::machine::tree::{Node, NodeKind, NodeRetry};
+use crate::pipeline::HandlerRef;
 use crate::time::Timestamp;
 
 /// Where a node is.
@@ -220,7 +221,7 @@ impl<'m> Engine<'m> {
     fn enter_leaf(
         &mut self,
         node: &Node,
-        handler: &str,
+        handler: &HandlerRef,
         once: bool,
         state: &mut NodeState,
         place: &Place,
@@ -266,7 +267,7 @@ impl<'m> Engine<'m> {
             role: Role::Node,
             path: below.path,
             visit: below.visit,
-            handler: remedy.unwrap_or(handler).to_owned(),
+            handler: remedy.map_or_else(|| handler.clone(), HandlerRef::from),
             entry: number,
             attempt: state.leaf.failures.saturating_add(1),
             cause,

@@ -400,9 +400,9 @@ fn an_error_code_calls_a_person_or_a_remedy() {
     let mut play = Play::begun(machine());
     play.take_log();
     play.end("Work", with_code("QUOTA"));
-    assert_eq!(play.running["Work"].handler, "raise-quota");
+    assert_eq!(play.running["Work"].handler, "raise-quota".into());
     play.done("Work");
-    assert_eq!(play.running["Work"].handler, "");
+    assert_eq!(play.running["Work"].handler, "".into());
     check(
         &mut play,
         expect![[r#"

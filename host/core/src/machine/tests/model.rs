@@ -858,11 +858,11 @@ impl Bytes<'_> {
     fn node(&mut self, name: String, depth: u8) -> Node {
         let kind = match self.next(if depth == 0 { 3 } else { 9 }) {
             0 | 1 => NodeKind::Leaf {
-                handler: name.clone(),
+                handler: name.as_str().into(),
                 once: false,
             },
             2 => NodeKind::Leaf {
-                handler: name.clone(),
+                handler: name.as_str().into(),
                 once: true,
             },
             kind => {
@@ -1177,7 +1177,7 @@ impl Both {
             }
         }
         for (path, entry) in &self.play.running {
-            if entry.handler == "fix" {
+            if entry.handler == "fix".into() {
                 engine += &format!("{path} is being remedied\n");
             }
         }

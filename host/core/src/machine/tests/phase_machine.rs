@@ -124,10 +124,12 @@ fn a_serial_composite_succeeds() {
 #[test]
 fn a_serial_composite_fails_when_one_of_its_components_does() {
     let machine = resource(Some(prechecks()), Some(migrations()));
-    let play = reconcile(machine, |entry| match entry.handler.as_str() {
-        // An error that is none of the network is fatal there.
-        "存储迁移" => failed("failed to migrate storage", true),
-        _ => said(Outcome::Done),
+    let play = reconcile(machine, |entry| {
+        match entry.handler.names().next().unwrap() {
+            // An error that is none of the network is fatal there.
+            "存储迁移" => failed("failed to migrate storage", true),
+            _ => said(Outcome::Done),
+        }
     });
     assert!(play.node(MIGRATE).failed);
     assert!(!play.node("资源迁移/实例迁移").failed);
@@ -148,11 +150,11 @@ fn a_handler_is_told_of_its_last_state() {
     let migrate = serial(MIGRATE, children.into_iter().map(leaf).collect());
     let mut entered = Vec::new();
     let play = reconcile(resource(Some(prechecks()), Some(migrate)), |entry| {
-        if children.contains(&entry.handler.as_str()) {
-            entered.push(entry.handler.clone());
+        if children.contains(&entry.handler.names().next().unwrap()) {
+            entered.extend(entry.handler.names().map(str::to_owned));
         }
         let last = entry.last.clone().unwrap_or_default();
-        match entry.handler.as_str() {
+        match entry.handler.names().next().unwrap() {
             "容器迁移" => {
                 assert!(!last.done);
                 said(Outcome::Done)

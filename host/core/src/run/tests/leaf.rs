@@ -5,7 +5,7 @@ use crate::handler::HandlerState;
 use crate::machine::action::Entry;
 use crate::machine::event::End;
 
-fn entry() -> Entry {
+pub(super) fn entry() -> Entry {
     Entry {
         token: 7,
         role: Role::Node,

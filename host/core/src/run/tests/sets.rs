@@ -4,7 +4,7 @@ use super::*;
 use crate::configurator::SetOptions;
 use crate::desired::{Content, DesiredEntry};
 
-fn with_sets() -> Configurator {
+pub(super) fn with_sets() -> Configurator {
     Configurator {
         sets: Some(Box::new(SetOptions {
             poll_interval: Duration::from_mins(1),
@@ -20,7 +20,7 @@ fn with_sets() -> Configurator {
     }
 }
 
-fn set_of(name: &str) -> Option<DesiredSet> {
+pub(super) fn set_of(name: &str) -> Option<DesiredSet> {
     let object =
         document(r#"{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}}"#);
     Some(DesiredSet {

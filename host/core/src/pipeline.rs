@@ -1,0 +1,80 @@
+//! Pipelines: handlers that edit one plan in turn, before the host executes it. `docs/protocol.md` §22 has the rules.
+
+pub(crate) mod draft;
+
+use std::time::Duration;
+
+use serde::de::Error as _;
+use serde::{Deserialize, Deserializer, Serialize};
+use serde_json::Value;
+
+use crate::document::Document;
+
+/// The most steps of a pipeline.
+pub const MAX_STEPS: usize = 64;
+
+/// The most calls of one step that may return `reads`.
+pub const MAX_READ_ROUNDS: u32 = 16;
+
+/// The shortest delay of a requeue in a chain. It keeps a pipeline from running in a hot loop.
+pub const MIN_REQUEUE: Duration = Duration::from_secs(1);
+
+/// The handler of a phase or a leaf, or the pipeline that takes its place.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(untagged)]
+pub enum HandlerRef {
+    /// The name of one handler of the module.
+    Named(String),
+    /// From 1 to [`MAX_STEPS`] steps with distinct names, in the order of their calls.
+    Pipeline(Vec<PipelineStep>),
+}
+
+/// One handler of a pipeline.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct PipelineStep {
+    /// The last segment of `context.node`.
+    pub name: String,
+    /// The name of the handler in the module.
+    pub handler: String,
+    /// Overrides the parameters of the phase or the leaf.
+    #[serde(deserialize_with = "buffered_document")]
+    pub parameters: Option<Document>,
+}
+
+impl HandlerRef {
+    /// Returns the names of the handlers that the module must have, in the order of their calls.
+    pub fn names(&self) -> impl Iterator<Item = &str> {
+        let named = match self {
+            Self::Named(name) => Some(name.as_str()),
+            Self::Pipeline(_) => None,
+        };
+        let steps = self.steps().iter().map(|step| step.handler.as_str());
+        named.into_iter().chain(steps)
+    }
+
+    /// Returns the steps of the pipeline. A single handler has no steps.
+    #[must_use]
+    pub fn steps(&self) -> &[PipelineStep] {
+        match self {
+            Self::Named(_) => &[],
+            Self::Pipeline(steps) => steps,
+        }
+    }
+}
+
+impl From<&str> for HandlerRef {
+    fn from(name: &str) -> Self {
+        Self::Named(name.to_owned())
+    }
+}
+
+/// Reads a document through a [`Value`]. An untagged enum buffers its input, so the raw text is unavailable.
+fn buffered_document<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Document>, D::Error> {
+    let value = Option::<Value>::deserialize(from)?;
+    value
+        .as_ref()
+        .map(Document::of)
+        .transpose()
+        .map_err(D::Error::custom)
+}

@@ -1,0 +1,206 @@
+//! Merges the outputs of a pipeline's steps into one output.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use crate::desired::{DesiredSet, PipelinePlan};
+use crate::document::Document;
+use crate::handler::{Event, HandlerOutput, Outcome, StatusUpdate, Wake};
+use crate::request::{ObjectRef, Requests};
+use crate::text::quoted;
+
+/// The merged output of the steps that have been called so far.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Draft {
+    output: HandlerOutput,
+}
+
+impl Draft {
+    /// Returns the plan for the next call.
+    pub(crate) fn plan(&self) -> PipelinePlan {
+        PipelinePlan {
+            requests: self.output.requests.clone(),
+            desired: self.output.desired.clone(),
+        }
+    }
+
+    /// Adds the arguments that the steps have passed to `args`. They replace those of the same name.
+    pub(crate) fn pass_to(&self, args: &mut Vec<(String, Document)>) {
+        upsert(args, self.output.pass_through_args.clone(), |arg| &arg.0);
+    }
+
+    /// Returns the bytes of all statuses and Events. They are in no input, so the limit of inputs does not bound them.
+    pub(crate) fn size_of_effects(&self) -> u64 {
+        let of = |of: &Option<ObjectRef>| {
+            of.as_ref()
+                .map_or(0, |of| of.namespace.len() + of.name.len())
+        };
+        let status =
+            |update: &StatusUpdate| size_of_val(update) + of(&update.of) + update.status.size();
+        let event = |event: &Event| {
+            size_of_val(event) + of(&event.of) + event.reason.len() + event.message.len()
+        };
+        let statuses = self.output.statuses.iter().map(status);
+        statuses
+            .chain(self.output.events.iter().map(event))
+            .sum::<usize>() as u64
+    }
+
+    /// Merges the output of a call, except for its reads.
+    ///
+    /// # Errors
+    /// When the output uses a name twice, or removes a name that the plan lacks.
+    pub(crate) fn merge(&mut self, edit: HandlerOutput) -> Result<(), String> {
+        check_distinct("requests or entries", names(&edit))?;
+        let args = edit.pass_through_args.iter();
+        check_distinct("pass-through arguments", args.map(|(name, _)| name))?;
+        self.remove(&edit)?;
+        let HandlerOutput {
+            requests,
+            pass_through_args,
+            outcome,
+            next,
+            statuses,
+            data,
+            events,
+            progress,
+            output,
+            details,
+            desired,
+            remove_from_plan: _,
+            reads: _,
+        } = edit;
+        let merged = &mut self.output;
+        merge_requests(&mut merged.requests, requests);
+        if let Some(set) = desired {
+            merge_set(merged.desired.get_or_insert_default(), set);
+        }
+        upsert(&mut merged.pass_through_args, pass_through_args, |arg| {
+            &arg.0
+        });
+        merged.outcome = merge_outcomes(std::mem::take(&mut merged.outcome), outcome);
+        merged.statuses.extend(statuses);
+        merged.events.extend(events);
+        replace_if_given(&mut merged.next, next);
+        replace_if_given(&mut merged.data, data);
+        replace_if_given(&mut merged.progress, progress);
+        replace_if_given(&mut merged.output, output);
+        replace_if_given(&mut merged.details, details);
+        Ok(())
+    }
+
+    /// Returns the output of the pipeline. Its outcome is `done`, `again` or `wait`.
+    pub(crate) fn into_output(self) -> HandlerOutput {
+        self.output
+    }
+
+    /// Removes the names in `remove-from-plan`. Also removes a request that an entry replaces, and an entry that a request replaces.
+    fn remove(&mut self, edit: &HandlerOutput) -> Result<(), String> {
+        let planned: BTreeSet<&String> = names(&self.output).collect();
+        let removed = edit.remove_from_plan.iter();
+        if let Some(name) = removed.clone().find(|name| !planned.contains(name)) {
+            return Err(format!(
+                "`remove-from-plan` names {}, but the plan has no such request or entry",
+                quoted(name)
+            ));
+        }
+        let gone: BTreeSet<&String> = removed.clone().chain(entry_names(edit)).collect();
+        let requests = &mut self.output.requests.resource_requests;
+        requests.retain(|request| !gone.contains(&request.name));
+        if let Some(set) = &mut self.output.desired {
+            let gone: BTreeSet<&String> = removed.chain(request_names(edit)).collect();
+            set.entries.retain(|entry| !gone.contains(&entry.name));
+        }
+        Ok(())
+    }
+}
+
+fn merge_requests(merged: &mut Requests, edit: Requests) {
+    replace_if_given(&mut merged.execute_strategy, edit.execute_strategy);
+    replace_if_given(&mut merged.batch_error_strategy, edit.batch_error_strategy);
+    upsert(
+        &mut merged.resource_requests,
+        edit.resource_requests,
+        |request| &request.name,
+    );
+}
+
+fn merge_set(merged: &mut DesiredSet, edit: DesiredSet) {
+    upsert(&mut merged.entries, edit.entries, |entry| &entry.name);
+    replace_if_given(&mut merged.allow_empty, edit.allow_empty);
+    replace_if_given(&mut merged.termination_policy, edit.termination_policy);
+    replace_if_given(&mut merged.pre_terminate, edit.pre_terminate);
+    if let Some(orders) = edit.orders {
+        let merged = merged.orders.get_or_insert_default();
+        replace_if_given(&mut merged.provision, orders.provision);
+        replace_if_given(&mut merged.update, orders.update);
+        replace_if_given(&mut merged.terminate, orders.terminate);
+    }
+}
+
+/// Keeps the shortest delay, and the signals and objects of the last `wait`.
+fn merge_outcomes(earlier: Outcome, later: Outcome) -> Outcome {
+    let delay = |outcome: &Outcome| match outcome {
+        Outcome::Again(after) => Some(after.unwrap_or(Duration::ZERO)),
+        Outcome::Wait(wake) => wake.after,
+        Outcome::Done | Outcome::Stop | Outcome::Failed(_) => None,
+    };
+    let after = delay(&earlier).into_iter().chain(delay(&later)).min();
+    match (earlier, later) {
+        (_, Outcome::Wait(wake)) | (Outcome::Wait(wake), _) => {
+            Outcome::Wait(Wake { after, ..wake })
+        }
+        _ if after.is_some() => Outcome::Again(after),
+        _ => Outcome::Done,
+    }
+}
+
+/// A field counts as given if it differs from its default.
+fn replace_if_given<T: Default + PartialEq>(field: &mut T, value: T) {
+    if value != T::default() {
+        *field = value;
+    }
+}
+
+/// Replaces items of the same name in place, and appends the others.
+fn upsert<T>(items: &mut Vec<T>, edits: Vec<T>, name: impl Fn(&T) -> &String) {
+    let index: BTreeMap<&String, usize> = items.iter().map(&name).zip(0..).collect();
+    let places: Vec<Option<usize>> = edits
+        .iter()
+        .map(|edit| index.get(name(edit)).copied())
+        .collect();
+    for (edit, place) in edits.into_iter().zip(places) {
+        match place.and_then(|place| items.get_mut(place)) {
+            Some(item) => *item = edit,
+            None => items.push(edit),
+        }
+    }
+}
+
+fn check_distinct<'a>(
+    noun: &str,
+    mut names: impl Iterator<Item = &'a String>,
+) -> Result<(), String> {
+    let mut seen = BTreeSet::new();
+    match names.find(|name| !seen.insert(*name)) {
+        Some(name) => Err(format!("two {noun} are named {}", quoted(name))),
+        None => Ok(()),
+    }
+}
+
+fn names(output: &HandlerOutput) -> impl Iterator<Item = &String> {
+    request_names(output).chain(entry_names(output))
+}
+
+fn request_names(output: &HandlerOutput) -> impl Iterator<Item = &String> {
+    output
+        .requests
+        .resource_requests
+        .iter()
+        .map(|request| &request.name)
+}
+
+fn entry_names(output: &HandlerOutput) -> impl Iterator<Item = &String> {
+    let entries = output.desired.iter().flat_map(|set| &set.entries);
+    entries.map(|entry| &entry.name)
+}

@@ -1,0 +1,52 @@
+//! Runs an unchanged object again, even if its last run still waits for other objects.
+
+use super::slot::Work;
+use super::timers::Timer;
+use super::{AwaitedObjects, Queue};
+use crate::handler::WatchEvent;
+use crate::request::ObjectRef;
+use crate::run::{Chain, Member};
+use crate::time::Timestamp;
+
+impl<R> Queue<R> {
+    /// Replaces the pending requeue of an object. `None` cancels it.
+    pub(super) fn schedule_requeue(&mut self, member: &Member, at: Option<Timestamp>) {
+        let live = self.live_mut(&member.key);
+        let Some(live) = live.filter(|live| live.uid == member.uid) else {
+            return;
+        };
+        if let Some(previous) = live.requeue.take() {
+            self.timers.remove(&previous);
+        }
+        if let Some(at) = at {
+            let timer = self.timer(at, Timer::Requeue(member.key.clone()));
+            if let Some(live) = self.live_mut(&member.key) {
+                live.requeue = Some(timer);
+            }
+        }
+    }
+
+    /// Starts a run, unless one is under way or scheduled. A requeue never shortens a backoff.
+    pub(super) fn requeue(&mut self, key: &ObjectRef, now: Timestamp) {
+        self.cancel_wait(key, now);
+        let is_idle = self
+            .slots
+            .get(key)
+            .is_some_and(|slot| slot.work == Work::Idle);
+        if is_idle && let Some(live) = self.live_mut(key).filter(|live| !live.is_deleting) {
+            live.pending.get_or_insert(WatchEvent::Resync);
+            self.wake(key, now);
+        }
+    }
+
+    /// Drops the object's run if it waits for other objects. A deletion continues.
+    pub(super) fn cancel_wait(&mut self, key: &ObjectRef, now: Timestamp) {
+        if let Some(Work::Paused(ticket)) = self.slots.get(key).map(|slot| slot.work)
+            && let Some(paused) = self.paused.get(&ticket)
+            && paused.chain == Chain::Phases
+            && paused.awaits != AwaitedObjects::None
+        {
+            self.abandon(key, now);
+        }
+    }
+}

@@ -1,0 +1,60 @@
+//! Runs of objects that have not changed.
+
+use super::*;
+
+/// Runs an object once. The run ends like this, and asks for a requeue after five seconds.
+fn requeued(end: RunEnd) -> Bench {
+    let mut bench = Bench::listed(configurator());
+    let ticket = bench.see("a", 1).ticket_of("a");
+    let outcome = RunOutcome {
+        end,
+        requeue_at: Some(at(5000)),
+        ..bench.finished(ticket, Finish::Succeeded)
+    };
+    let actions = bench.queue.end(ticket, outcome, bench.now);
+    bench.note(actions);
+    bench
+}
+
+fn is_running(bench: &Bench) -> bool {
+    bench.queue.is_running(&key("a"))
+}
+
+#[test]
+fn a_requeue_starts_a_new_run_even_if_the_last_one_waits_for_members() {
+    for end in [
+        RunEnd::Finished(Finish::Succeeded),
+        RunEnd::Paused(Pause::Members { after: None }),
+    ] {
+        let mut bench = requeued(end);
+        assert!(bench.queue.is_settled());
+        assert!(!is_running(bench.wait(4999)));
+        bench.wait(1).check(expect![[r#"
+            start Phases a:Added after 0 failures
+            start Phases a:Resync after 0 failures
+        "#]]);
+    }
+}
+
+#[test]
+fn a_later_run_cancels_the_requeue() {
+    let mut bench = requeued(RunEnd::Finished(Finish::Succeeded));
+    assert!(!is_running(bench.see("a", 2).succeed("a").wait(5000)));
+}
+
+#[test]
+fn a_deleted_object_leaves_no_timer() {
+    let mut bench = requeued(RunEnd::Finished(Finish::Succeeded));
+    assert_eq!(bench.gone("a").queue.next_deadline(), None);
+}
+
+#[test]
+fn a_requeue_does_not_shorten_a_backoff() {
+    let mut bench = requeued(RunEnd::Finished(Finish::Restart {
+        after: Duration::from_secs(9),
+        failure: failure(FaultKind::ResourceConflict),
+        tries: Tries::default(),
+    }));
+    assert!(!is_running(bench.wait(8999)));
+    assert!(is_running(bench.wait(1)));
+}

@@ -1,0 +1,172 @@
+//! Calls the steps of a pipeline and executes their reads. The merged output then continues like the output of a single handler.
+
+use std::sync::Arc;
+
+use super::identity::chance;
+use super::input::overlaid;
+use super::{Chain, Run, Step};
+use crate::fault::Fault;
+use crate::handler::{Cause, HandlerInput, HandlerOutput, HandlerState, Outcome};
+use crate::output::{self, invalid, unsupported};
+use crate::pipeline::draft::Draft;
+use crate::pipeline::{HandlerRef, MAX_READ_ROUNDS, MIN_REQUEUE, PipelineStep};
+use crate::plan::{self, Kept, Plan};
+use crate::request::{Request, Requests};
+use crate::result::RequestResult;
+use crate::time::Timestamp;
+
+/// The progress of a pipeline. A failure discards it, so every attempt starts at the first step and reads again.
+#[derive(Debug, Clone, Default)]
+pub(super) struct PipelineRun {
+    /// The index of the current step.
+    step: usize,
+    /// The number of its calls that returned reads.
+    rounds: u32,
+    /// Its notes, and the results of its latest reads.
+    last: Option<HandlerState>,
+    draft: Draft,
+}
+
+impl Run {
+    /// Returns the step that is being called, or whose reads are being executed. `None`: the phase has a single handler, or the pipeline has
+    /// produced its plan.
+    #[must_use]
+    pub fn pipeline_step(&self) -> Option<&PipelineStep> {
+        self.steps().get(self.pipeline.as_ref()?.step)
+    }
+
+    /// Returns the time at which a pipeline wants the objects to run again. Always `None` in a machine, which schedules its leaves itself.
+    #[must_use]
+    pub fn requeue_at(&self) -> Option<Timestamp> {
+        self.requeue_at
+    }
+
+    pub(super) fn steps(&self) -> &[PipelineStep] {
+        self.handler().map_or(&[], HandlerRef::steps)
+    }
+
+    /// Turns the input of the phase into the input of the current step.
+    pub(super) fn adapt_to_step(&self, input: &mut HandlerInput) {
+        let Some((pipeline, step)) = self.pipeline.as_ref().zip(self.pipeline_step()) else {
+            return;
+        };
+        input.plan = Some(pipeline.draft.plan());
+        pipeline.draft.pass_to(&mut input.pass_through_args);
+        let context = &mut input.context;
+        context.node = format!("{}/{}", context.node, step.name);
+        context.entry = context.entry.saturating_add(pipeline.rounds);
+        context.seed = chance(&self.id, &context.node, context.entry);
+        context.parameters = overlaid(&context.parameters, step.parameters.as_slice());
+        if let Some(round) = &pipeline.last {
+            context.cause = Cause::Again;
+            let last = input.last.get_or_insert_default();
+            last.data = round.data.clone().or(last.data.take());
+            last.request_results.clone_from(&round.request_results);
+        }
+    }
+
+    /// Continues with the output of the current step.
+    pub(super) fn on_step(&mut self, output: HandlerOutput, now: Timestamp) -> Step {
+        self.try_step(output, now)
+            .unwrap_or_else(|fault| self.refuse_output(fault))
+    }
+
+    fn try_step(&mut self, mut output: HandlerOutput, now: Timestamp) -> Result<Step, Fault> {
+        let reads = std::mem::take(&mut output.reads);
+        if !reads.is_empty() {
+            return self.read(reads, output, now);
+        }
+        match output.outcome {
+            // The plan is discarded, with the statuses and Events that describe it.
+            Outcome::Failed(_) => {
+                output.remove_from_plan.clear();
+                return Ok(self.on_output(output, false, now));
+            }
+            Outcome::Again(_) if self.chain == Chain::Deletion => {
+                let message =
+                    "the phases of a deletion cannot be requeued; return an error to retry";
+                return Err(unsupported(message.to_owned()));
+            }
+            Outcome::Done | Outcome::Again(_) | Outcome::Wait(_) | Outcome::Stop => {}
+        }
+        let (stops, steps) = (output.outcome == Outcome::Stop, self.steps().len());
+        let pipeline = self.merge(output)?;
+        pipeline.step += 1;
+        pipeline.rounds = 0;
+        pipeline.last = None;
+        let has_more = pipeline.step < steps;
+        Ok(match has_more && !stops {
+            true => self.call(),
+            false => self.end_pipeline(has_more, now),
+        })
+    }
+
+    fn merge(&mut self, output: HandlerOutput) -> Result<&mut PipelineRun, Fault> {
+        let pipeline = self.pipeline.get_or_insert_default();
+        pipeline.draft.merge(output).map_err(invalid)?;
+        let (size, limit) = (
+            pipeline.draft.size_of_effects(),
+            self.configurator.limits.output_size,
+        );
+        if size > limit {
+            return Err(invalid(format!(
+                "the statuses and Events of the pipeline have {size} bytes; limits.outputSize allows {limit}"
+            )));
+        }
+        Ok(pipeline)
+    }
+
+    /// Plans the reads of a call, and merges the rest of its output.
+    fn read(
+        &mut self,
+        reads: Vec<Request>,
+        mut rest: HandlerOutput,
+        now: Timestamp,
+    ) -> Result<Step, Fault> {
+        if std::mem::take(&mut rest.outcome) != Outcome::Again(None) {
+            return Err(invalid(
+                "`reads` need the outcome `again`, without a delay".to_owned(),
+            ));
+        }
+        let keys = self.keys();
+        output::check_reads(&reads, self.output_rules(&keys))?;
+        let data = rest.data.take();
+        let pipeline = self.merge(rest)?;
+        pipeline.rounds += 1;
+        if pipeline.rounds > MAX_READ_ROUNDS {
+            return Err(invalid(format!(
+                "a step may return `reads` at most {MAX_READ_ROUNDS} times; return several reads in one call"
+            )));
+        }
+        let last = pipeline.last.get_or_insert_default();
+        last.data = data.or(last.data.take());
+        let requests = Requests {
+            resource_requests: reads,
+            ..Requests::default()
+        };
+        let plan = Plan::of(requests, &Kept::new(), self.plan_rules());
+        Ok(self.execute(Arc::new(plan.map_err(output::invalid_request)?), now))
+    }
+
+    /// Calls the current step again, with the results of its reads.
+    pub(super) fn on_reads(&mut self, plan: &Plan, results: Vec<RequestResult>) -> Step {
+        // The plan may have requests for any object of a batch, so no object can leave it. The batch fails as a whole, and is split.
+        let concluded = plan::conclude(plan, results, false, false);
+        if let Some(failure) = concluded.failure {
+            return self.react(failure);
+        }
+        let pipeline = self.pipeline.get_or_insert_default();
+        pipeline.last.get_or_insert_default().request_results = concluded.entries;
+        self.call()
+    }
+
+    fn end_pipeline(&mut self, is_partial: bool, now: Timestamp) -> Step {
+        let mut output = self.pipeline.take().unwrap_or_default().draft.into_output();
+        if let (Outcome::Again(after), None) = (&output.outcome, &self.leaf) {
+            let at = now.after(after.unwrap_or_default().max(MIN_REQUEUE));
+            self.requeue_at = Some(self.requeue_at.map_or(at, |earlier| earlier.min(at)));
+            output.outcome = Outcome::Done;
+        }
+        self.on_output(output, is_partial, now)
+    }
+}

@@ -1,0 +1,418 @@
+//! Phases and leaves that are pipelines.
+
+use super::sets::{set_of, with_sets};
+use super::*;
+use crate::desired::Termination;
+use crate::graph::entry::Orders;
+use crate::handler::Wake;
+use crate::machine::event::End;
+use crate::machine::tree::{Node, NodeKind};
+use crate::pipeline::{MAX_READ_ROUNDS, PipelineStep};
+
+/// A pipeline of the steps `a`, `b` and `c`.
+fn pipeline() -> HandlerRef {
+    let step = |name: &str| PipelineStep {
+        name: name.into(),
+        handler: name.into(),
+        parameters: Some(document(&format!(r#"{{"step":"{name}"}}"#))),
+    };
+    HandlerRef::Pipeline(["a", "b", "c"].map(step).to_vec())
+}
+
+fn declared() -> Configurator {
+    let mut configurator = with_sets();
+    configurator.phases[0].handler = pipeline();
+    configurator
+}
+
+/// Returns these outputs in turn, and empty ones after them.
+fn script(outputs: Vec<HandlerOutput>) -> impl FnMut(&Call) -> Result<HandlerOutput, CallFault> {
+    let mut outputs = outputs.into_iter();
+    move |_| Ok(outputs.next().unwrap_or_default())
+}
+
+fn stage(outputs: impl Into<Vec<HandlerOutput>>) -> Stage<'static> {
+    Stage::new(declared(), &["a"], script(outputs.into()))
+}
+
+fn ends(outcome: Outcome) -> HandlerOutput {
+    HandlerOutput {
+        outcome,
+        ..nothing()
+    }
+}
+
+fn again(seconds: u64) -> HandlerOutput {
+    ends(Outcome::Again(Some(Duration::from_secs(seconds))))
+}
+
+fn reads(request: Request) -> HandlerOutput {
+    HandlerOutput {
+        reads: vec![request],
+        ..ends(Outcome::Again(None))
+    }
+}
+
+fn desires(name: &str) -> HandlerOutput {
+    HandlerOutput {
+        desired: set_of(name),
+        ..nothing()
+    }
+}
+
+fn removes(name: &str) -> HandlerOutput {
+    HandlerOutput {
+        remove_from_plan: vec![name.into()],
+        ..nothing()
+    }
+}
+
+/// Plays until the host is to reconcile a set.
+fn until_set(stage: &mut Stage<'_>) -> Arc<SetRequest> {
+    loop {
+        assert_eq!(stage.advance(), None);
+        if let Some(Step::Reconcile(request)) = &stage.step {
+            return request.clone();
+        }
+    }
+}
+
+/// Checks that the run fails permanently without a write.
+#[track_caller]
+fn check_refused(stage: &mut Stage<'_>, expected: Expect) {
+    let Finish::Failed { failure, .. } = stage.play() else {
+        panic!("{}", stage.text)
+    };
+    expected.assert_eq(&failure.fault.message);
+    assert!(stage.done.is_empty() && !stage.text.contains("set of"));
+}
+
+#[test]
+fn steps_edit_one_plan_that_is_executed_at_the_end() {
+    let first = asks([put("x", "1"), put("y", "1"), put("z", "1"), put("web", "1")]);
+    let second = HandlerOutput {
+        desired: set_of("web"),
+        ..asks([put("x", "2")])
+    };
+    let mut stage = stage([first, second, removes("y")]);
+    stage.check(expect![[r#"
+        a (attempt 1)
+        b (attempt 1)
+        c (attempt 1)
+          x
+          z
+        set of web: ready
+        write (attempt 1) x:ok z:ok
+        succeeded
+    "#]]);
+    let plan = stage.calls[2].input.plan.clone().unwrap();
+    assert_eq!(
+        plan.requests.resource_requests,
+        [put("x", "2"), put("y", "1"), put("z", "1")]
+    );
+    assert_eq!(plan.desired, set_of("web"));
+    assert_eq!(stage.calls[3].input.plan, None);
+}
+
+#[test]
+fn a_later_set_keeps_the_settings_that_it_does_not_give() {
+    let order = vec![vec!["db".to_owned()]];
+    let (mut first, mut second) = (desires("db"), desires("web"));
+    let policy = Some(Termination::Path(".spec.policy".into()));
+    let set = first.desired.as_mut().unwrap();
+    set.termination_policy.clone_from(&policy);
+    set.orders
+        .get_or_insert_default()
+        .provision
+        .clone_from(&order);
+    let set = second.desired.as_mut().unwrap();
+    set.orders.get_or_insert_default().update.clone_from(&order);
+    let request = until_set(&mut stage([first, second]));
+    assert_eq!(request.set.termination_policy, policy);
+    let orders = Orders {
+        provision: order.clone(),
+        update: order,
+        terminate: Vec::new(),
+    };
+    assert_eq!(request.set.orders, Some(orders));
+}
+
+#[test]
+fn arguments_reach_all_later_steps_and_the_next_phase() {
+    let passes = |name: &str, value| HandlerOutput {
+        pass_through_args: vec![(name.into(), document(value))],
+        ..nothing()
+    };
+    stage([passes("m", "1"), passes("n", "2"), passes("m", "3")]).check(expect![[r#"
+        a (attempt 1)
+        b (attempt 1) m=1
+        c (attempt 1) m=1 n=2
+        write (attempt 1) m=3 n=2
+        succeeded
+    "#]]);
+}
+
+#[test]
+fn results_of_reads_and_notes_reach_only_the_same_step() {
+    let noted = HandlerOutput {
+        data: Some(document("7")),
+        ..reads(get("x"))
+    };
+    let mut stage = stage([noted, reads(get("y"))]);
+    stage.play();
+    let line = |call: &Call| {
+        let (context, last) = (
+            &call.input.context,
+            call.input.last.clone().unwrap_or_default(),
+        );
+        let results: Vec<_> = last.request_results.iter().map(|(name, _)| name).collect();
+        let data = last.data.unwrap_or_else(Document::null);
+        format!(
+            "{} {} {:?} {} {results:?} {data}\n",
+            context.node, context.entry, context.cause, context.parameters
+        )
+    };
+    expect![[r#"
+        root/a 1 Entered {"step":"a"} [] null
+        root/a 2 Again {"step":"a"} ["x"] 7
+        root/a 3 Again {"step":"a"} ["y"] 7
+        root/b 1 Entered {"step":"b"} [] null
+        root/c 1 Entered {"step":"c"} [] null
+        write 1 Entered {} [] null
+    "#]]
+    .assert_eq(&stage.calls.iter().map(line).collect::<String>());
+}
+
+#[test]
+fn a_secret_that_a_step_reads_is_known_for_redaction() {
+    let mut stage = stage([reads(secret(SecretVerb::Get, "key"))]);
+    let answer = vec![document(r#"{"value":"hunter22"}"#)];
+    stage.sinks.answers.insert("key".into(), answer.clone());
+    stage.play();
+    assert_eq!(stage.run.secrets(), answer);
+}
+
+#[test]
+fn an_outage_during_a_read_restarts_the_pipeline_with_an_empty_plan() {
+    let read = reads(secret(SecretVerb::Get, "key"));
+    stage([asks([put("stale", "1")]), read])
+        .failing(&[("key", &[FaultKind::SecretstoreUnavailable])])
+        .check(expect![[r#"
+            a (attempt 1)
+            b (attempt 1)
+              key: SecretstoreUnavailable
+            park at secretstore for 752 ms, key: SecretstoreUnavailable
+            a (attempt 1)
+            b (attempt 1)
+            c (attempt 1)
+            write (attempt 1)
+            succeeded
+        "#]]);
+}
+
+#[test]
+fn a_resend_keeps_successes_and_forgets_the_set_of_the_failed_attempt() {
+    let both = || asks([put("x", "1"), put("y", "1")]);
+    stage([both(), desires("stale"), nothing(), both()])
+        .failing(&[("y", &[FaultKind::ConfigstoreUnavailable])])
+        .check(expect![[r#"
+            a (attempt 1)
+            b (attempt 1)
+            c (attempt 1)
+              x
+              y: ConfigstoreUnavailable
+            park at configstore for 752 ms, y: ConfigstoreUnavailable
+            a (attempt 1)
+            b (attempt 1)
+            c (attempt 1)
+              keep x
+              y
+            write (attempt 1) x:ok y:ok
+            succeeded
+        "#]]);
+}
+
+#[test]
+fn an_early_stop_keeps_the_plan_and_a_delayed_requeue() {
+    let first = HandlerOutput {
+        desired: set_of("web"),
+        ..again(30)
+    };
+    let mut stage = stage([first, ends(Outcome::Stop)]);
+    assert!(until_set(&mut stage).is_partial);
+    stage.check(expect![[r#"
+        a (attempt 1)
+        b (attempt 1)
+        set of web: ready
+        write (attempt 1)
+        succeeded
+    "#]]);
+    assert_eq!(stage.run.requeue_at(), Some(at(32_000)));
+}
+
+#[test]
+fn a_stop_in_the_last_step_leaves_the_set_complete() {
+    let mut stage = stage([desires("web"), nothing(), ends(Outcome::Stop)]);
+    assert!(!until_set(&mut stage).is_partial);
+}
+
+#[test]
+fn the_shortest_requeue_wins_and_takes_at_least_a_second() {
+    // The pipeline ends after three seconds.
+    for (shortest, due) in [(5, 8_000), (0, 4_000)] {
+        let mut stage = stage([again(30), again(shortest), again(60)]);
+        assert_eq!(stage.play(), Finish::Succeeded);
+        assert_eq!(stage.run.requeue_at(), Some(at(due)));
+    }
+}
+
+#[test]
+fn a_failed_step_discards_the_plan_and_publishes_only_its_own_status() {
+    let first = HandlerOutput {
+        statuses: vec![status(r#"{"a":1}"#)],
+        desired: set_of("web"),
+        ..asks([put("x", "1")])
+    };
+    let second = HandlerOutput {
+        statuses: vec![status(r#"{"b":1}"#)],
+        ..ends(Outcome::Failed(handler_error(true, None)))
+    };
+    let mut stage = stage([first, second]);
+    check_refused(
+        &mut stage,
+        expect![[r#"step "b": the handler returned an error: no node yet"#]],
+    );
+    assert_eq!(stage.statuses(), [r#"{"b":1}"#]);
+}
+
+#[test]
+fn invalid_edits_fail_before_any_write() {
+    let second = |output| stage([asks([put("x", "1")]), output]);
+    check_refused(
+        &mut second(removes("absent")),
+        expect![[
+            r#"step "b": the output is invalid: `remove-from-plan` names "absent", but the plan has no such request or entry"#
+        ]],
+    );
+    check_refused(
+        &mut second(asks([put("x", "1"), put("x", "2")])),
+        expect![[r#"step "b": the output is invalid: two requests or entries are named "x""#]],
+    );
+    check_refused(
+        &mut second(reads(apply("write"))),
+        expect![[
+            r#"step "b": the output is invalid: the read "write" may change something; return it in `requests`"#
+        ]],
+    );
+    check_refused(
+        &mut second(reads(post("call"))),
+        expect![[
+            r#"step "b": the output is invalid: the read "call" may change something; return it in `requests`"#
+        ]],
+    );
+    let done = HandlerOutput {
+        outcome: Outcome::Done,
+        ..reads(get("y"))
+    };
+    check_refused(
+        &mut second(done),
+        expect![[
+            r#"step "b": the output is invalid: `reads` need the outcome `again`, without a delay"#
+        ]],
+    );
+    check_refused(
+        &mut second(ends(Outcome::Wait(Wake::default()))),
+        expect![
+            "the output asks for too much: the outcome `wait` is valid in nodes of a machine only"
+        ],
+    );
+}
+
+#[test]
+fn reads_need_capabilities() {
+    let mut configurator = declared();
+    configurator.capabilities.kubernetes.clear();
+    let mut stage = Stage::new(configurator, &["a"], script(vec![reads(get("x"))]));
+    check_refused(
+        &mut stage,
+        expect![[
+            r#"step "a": spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: [ns], names: [x], verbs: [get]}"#
+        ]],
+    );
+}
+
+#[test]
+fn rounds_of_reads_are_limited() {
+    let rounds = |count: u32| stage(vec![reads(get("x")); count as usize]);
+    assert_eq!(rounds(MAX_READ_ROUNDS).play(), Finish::Succeeded);
+    check_refused(
+        &mut rounds(MAX_READ_ROUNDS + 1),
+        expect![[
+            r#"step "a": the output is invalid: a step may return `reads` at most 16 times; return several reads in one call"#
+        ]],
+    );
+}
+
+#[test]
+fn limits_hold_for_the_sum_of_all_steps() {
+    let mut configurator = declared();
+    configurator.max_requests = 1;
+    configurator.limits.output_size = 1500;
+    let limited = |outputs| Stage::new(configurator.clone(), &["a"], script(outputs));
+    check_refused(
+        &mut limited(vec![asks([put("x", "1")]), asks([put("y", "1")])]),
+        expect!["the output is invalid: 2 requests; limits.requests allows 1"],
+    );
+    let verbose = HandlerOutput {
+        events: vec![event(&"x".repeat(1000))],
+        ..nothing()
+    };
+    check_refused(
+        &mut limited(vec![verbose; 2]),
+        expect![[
+            r#"step "b": the output is invalid: the statuses and Events of the pipeline have 2208 bytes; limits.outputSize allows 1500"#
+        ]],
+    );
+}
+
+#[test]
+fn a_leaf_ends_with_the_merged_outcome() {
+    let mut entry = leaf::entry();
+    entry.handler = pipeline();
+    let wake = Wake {
+        signals: vec!["approve".into()],
+        ..Wake::default()
+    };
+    let outputs = vec![
+        ends(Outcome::Wait(wake.clone())),
+        again(30),
+        ends(Outcome::Stop),
+    ];
+    let entered = Run::enter_leaf(
+        start(configurator(), &["a"]),
+        "InFlight",
+        entry,
+        Vec::new(),
+        at(0),
+    );
+    let mut stage = Stage::at_step(entered, script(outputs));
+    stage.play();
+    let Some((End::Output(output), _)) = stage.run.take_end() else {
+        panic!("{}", stage.text)
+    };
+    let after = Some(Duration::from_secs(30));
+    assert_eq!(output.outcome, Outcome::Wait(Wake { after, ..wake }));
+}
+
+#[test]
+fn a_stored_tree_keeps_its_pipeline() {
+    let node = Node::new(
+        "build",
+        NodeKind::Leaf {
+            handler: pipeline(),
+            once: false,
+        },
+    );
+    let (digest, stored) = node.stored().unwrap();
+    assert_eq!(Node::restored(&digest, stored.as_str()), Some(node));
+}
