@@ -152,6 +152,16 @@ pub fn check(
             "the upkeep of a phase returns the set of the object, which needs spec.sets",
         ));
     }
+    if mode.is_some()
+        && sets
+            .as_ref()
+            .is_some_and(|sets| sets.rerun_on_member_change)
+    {
+        return Err(wrong(
+            "spec.sets.rerunOnMemberChange",
+            "requires spec.chain; in a machine, name the members in the outcome `wait`",
+        ));
+    }
     if sets.is_some() && is_shared {
         return Err(wrong(
             "spec.sets",
@@ -317,6 +327,7 @@ fn set_options(spec: &SetsSpec, ending: Option<Ending>) -> Result<SetOptions, De
         max_watches: count("spec.sets.maxWatches", spec.max_watches)?,
         idle_after: interval("spec.sets.idleAfter", spec.idle_after)?,
         adopted_managers: spec.adopted_managers.clone().into(),
+        rerun_on_member_change: spec.rerun_on_member_change,
         ending,
         max_prune_percent: percent
             .ok_or_else(|| wrong("spec.sets.maxPrunePercent", "must be at most 100"))?,

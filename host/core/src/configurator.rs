@@ -130,6 +130,8 @@ pub struct SetOptions {
     pub idle_after: Duration,
     /// The field managers whose fields are taken over when an object is adopted, with `*` for any number of characters.
     pub adopted_managers: Arc<[String]>,
+    /// Whether every change of a member starts a new run, also in place of a run that waits for members.
+    pub rerun_on_member_change: bool,
     /// `Some`: the Configurator is being deleted, and its sets end although their owners stay.
     pub ending: Option<Ending>,
 }
@@ -186,6 +188,14 @@ impl Configurator {
     #[must_use]
     pub fn handles_deletion(&self) -> bool {
         self.deletion.is_handled() || self.sets.is_some()
+    }
+
+    /// Returns [`SetOptions::rerun_on_member_change`], or `false` without sets.
+    #[must_use]
+    pub fn reruns_on_member_change(&self) -> bool {
+        self.sets
+            .as_ref()
+            .is_some_and(|sets| sets.rerun_on_member_change)
     }
 
     /// How the sets end, because the Configurator is being deleted. `None`: they do not.

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use crate::backoff::RetryPolicy;
 use crate::capability::Capabilities;
-use crate::configurator::{Configurator, Deletion, DeletionBy, Phase, Watch};
+use crate::configurator::{Configurator, Deletion, DeletionBy, Phase, SetOptions, Watch};
 use crate::content::ContentDigest;
 use crate::document::Document;
 use crate::fault::{Fault, FaultKind};
@@ -203,5 +203,19 @@ pub(crate) fn answered(request: &Request) -> RequestResult {
         finished: Some(at(0)),
         error: None,
         http_response: None,
+    }
+}
+
+pub(crate) fn set_options() -> SetOptions {
+    SetOptions {
+        poll_interval: Duration::from_mins(1),
+        max_watches: 500,
+        ending: None,
+        rerun_on_member_change: false,
+        idle_after: Duration::from_mins(1),
+        adopted_managers: [].into(),
+        max_prune_percent: 50,
+        prune_from: 5,
+        max_entries: 1000,
     }
 }

@@ -379,7 +379,12 @@ impl<R> Queue<R> {
     /// Members of the object's set have changed. A run that waits for them goes on, and an object that is in no run gets one: at the earliest
     /// [`MEMBERS_PAUSE`] after the last one began, so that members that change all the time do not call the handler all the time. For an object
     /// in a run that is under way nothing happens: the caller calls this again when the run has ended.
+    ///
+    /// With [`Configurator::reruns_on_member_change`], a new run replaces the one that waits.
     pub fn on_members(&mut self, key: &ObjectRef, now: Timestamp) -> Vec<Action<R>> {
+        if self.configurator.reruns_on_member_change() {
+            self.cancel_wait(key, now);
+        }
         match self.slots.get(key).map(|slot| slot.work) {
             None | Some(Work::Running(_)) => {}
             Some(Work::Paused(ticket)) => self.resume_awaiting(ticket, now),

@@ -39,6 +39,10 @@ pub struct SetsSpec {
     #[serde(default = "default_adopted_managers")]
     #[schemars(length(max = 64))]
     pub adopted_managers: Vec<String>,
+    /// Runs the chain again whenever a member object or its status changes, at most once a second. Set this if a handler derives the status
+    /// of the owner from its members. By default, progress of a member calls no handler. Requires `spec.chain`.
+    #[serde(default)]
+    pub rerun_on_member_change: bool,
 }
 
 fn default_max_prune() -> u32 {
@@ -89,6 +93,7 @@ impl Default for SetsSpec {
             max_watches: default_max_watches(),
             idle_after: default_idle_after(),
             adopted_managers: default_adopted_managers(),
+            rerun_on_member_change: false,
         }
     }
 }

@@ -32,6 +32,8 @@ pub(crate) struct Sets {
     pub(super) key: Arc<HostKey>,
     pub(super) metrics: SetMetrics,
     pub(super) stores: Stores,
+    /// Whether every event of a member object needs a run, even if no plan depends on it.
+    reports_every_change: bool,
     known: Mutex<Known>,
     /// Of the keys of members of idle sets.
     hasher: RandomState,
@@ -180,6 +182,7 @@ impl Sets {
         kinds: ServedKinds,
         stores: Stores,
         metrics: SetMetrics,
+        reports_every_change: bool,
     ) -> Self {
         Self {
             inventories,
@@ -187,6 +190,7 @@ impl Sets {
             key: stores.key.clone(),
             stores,
             metrics,
+            reports_every_change,
             known: Mutex::default(),
             hasher: RandomState::new(),
             wanted: Notify::new(),
@@ -369,17 +373,16 @@ impl Sets {
         let mut known = self.known();
         let uid = known.owners.get(id)?.clone();
         let slot = known.sets.get_mut(&uid)?;
-        match &mut slot.set {
+        let is_reported = self.reports_every_change && matches!(key, MemberKey::Kubernetes { .. });
+        let is_news = match &mut slot.set {
             Place::InRun(inbox) => {
                 inbox.put(key, shown);
-                None
+                false
             }
-            Place::AtRest(set) => show(set, &key, &shown, now).then(|| slot.owner.clone()),
-            Place::Idle(set) => {
-                let is_news = set.show(&self.hasher, &key, &shown);
-                is_news.then(|| slot.owner.clone())
-            }
-        }
+            Place::AtRest(set) => show(set, &key, &shown, now),
+            Place::Idle(set) => set.show(&self.hasher, &key, &shown),
+        };
+        (is_news || is_reported).then(|| slot.owner.clone())
     }
 
     /// A watch has listed all objects of a kind that carry the label. Returns the owners of members that are missing.

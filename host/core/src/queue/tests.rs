@@ -8,7 +8,7 @@ use crate::configurator::{BatchOptions, DeletionBy, SetOptions};
 use crate::content::ContentDigest;
 use crate::document::Document;
 use crate::fault::FaultKind;
-use crate::fixtures::{at, configurator, content, failure, key};
+use crate::fixtures::{at, configurator, content, failure, key, set_options};
 use crate::run::{Departed, Finish, LONGEST_WAIT, Pause, RunEnd, RunOutcome};
 
 mod pace;
@@ -386,16 +386,7 @@ fn a_finalizer_holds_the_object_and_is_released_when_overdue() {
         release a-uid
     "#]]);
     // With sets, the object waits for its members, however long they take.
-    held.sets = Some(Box::new(SetOptions {
-        poll_interval: Duration::from_mins(1),
-        max_watches: 500,
-        ending: None,
-        idle_after: Duration::from_mins(1),
-        adopted_managers: Arc::default(),
-        max_prune_percent: 50,
-        prune_from: 5,
-        max_entries: 1000,
-    }));
+    held.sets = Some(Box::new(set_options()));
     let mut bench = Bench::listed(held);
     deleting(bench.see("a", 1));
     bench.end("a", restart(1)).wait(600_000).check(expect![[r#"

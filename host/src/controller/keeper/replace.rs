@@ -87,7 +87,8 @@ impl Keeper {
                 namespace: key.namespace.clone(),
                 partition: configurator.partition.clone(),
             };
-            Arc::new(Sets::new(inventories, kinds, stores, metrics))
+            let reruns = configurator.reruns_on_member_change();
+            Arc::new(Sets::new(inventories, kinds, stores, metrics, reruns))
         });
         let store = StateStore::new(
             client.clone(),

@@ -58,3 +58,22 @@ fn a_requeue_does_not_shorten_a_backoff() {
     assert!(!is_running(bench.wait(8999)));
     assert!(is_running(bench.wait(1)));
 }
+
+#[test]
+fn a_member_change_replaces_a_waiting_run_once_a_second_if_declared() {
+    let sets = Some(Box::new(SetOptions {
+        rerun_on_member_change: true,
+        ..set_options()
+    }));
+    let mut bench = Bench::listed(Configurator {
+        sets,
+        ..configurator()
+    });
+    await_members(bench.see("a", 1), "a", None);
+    change_members(&mut bench, "a");
+    assert!(!is_running(bench.wait(999)));
+    bench.wait(1).check(expect![[r#"
+        start Phases a:Added after 0 failures
+        start Phases a:Resync after 0 failures
+    "#]]);
+}

@@ -1,21 +1,12 @@
 //! Handlers that return a set.
 
 use super::*;
-use crate::configurator::SetOptions;
 use crate::desired::{Content, DesiredEntry};
+use crate::fixtures::set_options;
 
 pub(super) fn with_sets() -> Configurator {
     Configurator {
-        sets: Some(Box::new(SetOptions {
-            poll_interval: Duration::from_mins(1),
-            max_watches: 500,
-            ending: None,
-            idle_after: Duration::from_mins(1),
-            adopted_managers: Arc::default(),
-            max_prune_percent: 50,
-            prune_from: 5,
-            max_entries: 1000,
-        })),
+        sets: Some(Box::new(set_options())),
         ..configurator()
     }
 }
