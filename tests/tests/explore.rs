@@ -121,6 +121,22 @@ fn check_set(name: &str) {
 }
 
 #[test]
+fn a_pipeline_converges_whichever_read_or_write_fails() -> Result<()> {
+    let file = guests::workspace().join("tests/scenarios/a-pipeline-edits-one-plan.yaml");
+    let mut scenario = Scenario::read(&file)?;
+    scenario.modules.push(guests::folder()?);
+    let exploration = Exploration {
+        max_calls: 450,
+        ..Exploration::default()
+    };
+    let explored = simulator()?.explore(&scenario, &exploration)?;
+    assert_eq!(told(&explored), "", "seed {}", exploration.seed);
+    let Tried { worlds, of } = explored.singles;
+    assert!(worlds == of && of > 10, "{:?}", explored.singles);
+    Ok(())
+}
+
+#[test]
 fn a_set_of_objects_converges() {
     check_set("a-set-is-repaired-changed-and-deleted");
 }

@@ -460,6 +460,27 @@ async fn a_run_of_a_namespaced_configurator_becomes_a_scenario_in_which_the_same
     check_scenario(&configurator).await
 }
 
+/// The secret passes through a result, and then through the plan in the input of the next step.
+#[tokio::test]
+async fn a_pipeline_is_recorded_without_secrets_and_can_be_replayed() -> Result<()> {
+    let scripts = json!([
+        {"reads": [{"name": "secret", "readSecret": "login"}]},
+        {"requests": [{"name": "put", "put": {"key": "seen/{name}", "value": "{last}"}}]},
+    ]);
+    let mut configurator = configurator(None);
+    configurator["spec"]["chain"]["phases"] = json!([{"name": "build", "pipeline": [
+        {"name": "copy", "handler": "root", "parameters": {"scripts": scripts}},
+        {"name": "last", "handler": "root"},
+    ]}]);
+    let folder = TempDir::new()?;
+    let world = recorded_of(folder.path(), &configurator, true).await?;
+    world.stop().await?;
+    let recordings = check_replays(folder.path(), "scripted.wasm")?;
+    assert_eq!(recordings[0].calls.len(), 3);
+    assert!(!serde_json::to_string(&recordings)?.contains(SECRET));
+    check_scenario(&configurator).await
+}
+
 /// Makes a scenario of a recorded run of this Configurator, and runs it.
 async fn check_scenario(configurator: &Value) -> Result<()> {
     let folder = TempDir::new()?;

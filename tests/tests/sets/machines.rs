@@ -21,7 +21,7 @@ pub async fn comes_up(scene: &Scene, upkeep: Option<&str>) -> Result<()> {
 }
 
 /// Declares a machine with these phases.
-async fn declare(scene: &Scene, phases: Value, parameters: Value) -> Result<()> {
+pub async fn declare(scene: &Scene, phases: Value, parameters: Value) -> Result<()> {
     let change = |object: &mut Value| {
         let spec = object["spec"].as_object_mut().unwrap();
         spec.remove("chain");
@@ -33,7 +33,7 @@ async fn declare(scene: &Scene, phases: Value, parameters: Value) -> Result<()> 
 }
 
 /// Returns when an owner is in this phase.
-async fn until_phase(scene: &Scene, owner: &str, phase: &str) -> Result<()> {
+pub async fn until_phase(scene: &Scene, owner: &str, phase: &str) -> Result<()> {
     let maps = scene.api("v1", "ConfigMap").await?;
     let phases = || async {
         let all = maps.list(&ListParams::default()).await?.items;

@@ -21,6 +21,7 @@ mod machines;
 mod orders;
 mod ownership;
 mod pages;
+mod pipelines;
 mod pre_terminate;
 mod progress;
 mod prune;

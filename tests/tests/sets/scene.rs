@@ -1,5 +1,6 @@
 //! A host, and owners with sets in a namespace of their own.
 
+use std::sync::Mutex;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
@@ -17,6 +18,9 @@ use serde_json::{Value, json};
 
 /// The lease of a host, which the next host of its scene waits for.
 const LEASE: Duration = Duration::from_secs(2);
+
+/// The API version and kind of ConfigMaps.
+pub const CONFIG_MAP: (&str, &str) = ("v1", "ConfigMap");
 
 /// A host that runs one Configurator. It watches ConfigMaps, and each of them has the set that is in its `data.set`.
 pub struct Scene {
@@ -307,6 +311,32 @@ impl Scene {
             return Err(error.context(format!("{object:?}, its set is {set:?}")));
         }
         Ok(())
+    }
+
+    /// Returns an object once the field at this JSON pointer has this value. An absent field counts as `null`.
+    pub async fn until_field(
+        &self,
+        (api_version, kind): (&str, &str),
+        name: &str,
+        pointer: &str,
+        expected: Value,
+    ) -> Result<Value> {
+        let what = format!("{pointer} of the {kind} {name} is {expected}");
+        let last = Mutex::new(None);
+        let waiting = self.world.until(&what, || async {
+            let object = self.object(api_version, kind, name).await?;
+            let holds = object
+                .as_ref()
+                .is_some_and(|object| *object.pointer(pointer).unwrap_or(&Value::Null) == expected);
+            *last.lock().unwrap() = object;
+            Ok(holds)
+        });
+        let waited = waiting.await;
+        let object = last.into_inner()?.unwrap_or_default();
+        waited.with_context(|| {
+            format!("the object is {object}, the host {:?}", self.world.report())
+        })?;
+        Ok(object)
     }
 
     /// Returns the messages of the Events with this reason, when there are some.

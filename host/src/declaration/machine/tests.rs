@@ -78,12 +78,14 @@ fn a_node_that_does_nothing_is_refused() {
     check(
         |machine| machine["phases"][0]["serial"][0] = json!({"name": "x"}),
         expect![
-            "spec.machine.phases[0].serial[0]: no handler: say handler, serial, parallel or flow"
+            "spec.machine.phases[0].serial[0]: no handler: set handler, pipeline, serial, parallel or flow"
         ],
     );
     check(
         |machine| machine["phases"][0] = json!({"name": "Work", "onDone": "Done"}),
-        expect!["spec.machine.phases[0]: no handler: say handler, serial, parallel or flow"],
+        expect![
+            "spec.machine.phases[0]: no handler: set handler, pipeline, serial, parallel or flow"
+        ],
     );
     check(
         |machine| machine["phases"][0]["serial"] = json!([]),
@@ -108,7 +110,7 @@ fn a_node_that_does_nothing_is_refused() {
     check(
         |machine| machine["phases"][0]["handler"] = json!("x"),
         expect![
-            "spec.machine.phases[0].serial: a node is one of handler, serial, parallel and flow; this is handler and serial"
+            "spec.machine.phases[0].serial: a node is one of handler, pipeline, serial, parallel and flow; this is handler and serial"
         ],
     );
     check(

@@ -1,0 +1,136 @@
+//! Sets that pipelines build.
+
+use anyhow::Result;
+use serde_json::{Value, json};
+
+use crate::machines::{declare, until_phase};
+use crate::scene::{CONFIG_MAP, Scene, after, entry, on_both};
+
+/// Returns a pipeline with one step for each script. A list has one script for each call of its step.
+fn pipeline(scripts: &[Value]) -> Value {
+    let step = |(index, script): (usize, &Value)| {
+        let key = if script.is_array() {
+            "scripts"
+        } else {
+            "script"
+        };
+        json!({"name": format!("step-{index}"), "handler": "root", "parameters": {key: script}})
+    };
+    scripts.iter().enumerate().map(step).collect()
+}
+
+async fn configure(scene: &Scene, scripts: &[Value]) -> Result<()> {
+    scene
+        .configure(|object| {
+            object["spec"]["chain"]["phases"] =
+                json!([{"name": "root", "pipeline": pipeline(scripts)}]);
+            object["spec"]["retry"] = json!({"maxAttempts": 1});
+        })
+        .await
+}
+
+fn desires(entry: Value) -> Value {
+    json!({"desired": {"entries": [entry]}})
+}
+
+async fn until_text(scene: &Scene, name: &str, text: &str) -> Result<Value> {
+    scene
+        .until_field(CONFIG_MAP, name, "/data/text", json!(text))
+        .await
+}
+
+on_both!(steps_read_and_edit_one_plan, async |scene: Scene| {
+    let first = json!({"desired": {"entries": [entry("a", "old"), entry("dropped", "1")]}});
+    let reader = json!([{"reads": [{"name": "owner", "getConfigMap": "web"}]}, desires(after("b", "{last}", &["a"]))]);
+    let last = json!({"removeFromPlan": ["dropped"], "desired": {"entries": [entry("a", "new")]}});
+    configure(&scene, &[first, reader, last]).await?;
+    scene.owner("web", json!("seen by the read")).await?;
+    scene.until_state("web", "Ready").await?;
+    assert_eq!(scene.members().await?, ["a", "b"]);
+    until_text(&scene, "a", "new").await?;
+    assert!(
+        scene
+            .config_map("b")
+            .await?
+            .unwrap()
+            .to_string()
+            .contains("seen by the read")
+    );
+    scene.world.stop().await
+});
+
+on_both!(
+    /// Row 66. The member never becomes ready, so the requeue must also end the wait for it.
+    an_early_stop_keeps_the_plan_and_a_delayed_requeue,
+    async |scene: Scene| {
+        let mut member = entry("a", "{event}");
+        member["readyWhen"] = json!("false");
+        let scripts = [desires(member), json!({"againAfterMs": 1000}), json!({"stop": true}), desires(entry("skipped", "1"))];
+        configure(&scene, &scripts).await?;
+        scene.owner("web", json!([])).await?;
+        until_text(&scene, "a", "WatchEvent::Resync").await?;
+        assert_eq!(scene.members().await?, ["a"]);
+        scene.world.stop().await
+    }
+);
+
+on_both!(
+    a_stopped_pipeline_keeps_the_members_and_policy_of_skipped_steps,
+    async |scene: Scene| {
+        let guarded = json!({"desired": {"entries": [entry("b", "1")], "terminationPolicy": "DoNotTerminate"}});
+        configure(&scene, &[desires(entry("a", "1")), guarded.clone()]).await?;
+        scene.owner("web", json!([])).await?;
+        scene.until_state("web", "Ready").await?;
+        configure(
+            &scene,
+            &[desires(entry("a", "2")), json!({"stop": true}), guarded],
+        )
+        .await?;
+        until_text(&scene, "a", "2").await?;
+        scene.world.settled(&[&scene.name]).await?;
+        assert_eq!(scene.members().await?, ["b", "a"]);
+        assert_eq!(
+            scene
+                .object_set("web")
+                .await?
+                .unwrap()
+                .spec
+                .termination_policy,
+            "DoNotTerminate"
+        );
+        configure(&scene, &[desires(entry("a", "2"))]).await?;
+        scene.until_gone("b").await?;
+        scene.world.stop().await
+    }
+);
+
+on_both!(a_step_that_traps_discards_the_plan, async |scene: Scene| {
+    configure(
+        &scene,
+        &[desires(entry("a", "1")), json!({"misbehave": "panic"})],
+    )
+    .await?;
+    scene.owner("web", json!([])).await?;
+    let failure = scene.failure("web").await?;
+    assert!(failure.contains(r#"step "step-1""#), "{failure}");
+    assert!(scene.members().await?.is_empty());
+    scene.world.stop().await
+});
+
+on_both!(
+    a_leaf_and_an_upkeep_can_be_pipelines,
+    async |scene: Scene| {
+        let steps = pipeline(&[desires(entry("a", "1")), desires(after("b", "1", &["a"]))]);
+        let creating = json!({"name": "Creating", "serial": [{"name": "build", "pipeline": steps}], "onDone": "Running"});
+        let running = json!({"name": "Running", "stable": true, "upkeepPipeline": steps});
+        declare(&scene, json!([creating, running]), json!({})).await?;
+        scene.owner("web", json!([])).await?;
+        until_phase(&scene, "web", "Running").await?;
+        assert_eq!(scene.members().await?, ["a", "b"]);
+        scene
+            .meddle("v1", "ConfigMap", "b", json!({"data": {"text": "drift"}}))
+            .await?;
+        until_text(&scene, "b", "1").await?;
+        scene.world.stop().await
+    }
+);
