@@ -10,6 +10,7 @@
 
 mod abandonment;
 mod apply;
+mod clusters;
 mod deletion;
 mod ending;
 mod failures;

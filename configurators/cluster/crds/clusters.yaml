@@ -1,0 +1,203 @@
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: clusters.clusters.configurator.dev}
+spec:
+  group: clusters.configurator.dev
+  scope: Namespaced
+  names: {kind: Cluster, plural: clusters}
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      subresources: {status: {}}
+      additionalPrinterColumns:
+        - {name: Phase, type: string, jsonPath: ".status.phase"}
+        - {name: Age, type: date, jsonPath: ".metadata.creationTimestamp"}
+      schema:
+        openAPIV3Schema:
+          type: object
+          description: A database that consists of components and shardings.
+          required: [spec]
+          x-kubernetes-validations:
+            - {rule: "self.metadata.name.matches('^[a-z][-a-z0-9]{0,29}$')", message: the name must be a DNS label of at most 30 characters}
+          properties:
+            spec:
+              type: object
+              required: [terminationPolicy]
+              x-kubernetes-validations:
+                - {rule: "has(self.clusterDef) || !has(self.topology)", message: topology needs clusterDef}
+                - rule: "has(self.clusterDef) == has(oldSelf.clusterDef) && (!has(self.clusterDef) || self.clusterDef == oldSelf.clusterDef)"
+                  message: clusterDef is immutable
+                - rule: "has(self.topology) == has(oldSelf.topology) && (!has(self.topology) || self.topology == oldSelf.topology)"
+                  message: topology is immutable
+              properties:
+                clusterDef:
+                  type: string
+                  description: "The name of a ClusterDefinition. Without it, the Cluster declares all components itself."
+                  minLength: 1
+                  maxLength: 63
+                topology:
+                  type: string
+                  description: A topology of the ClusterDefinition. Defaults to its default topology.
+                  maxLength: 32
+                  pattern: "^[a-z]([-a-z0-9]*[a-z0-9])?$"
+                terminationPolicy:
+                  type: string
+                  description: DoNotTerminate blocks deletion. Delete keeps Backups. WipeOut also deletes Backups that are not retained.
+                  enum: [DoNotTerminate, Delete, WipeOut]
+                componentSpecs:
+                  type: array
+                  description: "The components. With a topology, these override its defaults."
+                  maxItems: 64
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [name]
+                  items:
+                    type: object
+                    required: [name]
+                    properties:
+                      name: {type: string, maxLength: 32, pattern: "^[a-z]([-a-z0-9]*[a-z0-9])?$"}
+                      componentDef:
+                        type: string
+                        description: "The name of a ComponentDefinition, or a regular expression for it."
+                        minLength: 1
+                        maxLength: 253
+                      serviceVersion:
+                        type: string
+                        description: "The version of the service. Defaults to the running version, and then to the highest."
+                        maxLength: 64
+                        pattern: "^(0|[1-9][0-9]{0,8})(\\.(0|[1-9][0-9]{0,8})){2}(-[a-z][a-z0-9]*)?$"
+                      replicas:
+                        type: integer
+                        description: The number of replicas. Defaults to the minimum of the definition.
+                        minimum: 1
+                        maximum: 256
+                      stop: {type: boolean, description: Removes all replicas and keeps the volumes.}
+                      resources:
+                        type: object
+                        description: The resources of the first container.
+                        x-kubernetes-preserve-unknown-fields: true
+                      volumeClaimTemplates:
+                        type: array
+                        description: "The volume claims of each replica, as in a StatefulSet."
+                        maxItems: 64
+                        items: {type: object, x-kubernetes-preserve-unknown-fields: true}
+                      accountSecrets:
+                        type: object
+                        description: "Names of Secrets with credentials, by account."
+                        additionalProperties: {type: string}
+                shardings:
+                  type: array
+                  description: Groups of identical components.
+                  maxItems: 64
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [name]
+                  items:
+                    type: object
+                    required: [name]
+                    properties:
+                      name: {type: string, maxLength: 32, pattern: "^[a-z]([-a-z0-9]*[a-z0-9])?$"}
+                      shardingDef:
+                        type: string
+                        description: "The name of a ShardingDefinition, or a regular expression for it."
+                        minLength: 1
+                        maxLength: 253
+                      shards:
+                        type: integer
+                        description: The number of shards. Defaults to the minimum of the definition.
+                        minimum: 1
+                        maximum: 256
+                      template:
+                        type: object
+                        description: The spec of each shard.
+                        properties:
+                          componentDef:
+                            type: string
+                            description: "The name of a ComponentDefinition, or a regular expression for it."
+                            minLength: 1
+                            maxLength: 253
+                          serviceVersion:
+                            type: string
+                            description: "The version of the service. Defaults to the running version, and then to the highest."
+                            maxLength: 64
+                            pattern: "^(0|[1-9][0-9]{0,8})(\\.(0|[1-9][0-9]{0,8})){2}(-[a-z][a-z0-9]*)?$"
+                          replicas:
+                            type: integer
+                            description: The number of replicas. Defaults to the minimum of the definition.
+                            minimum: 1
+                            maximum: 256
+                          stop: {type: boolean, description: Removes all replicas and keeps the volumes.}
+                          resources:
+                            type: object
+                            description: The resources of the first container.
+                            x-kubernetes-preserve-unknown-fields: true
+                          volumeClaimTemplates:
+                            type: array
+                            description: "The volume claims of each replica, as in a StatefulSet."
+                            maxItems: 64
+                            items: {type: object, x-kubernetes-preserve-unknown-fields: true}
+                          accountSecrets:
+                            type: object
+                            description: "Names of Secrets with credentials, by account."
+                            additionalProperties: {type: string}
+                services:
+                  type: array
+                  description: Services in front of components.
+                  maxItems: 64
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [name]
+                  items:
+                    type: object
+                    required: [name, componentSelector, spec]
+                    properties:
+                      name: {type: string, maxLength: 32, pattern: "^[a-z]([-a-z0-9]*[a-z0-9])?$"}
+                      componentSelector:
+                        type: string
+                        description: The name of a component or sharding.
+                        maxLength: 32
+                        pattern: "^[a-z]([-a-z0-9]*[a-z0-9])?$"
+                      spec:
+                        type: object
+                        description: "The spec of the Service, without a selector."
+                        x-kubernetes-preserve-unknown-fields: true
+                backup:
+                  type: object
+                  description: Overrides the schedule that the BackupPolicyTemplate has for one method.
+                  required: [method]
+                  properties:
+                    method: {type: string, description: The backup method., maxLength: 32, pattern: "^[a-z]([-a-z0-9]*[a-z0-9])?$"}
+                    enabled: {type: boolean, description: Whether backups are taken.}
+                    cronExpression: {type: string, description: "The times of the backups, in UTC.", minLength: 1}
+                    retentionPeriod: {type: string, description: "How long a backup is kept, such as 7d."}
+            status:
+              type: object
+              properties:
+                phase:
+                  type: string
+                  description: Summarizes the phases of the components.
+                  enum: [Creating, Running, Updating, Starting, Stopping, Stopped, Failed, Deleting, Abnormal]
+                observedGeneration: {type: integer, description: The latest generation that all components have observed.}
+                components:
+                  type: object
+                  description: The status of each component and sharding.
+                  additionalProperties:
+                    type: object
+                    properties:
+                      phase: {type: string, enum: [Creating, Running, Updating, Starting, Stopping, Stopped, Failed, Deleting]}
+                      observedGeneration: {type: integer}
+                      componentDef: {type: string, description: The resolved definition.}
+                      serviceVersion: {type: string, description: The resolved version.}
+                conditions:
+                  type: array
+                  description: The condition Ready.
+                  maxItems: 64
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [type]
+                  items:
+                    type: object
+                    required: [type, status]
+                    properties:
+                      type: {type: string}
+                      status: {type: string}
+                      reason: {type: string}
+                      message: {type: string}
+                      observedGeneration: {type: integer}

@@ -1,0 +1,114 @@
+//! The Cluster.
+
+use std::collections::BTreeMap;
+
+use configurator_sdk::Request;
+use semver::Version;
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value, json};
+
+use super::component::ComponentSpec;
+use super::{CLUSTER, Object, is_default};
+use crate::phase::Phase;
+
+pub type Cluster = Object<ClusterSpec, ClusterStatus>;
+
+impl Cluster {
+    /// Returns the name of an object that belongs to the Cluster.
+    pub fn child(&self, suffix: &str) -> String {
+        format!("{}-{suffix}", self.metadata.name)
+    }
+
+    /// Returns a request that merges labels or annotations into the Cluster.
+    pub fn patch_metadata(&self, request_name: &str, metadata: &Value) -> Request {
+        let at = (&self.metadata.namespace, &self.metadata.name);
+        let patch = CLUSTER.patch(at, json!({"metadata": metadata}));
+        Request::new(request_name, patch.uid(&self.metadata.uid))
+    }
+
+    /// Returns the condition `Ready`, which is the only condition of a Cluster.
+    pub fn conditions(&self, is_ready: bool, reason: &str, message: &str) -> Vec<Value> {
+        let status = if is_ready { "True" } else { "False" };
+        let generation = self.metadata.generation;
+        vec![
+            json!({"type": "Ready", "status": status, "reason": reason, "message": message, "observedGeneration": generation}),
+        ]
+    }
+}
+
+/// The desired state of a Cluster.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct ClusterSpec {
+    pub cluster_def: Option<String>,
+    pub topology: Option<String>,
+    pub termination_policy: String,
+    pub component_specs: Vec<NamedComponent>,
+    pub shardings: Vec<Sharding>,
+    pub services: Vec<Service>,
+    pub backup: Option<ClusterBackup>,
+}
+
+/// A component, as a Cluster declares it.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct NamedComponent {
+    pub name: String,
+    #[serde(flatten)]
+    pub spec: ComponentSpec,
+}
+
+/// A number of components with the same template.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct Sharding {
+    pub name: String,
+    pub sharding_def: String,
+    pub shards: Option<u32>,
+    pub template: ComponentSpec,
+}
+
+/// A Service in front of a component or sharding.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct Service {
+    pub name: String,
+    pub component_selector: String,
+    pub spec: Map<String, Value>,
+}
+
+/// Overrides the schedule of one backup method.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct ClusterBackup {
+    pub method: String,
+    pub enabled: Option<bool>,
+    pub cron_expression: Option<String>,
+    pub retention_period: Option<String>,
+}
+
+/// The observed state of a Cluster.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct ClusterStatus {
+    #[serde(skip_serializing_if = "is_default")]
+    pub phase: Option<Phase>,
+    pub observed_generation: i64,
+    #[serde(skip_serializing_if = "is_default")]
+    pub components: BTreeMap<String, GroupStatus>,
+    #[serde(skip_serializing_if = "is_default")]
+    pub conditions: Vec<Value>,
+}
+
+/// The observed state of a component or sharding.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct GroupStatus {
+    #[serde(skip_serializing_if = "is_default")]
+    pub phase: Option<Phase>,
+    /// The latest generation of the Cluster that all its Components have observed.
+    pub observed_generation: i64,
+    pub component_def: String,
+    #[serde(skip_serializing_if = "is_default")]
+    pub service_version: Option<Version>,
+}

@@ -1,0 +1,94 @@
+//! The cluster-scoped definitions that a Cluster refers to.
+
+use semver::Version;
+use serde::{Deserialize, Serialize};
+
+use super::Object;
+
+/// The definitions that a Cluster can use.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct Definitions {
+    /// `None`: the Cluster declares its components itself.
+    pub topology: Option<Topology>,
+    pub components: Vec<Object<ComponentDefinition>>,
+    pub versions: Vec<Object<ComponentVersion>>,
+    pub shardings: Vec<Object<ShardingDefinition>>,
+}
+
+/// The spec of a ClusterDefinition.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct ClusterDefinition {
+    pub topologies: Vec<Topology>,
+}
+
+/// The components and shardings of a Cluster, and their orders.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct Topology {
+    pub name: String,
+    pub default: bool,
+    pub components: Vec<TopologyPart>,
+    pub shardings: Vec<TopologyPart>,
+    pub orders: TopologyOrders,
+}
+
+/// A component or sharding of a topology.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct TopologyPart {
+    pub name: String,
+    /// The name of its definition, or a pattern.
+    pub definition: String,
+}
+
+/// Lists of stages. A stage has names of components and shardings, separated by commas.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct TopologyOrders {
+    pub provision: Vec<String>,
+    pub update: Vec<String>,
+    pub terminate: Vec<String>,
+}
+
+/// The spec of a ComponentDefinition.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct ComponentDefinition {
+    pub service_version: Option<Version>,
+    pub replicas_limit: Option<Limit>,
+    pub system_accounts: Vec<String>,
+}
+
+/// The spec of a ComponentVersion.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct ComponentVersion {
+    pub component_defs: Vec<String>,
+    pub releases: Vec<Release>,
+}
+
+/// A further service version that the matching definitions can run.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct Release {
+    pub service_version: Option<Version>,
+}
+
+/// The spec of a ShardingDefinition.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct ShardingDefinition {
+    pub component_def: String,
+    pub shards_limit: Option<Limit>,
+    pub shared_accounts: Vec<String>,
+}
+
+/// An inclusive range.
+#[derive(Debug, Clone, Default, Copy, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct Limit {
+    pub min: u32,
+    pub max: u32,
+}

@@ -1,0 +1,64 @@
+//! The pass-through arguments that the steps share.
+
+use std::collections::BTreeMap;
+
+use configurator_sdk::{HandlerError, Input, RequestResult};
+use serde::{Deserialize, Serialize};
+
+use crate::api::component::{Component, ComponentSpec};
+
+/// The [`Definitions`](crate::api::definition::Definitions), from `load-references`.
+pub const DEFINITIONS: &str = "definitions";
+/// The [`Existing`] Components, from `load-references`.
+pub const EXISTING: &str = "existing";
+/// The list of [`Group`]s, from `normalization`. Later steps add to it.
+pub const GROUPS: &str = "groups";
+/// The [`GroupStatus`](crate::api::cluster::GroupStatus) of each group by name, from `component-status`.
+pub const STATUSES: &str = "statuses";
+
+/// The Components that exist, by name.
+pub type Existing = BTreeMap<String, Component>;
+
+/// A component or a sharding, with its definition and version resolved.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct Group {
+    pub name: String,
+    /// The spec of all its Components.
+    pub spec: ComponentSpec,
+    /// One for a component, and one for each shard of a sharding.
+    pub components: Vec<PlannedComponent>,
+    pub shared_accounts: Vec<String>,
+    /// The entries that must be ready before its Components are written.
+    pub depends_on: Vec<String>,
+}
+
+/// A Component that is to exist.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct PlannedComponent {
+    pub name: String,
+    pub annotations: BTreeMap<String, String>,
+}
+
+impl PlannedComponent {
+    /// Returns the name of its entry in the set.
+    pub fn entry(&self) -> String {
+        format!("Component {}", self.name)
+    }
+}
+
+/// Returns whether the step has not read anything yet.
+pub fn is_first_call(input: &Input) -> bool {
+    input.last.is_none()
+}
+
+/// Returns the result of a read of the step's previous call.
+pub fn answer<'a>(input: &'a Input, name: &str) -> Result<&'a RequestResult, HandlerError> {
+    let missing = || {
+        HandlerError::fatal(format!(
+            "the read {name:?} has no result; call this handler in a pipeline of a chain"
+        ))
+    };
+    input.answer(name).ok_or_else(missing)
+}

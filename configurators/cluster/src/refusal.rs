@@ -1,0 +1,30 @@
+//! Reasons why a Cluster cannot be reconciled.
+
+use configurator_sdk::{HandlerError, Input, Json, Output};
+
+use crate::api::cluster::Cluster;
+
+/// The Cluster or a definition is invalid. Retrying does not help.
+pub fn invalid(message: String) -> HandlerError {
+    HandlerError::fatal(message).code("Invalid")
+}
+
+/// An object that the Cluster refers to may still appear, so the host retries.
+pub fn missing(message: String) -> HandlerError {
+    HandlerError::retry(message).code("ReferenceMissing")
+}
+
+/// Runs a step. If it fails, the condition `Ready` of the Cluster shows the error, and the rest of the status stays.
+pub fn reported(
+    input: &Input,
+    step: fn(&Input, &Cluster) -> Result<Output, HandlerError>,
+) -> Result<Output, HandlerError> {
+    let mut cluster: Cluster = input.object()?;
+    step(input, &cluster).or_else(|error| {
+        let reason = error.code.as_deref().unwrap_or("Error");
+        cluster.status.conditions = cluster.conditions(false, reason, &error.message);
+        Ok(Output::new()
+            .status(Json::of(&cluster.status)?)
+            .failed(error))
+    })
+}

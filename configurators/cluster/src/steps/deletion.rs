@@ -1,0 +1,55 @@
+//! Declares the termination policy, and deletes Backups under WipeOut.
+
+use configurator_sdk::{DesiredSet, HandlerError, Input, Json, Output, Request, WatchEvent};
+
+use crate::api::backup::Backup;
+use crate::api::cluster::{Cluster, ClusterStatus};
+use crate::api::{BACKUP, CLUSTER_UID};
+use crate::context::{answer, is_first_call};
+use crate::phase::Phase;
+
+/// Tells the host where the termination policy is. For a deleted Cluster, sets the phase and deletes the Backups, which are not members.
+///
+/// # Errors
+/// When the input cannot be parsed.
+pub fn handle(input: &Input) -> Result<Output, HandlerError> {
+    let cluster: Cluster = input.object()?;
+    if cluster.metadata.deletion_timestamp.is_none() {
+        return Ok(match input.event() {
+            // The Cluster is no longer selected.
+            WatchEvent::Deleted => Output::new(),
+            _ => Output::new()
+                .desired(DesiredSet::new().termination_policy_at(".spec.terminationPolicy")),
+        });
+    }
+    let output = match cluster.spec.termination_policy.as_str() {
+        "Delete" => Output::new(),
+        "WipeOut" if is_first_call(input) => {
+            // A name is not enough: an earlier Cluster of the same name may have left Backups.
+            let selector = format!("{CLUSTER_UID}={}", cluster.metadata.uid);
+            let backups = BACKUP.list(&cluster.metadata.namespace).labels(selector);
+            return Ok(Output::new().read(Request::new("backups", backups)));
+        }
+        "WipeOut" => {
+            let backups: Vec<Backup> = answer(input, "backups")?.objects()?;
+            Output::new().with_requests(backups.iter().filter_map(deletion_of))
+        }
+        _ => return Ok(Output::new()),
+    };
+    let status = ClusterStatus {
+        phase: Some(Phase::Deleting),
+        conditions: cluster.conditions(false, "Deleting", ""),
+        ..cluster.status
+    };
+    Ok(output.status(Json::of(&status)?))
+}
+
+/// Deletes the version of the Backup that was read, so that a late change to `Retain` is honored.
+fn deletion_of(backup: &Backup) -> Option<Request> {
+    let metadata = &backup.metadata;
+    let delete = BACKUP
+        .delete((&metadata.namespace, &metadata.name))
+        .uid(&metadata.uid)
+        .resource_version(&metadata.resource_version);
+    (backup.spec.deletion_policy == "Delete").then(|| Request::new(&metadata.name, delete))
+}

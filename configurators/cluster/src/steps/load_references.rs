@@ -1,0 +1,82 @@
+//! Reads the definitions and the existing Components.
+
+use configurator_sdk::{HandlerError, Input, Output, Request};
+
+use crate::api::cluster::Cluster;
+use crate::api::component::Component;
+use crate::api::definition::{ClusterDefinition, Definitions, Topology};
+use crate::api::{
+    CLUSTER_DEFINITION, COMPONENT, COMPONENT_DEFINITION, COMPONENT_VERSION, INSTANCE, Object,
+    SHARDING_DEFINITION,
+};
+use crate::context::{DEFINITIONS, EXISTING, Existing, answer, is_first_call};
+use crate::refusal::{invalid, missing, reported};
+
+/// Reads everything in one round, and passes it on.
+///
+/// # Errors
+/// When the Cluster cannot be parsed. The outcome is `failed` when the ClusterDefinition or its topology is missing.
+pub fn handle(input: &Input) -> Result<Output, HandlerError> {
+    reported(input, plan)
+}
+
+fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {
+    if is_first_call(input) {
+        return Ok(reads(cluster));
+    }
+    let definition = cluster.spec.cluster_def.as_deref();
+    let definitions = Definitions {
+        topology: definition
+            .map(|name| topology(input, cluster, name))
+            .transpose()?,
+        components: answer(input, COMPONENT_DEFINITION.plural)?.objects()?,
+        versions: answer(input, COMPONENT_VERSION.plural)?.objects()?,
+        shardings: answer(input, SHARDING_DEFINITION.plural)?.objects()?,
+    };
+    let components: Vec<Component> = answer(input, COMPONENT.plural)?.objects()?;
+    let by_name = |component: Component| (component.metadata.name.clone(), component);
+    let existing: Existing = components.into_iter().map(by_name).collect();
+    Output::new()
+        .pass(DEFINITIONS, &definitions)?
+        .pass(EXISTING, &existing)
+}
+
+fn reads(cluster: &Cluster) -> Output {
+    let own = format!("{INSTANCE}={}", cluster.metadata.name);
+    let components = COMPONENT.list(&cluster.metadata.namespace).labels(own);
+    let mut output = Output::new().read(Request::new(COMPONENT.plural, components));
+    for kind in [
+        CLUSTER_DEFINITION,
+        COMPONENT_DEFINITION,
+        COMPONENT_VERSION,
+        SHARDING_DEFINITION,
+    ] {
+        output = output.read(Request::new(kind.plural, kind.list("")));
+    }
+    output
+}
+
+fn topology(input: &Input, cluster: &Cluster, name: &str) -> Result<Topology, HandlerError> {
+    let all: Vec<Object<ClusterDefinition>> =
+        answer(input, CLUSTER_DEFINITION.plural)?.objects()?;
+    let Some(definition) = all.into_iter().find(|one| one.metadata.name == name) else {
+        return Err(missing(format!(
+            "the ClusterDefinition {name} does not exist"
+        )));
+    };
+    let mut topologies = definition.spec.topologies.into_iter();
+    match &cluster.spec.topology {
+        Some(wanted) => topologies
+            .find(|topology| topology.name == *wanted)
+            .ok_or_else(|| {
+                invalid(format!(
+                    "the ClusterDefinition {name} has no topology {wanted:?}"
+                ))
+            }),
+        None => topologies.find(|topology| topology.default).ok_or_else(|| {
+            invalid(format!(
+                "the ClusterDefinition {name} has no default topology; set spec.topology"
+            ))
+        }),
+    }
+}

@@ -1,0 +1,34 @@
+//! Labels every planned object as part of the Cluster.
+
+use configurator_sdk::{Content, DesiredEntry, DesiredSet, HandlerError, Input, Output};
+use serde_json::{Value, json};
+
+use crate::api::cluster::Cluster;
+use crate::api::{CLUSTER_UID, INSTANCE};
+
+/// Replaces each object in the plan with a labeled copy. The labels serve selectors only: the host proves ownership by its inventory.
+///
+/// # Errors
+/// When the input cannot be parsed.
+pub fn handle(input: &Input) -> Result<Output, HandlerError> {
+    let cluster: Cluster = input.object()?;
+    let planned = input.plan.iter().flat_map(|plan| &plan.desired);
+    let mut set = DesiredSet::new();
+    for entry in planned.flat_map(|set| &set.entries) {
+        let Content::Kubernetes(text) = &entry.content else {
+            continue;
+        };
+        let mut object: Value = serde_json::from_str(text)?;
+        if let Some(Value::Object(metadata)) = object.get_mut("metadata")
+            && let Value::Object(labels) = metadata.entry("labels").or_insert(json!({}))
+        {
+            labels.insert(INSTANCE.to_owned(), json!(cluster.metadata.name));
+            labels.insert(CLUSTER_UID.to_owned(), json!(cluster.metadata.uid));
+        }
+        set.push(DesiredEntry {
+            content: object.into(),
+            ..entry.clone()
+        });
+    }
+    Ok(Output::new().desired(set))
+}

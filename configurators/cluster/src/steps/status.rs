@@ -1,0 +1,54 @@
+//! Reports the phase and conditions of the Cluster.
+
+use std::collections::BTreeMap;
+
+use configurator_sdk::{HandlerError, Input, Json, Output};
+
+use crate::api::cluster::{Cluster, ClusterStatus, GroupStatus};
+use crate::api::component::Component;
+use crate::context::{EXISTING, Existing, GROUPS, Group, STATUSES};
+use crate::phase::{Phase, of_cluster};
+
+/// Returns the whole status. `observedGeneration` is the minimum over the components, so it reaches a generation only when all have.
+///
+/// # Errors
+/// When the input cannot be parsed.
+pub fn handle(input: &Input) -> Result<Output, HandlerError> {
+    let cluster: Cluster = input.object()?;
+    let components: BTreeMap<String, GroupStatus> = input.arg(STATUSES)?;
+    let phases: Vec<_> = components.values().map(|status| status.phase).collect();
+    let generations = components.values().map(|status| status.observed_generation);
+    let observed_generation = generations.min().unwrap_or_default();
+    let phase = of_cluster(&phases);
+    let (groups, existing): (Vec<Group>, Existing) = (input.arg(GROUPS)?, input.arg(EXISTING)?);
+    let conditions = match (
+        groups
+            .iter()
+            .find_map(|group| first_unready(group, &existing)),
+        phase,
+    ) {
+        (Some(name), _) => cluster.conditions(
+            false,
+            "ComponentNotReady",
+            &format!("waiting for the Component {name}"),
+        ),
+        (None, Some(Phase::Stopped)) => cluster.conditions(false, "Stopped", ""),
+        (None, _) => cluster.conditions(true, "Running", ""),
+    };
+    let status = ClusterStatus {
+        phase: phase.or(cluster.status.phase),
+        observed_generation,
+        components,
+        conditions,
+    };
+    Ok(Output::new().status(Json::of(&status)?))
+}
+
+/// Looks at the Components themselves, because the phase of a group can be left over from an earlier run.
+fn first_unready<'a>(group: &'a Group, existing: &Existing) -> Option<&'a String> {
+    let is_ready = |live: &Component| {
+        live.has_observed(&group.spec) && live.status.phase == Some(group.spec.goal())
+    };
+    let mut names = group.components.iter().map(|one| &one.name);
+    names.find(|name| !existing.get(*name).is_some_and(is_ready))
+}

@@ -1,0 +1,296 @@
+//! Calls the steps natively, in the order of `configurator.yaml`, with the definitions of the example.
+
+#![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "tests")]
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use configurator_sdk::{ErrorKind, Input, Operation, Outcome, Request, RequestResult, RequestSink};
+use expect_test::{Expect, expect};
+use serde_json::{Value, json};
+
+const SHARDED: &str = "clusterDef: store, topology: sharded";
+
+fn yaml(text: &str) -> Value {
+    serde_saphyr::from_str(text).unwrap()
+}
+
+fn cluster(spec: &str) -> Value {
+    yaml(&format!(
+        "{{metadata: {{name: shop, namespace: a, uid: u}}, spec: {{{spec}}}}}"
+    ))
+}
+
+/// Answers a read with all objects of its kind.
+fn answer(read: &Request, objects: &[Value]) -> RequestResult {
+    let not_found = || {
+        RequestResult::failed(
+            &read.request_name,
+            RequestSink::Kubernetes,
+            ErrorKind::ResourceNotFound,
+            "",
+        )
+    };
+    let Operation::Kubernetes(request) = &read.operation else {
+        return not_found();
+    };
+    let found: Vec<&Value> = objects
+        .iter()
+        .filter(|object| object["kind"] == request.kind)
+        .collect();
+    match found.is_empty() && read.on_error.is_some() {
+        true => not_found(),
+        false => RequestResult::answered(&read.request_name, RequestSink::Kubernetes, found),
+    }
+}
+
+/// Returns the argument `groups` after the last step, or the error of the first step that fails.
+fn groups(cluster: &Value, more: &[&str]) -> Result<Value, String> {
+    let mut objects: Vec<Value> =
+        serde_saphyr::from_multiple(include_str!("../example/definitions.yaml")).unwrap();
+    objects.extend(more.iter().map(|text| yaml(text)));
+    let declared = yaml(include_str!("../configurator.yaml"));
+    let mut args: BTreeMap<String, String> = BTreeMap::new();
+    for step in declared["spec"]["chain"]["phases"][0]["pipeline"]
+        .as_array()
+        .unwrap()
+    {
+        let name = step["name"].as_str().unwrap();
+        let builder = || {
+            Input::builder()
+                .object(cluster)
+                .parameters(json!({"contexts": ["a", "b", "c"]}))
+        };
+        let call = |mut input: Input| {
+            input.pass_through_args = args.clone().into_iter().collect();
+            cluster::HANDLERS.call(name, &input).unwrap()
+        };
+        let mut output = call(builder().build());
+        if !output.reads.is_empty() {
+            let answers = output.reads.iter().map(|read| answer(read, &objects));
+            output = call(builder().after(&output, answers).build());
+        }
+        if let Outcome::Failed(error) = output.outcome {
+            return Err(format!(
+                "{name}: {}: {}",
+                error.code.unwrap(),
+                error.message
+            ));
+        }
+        args.extend(output.pass_through_args);
+    }
+    Ok(serde_json::from_str(&args["groups"]).unwrap())
+}
+
+/// Checks the spec of the first group, or the error.
+#[track_caller]
+fn check(spec: &str, more: &[&str], expected: Expect) {
+    let groups = groups(&cluster(spec), more);
+    expected.assert_eq(&groups.map_or_else(|error| error, |groups| groups[0]["spec"].to_string()));
+}
+
+#[test]
+fn a_new_component_gets_the_highest_version() {
+    check(
+        "clusterDef: store",
+        &[],
+        expect![[r#"{"componentDef":"store-7","replicas":1,"serviceVersion":"7.10.0"}"#]],
+    );
+}
+
+#[test]
+fn an_existing_component_changes_its_version_only_on_request() {
+    let old = [
+        "{kind: Component, metadata: {name: shop-data}, spec: {componentDef: store-7, serviceVersion: 7.2.0}}",
+    ];
+    check(
+        "clusterDef: store",
+        &old,
+        expect![[r#"{"componentDef":"store-7","replicas":1,"serviceVersion":"7.2.0"}"#]],
+    );
+    check(
+        "clusterDef: store, componentSpecs: [{name: data, serviceVersion: 7.10.0}]",
+        &old,
+        expect![[r#"{"componentDef":"store-7","replicas":1,"serviceVersion":"7.10.0"}"#]],
+    );
+}
+
+#[test]
+fn a_secret_of_the_user_replaces_a_generated_account() {
+    check(
+        SHARDED,
+        &[],
+        expect![[
+            r#"{"accountSecrets":{"admin":"shop-data-account-admin"},"componentDef":"store-7","replicas":1,"serviceVersion":"7.10.0"}"#
+        ]],
+    );
+    check(
+        &format!(
+            "{SHARDED}, shardings: [{{name: data, template: {{accountSecrets: {{admin: mine}}}}}}]"
+        ),
+        &[],
+        expect![[
+            r#"{"accountSecrets":{"admin":"mine"},"componentDef":"store-7","replicas":1,"serviceVersion":"7.10.0"}"#
+        ]],
+    );
+}
+
+#[test]
+fn unknown_references_are_named() {
+    check(
+        "clusterDef: other",
+        &[],
+        expect!["load-references: ReferenceMissing: the ClusterDefinition other does not exist"],
+    );
+    check(
+        "clusterDef: store, topology: ring",
+        &[],
+        expect![[
+            r#"load-references: Invalid: the ClusterDefinition store has no topology "ring""#
+        ]],
+    );
+    check(
+        "clusterDef: store, componentSpecs: [{name: cache}]",
+        &[],
+        expect![
+            "normalization: Invalid: cache: the topology has no such part; remove it from the Cluster"
+        ],
+    );
+    check(
+        "clusterDef: store, componentSpecs: [{name: data, serviceVersion: 9.0.0}]",
+        &[],
+        expect![[
+            r#"normalization: ReferenceMissing: no ComponentDefinition that matches "store-.*" has the version 9.0.0; add it to a ComponentVersion, or set another serviceVersion"#
+        ]],
+    );
+    check(
+        "clusterDef: store, services: [{name: web, componentSelector: cache}]",
+        &[],
+        expect![[r#"services: Invalid: the service web selects the unknown component "cache""#]],
+    );
+    let ordered = "{kind: ClusterDefinition, metadata: {name: bad}, spec: {topologies: [{default: true, components: [{name: a, definition: proxy}], orders: {update: ['a,b']}}]}}";
+    check(
+        "clusterDef: bad",
+        &[ordered],
+        expect![[
+            r#"components: Invalid: an order of the topology names the unknown component "b""#
+        ]],
+    );
+}
+
+#[test]
+fn a_pattern_must_select_one_definition() {
+    check(
+        "componentSpecs: [{name: a, componentDef: prox}]",
+        &[],
+        expect![[r#"normalization: ReferenceMissing: no ComponentDefinition matches "prox""#]],
+    );
+    check(
+        "componentSpecs: [{name: a, componentDef: '('}]",
+        &[],
+        expect![[
+            r#"normalization: Invalid: the pattern "(" is invalid: found open group without closing ')'"#
+        ]],
+    );
+    let twin =
+        "{kind: ComponentDefinition, metadata: {name: store-x}, spec: {serviceVersion: 7.10.0}}";
+    check(
+        "clusterDef: store",
+        &[twin],
+        expect![[
+            r#"normalization: Invalid: "store-.*" matches both store-7 and store-x; name one of them"#
+        ]],
+    );
+}
+
+#[test]
+fn names_and_counts_are_checked() {
+    check(
+        "",
+        &[],
+        expect![
+            "normalization: Invalid: the Cluster is empty; set clusterDef, componentSpecs or shardings"
+        ],
+    );
+    check(
+        "componentSpecs: [{name: a, componentDef: proxy}], shardings: [{name: a, shardingDef: store}]",
+        &[],
+        expect![
+            "normalization: Invalid: the name a is used twice; rename a component or a sharding"
+        ],
+    );
+    check(
+        "componentSpecs: [{name: a-1, componentDef: proxy}], shardings: [{name: a, shardingDef: store}]",
+        &[],
+        expect![
+            "normalization: Invalid: the name shop-a-1 is used twice; rename a component or a sharding"
+        ],
+    );
+    check(
+        "shardings: [{name: a, shardingDef: store, shards: 9}]",
+        &[],
+        expect!["normalization: Invalid: a: shards is 9; its definition allows 2 to 8"],
+    );
+    check(
+        "clusterDef: store, componentSpecs: [{name: data, replicas: 6}]",
+        &[],
+        expect!["normalization: Invalid: data: replicas is 6; its definition allows 1 to 5"],
+    );
+}
+
+#[test]
+fn backup_settings_must_fit_one_default_template() {
+    let second =
+        "{kind: BackupPolicyTemplate, metadata: {name: second}, spec: {componentDefs: [store-7]}}";
+    check(
+        "clusterDef: store",
+        &[second],
+        expect![
+            "backup-policy: Invalid: data: the BackupPolicyTemplates store, second match; set `default` on exactly one"
+        ],
+    );
+    check(
+        "clusterDef: store, backup: {method: tape}",
+        &[],
+        expect![[
+            r#"backup-policy: ReferenceMissing: no BackupPolicyTemplate of this Cluster has the method "tape""#
+        ]],
+    );
+    check(
+        "clusterDef: store, backup: {method: log}",
+        &[],
+        expect![[
+            r#"backup-policy: Invalid: the template has no schedule for "log"; set spec.backup.cronExpression"#
+        ]],
+    );
+}
+
+#[test]
+fn placement_depends_only_on_the_uid_and_uses_all_contexts() {
+    let placement = |uid: u32| {
+        let annotation = "clusters.configurator.dev/placement";
+        let mut cluster = cluster("clusterDef: store");
+        cluster["metadata"]["uid"] = json!(uid.to_string());
+        cluster["metadata"]["annotations"] = json!({annotation: ""});
+        groups(&cluster, &[]).unwrap()[0]["components"][0]["annotations"][annotation].to_string()
+    };
+    assert!((0..20).all(|uid| placement(uid) == placement(uid)));
+    assert_eq!((0..20).map(placement).collect::<BTreeSet<_>>().len(), 3);
+}
+
+#[test]
+fn a_restore_needs_a_completed_backup_and_skips_existing_components() {
+    let mut cluster = cluster(SHARDED);
+    cluster["metadata"]["annotations"] =
+        json!({"clusters.configurator.dev/restore-from-backup": r#"{"data": "night"}"#});
+    expect![
+        "restore: ReferenceMissing: the Backup night does not exist in the namespace of the Cluster"
+    ]
+    .assert_eq(&groups(&cluster, &[]).unwrap_err());
+    expect!["restore: ReferenceMissing: the Backup night is not completed"]
+        .assert_eq(&groups(&cluster, &["{kind: Backup, status: {phase: Running}}"]).unwrap_err());
+    let more = [
+        "{kind: Backup, status: {phase: Completed, targets: [a, b]}}",
+        "{kind: Component, metadata: {name: shop-data-0}}",
+    ];
+    expect![[r#"[{"annotations":{},"name":"shop-data-0"},{"annotations":{"clusters.configurator.dev/restore-target":"night/b"},"name":"shop-data-1"}]"#]].assert_eq(&groups(&cluster, &more).unwrap()[0]["components"].to_string());
+}

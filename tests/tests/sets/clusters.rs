@@ -1,0 +1,285 @@
+//! The Cluster configurator. The tests play the controller of Components and the backup tool.
+
+use anyhow::Result;
+use configurator_tests::guests;
+use configurator_tests::world::{SCENE, manifest, read};
+use kube::ResourceExt as _;
+use kube::api::{DeleteParams, ListParams};
+use serde_json::{Value, json};
+
+use crate::scene::{Scene, on_both};
+
+const VERSION: &str = "clusters.configurator.dev/v1alpha1";
+const CLUSTER: (&str, &str) = (VERSION, "Cluster");
+const COMPONENT: (&str, &str) = (VERSION, "Component");
+const SHARDS: [&str; 3] = ["shop-data-0", "shop-data-1", "shop-data-2"];
+
+/// Installs the configurator with the definitions of its example.
+async fn install(scene: &Scene) -> Result<()> {
+    let folder = guests::workspace().join("configurators/cluster");
+    for file in std::fs::read_dir(folder.join("crds"))? {
+        scene.world.apply_yaml(&read(&file?.path())?).await?;
+    }
+    scene
+        .world
+        .apply_yaml(&read(&folder.join("example/definitions.yaml"))?)
+        .await?;
+    let mut spec = manifest("cluster", "configurator.yaml")?["spec"].take();
+    spec["watch"]["namespaces"] = json!([scene.name]);
+    spec["parameters"]["contexts"] = json!(["east", "north", "south", "west"]);
+    scene.world.apply(&json!({
+        "apiVersion": "configurator.dev/v1alpha1", "kind": "ClusterConfigurator",
+        "metadata": {"name": format!("{}-db", scene.name), "labels": {SCENE: scene.name}}, "spec": spec,
+    })).await
+}
+
+/// Creates the Cluster of the example, which has three shards, with a change.
+async fn create(scene: &Scene, change: impl FnOnce(&mut Value)) -> Result<()> {
+    install(scene).await?;
+    let mut cluster = manifest("cluster", "example/cluster.yaml")?;
+    cluster["metadata"]["namespace"] = json!(scene.name);
+    change(&mut cluster);
+    scene.world.apply(&cluster).await
+}
+
+/// Creates a Cluster of the components `data` and `proxy`, and returns it when it is running.
+async fn replicated(scene: &Scene) -> Result<Value> {
+    create(
+        scene,
+        |cluster| {
+            cluster["spec"] = json!({"clusterDef": "store", "terminationPolicy": "DoNotTerminate"})
+        },
+    )
+    .await?;
+    report(scene, "shop-data", 1, "Creating").await?;
+    until_status(scene, "components/data/phase", json!("Creating")).await?;
+    until_status(scene, "phase", json!("Creating")).await?;
+    assert_eq!(names(scene, "Component").await?, ["shop-data"]);
+    report(scene, "shop-data", 1, "Running").await?;
+    report(scene, "shop-proxy", 1, "Running").await?;
+    until_status(scene, "phase", json!("Running")).await
+}
+
+async fn edit(scene: &Scene, spec: Value) -> Result<()> {
+    scene
+        .meddle(VERSION, "Cluster", "shop", json!({"spec": spec}))
+        .await
+}
+
+async fn scale(scene: &Scene, shards: u32, replicas: u32) -> Result<()> {
+    edit(scene, json!({"shardings": [{"name": "data", "shards": shards, "template": {"replicas": replicas}}]})).await
+}
+
+/// Waits for a generation of a Component, reports its phase, and returns the Component.
+async fn report(scene: &Scene, name: &str, generation: u32, phase: &str) -> Result<Value> {
+    let component = scene
+        .until_field(COMPONENT, name, "/metadata/generation", json!(generation))
+        .await?;
+    let status = json!({"phase": phase, "observedGeneration": generation});
+    scene.set_status(VERSION, "Component", name, status).await?;
+    Ok(component)
+}
+
+async fn until_status(scene: &Scene, field: &str, expected: Value) -> Result<Value> {
+    scene
+        .until_field(CLUSTER, "shop", &format!("/status/{field}"), expected)
+        .await
+}
+
+async fn names(scene: &Scene, kind: &str) -> Result<Vec<String>> {
+    let all = scene
+        .api(VERSION, kind)
+        .await?
+        .list(&ListParams::default())
+        .await?;
+    Ok(all.iter().map(|object| object.name_any()).collect())
+}
+
+async fn until_names(scene: &Scene, kind: &str, expected: &[&str]) -> Result<()> {
+    let what = format!("the objects of the kind {kind} are {expected:?}");
+    scene
+        .world
+        .until(&what, || async {
+            Ok(names(scene, kind).await? == expected)
+        })
+        .await
+}
+
+/// Creates a completed Backup with four targets.
+async fn backup(scene: &Scene, name: &str, cluster_uid: &str, policy: &str) -> Result<()> {
+    let labels = json!({"clusters.configurator.dev/cluster-uid": cluster_uid, "app.kubernetes.io/instance": "shop"});
+    scene.world.apply(&json!({
+        "apiVersion": VERSION, "kind": "Backup", "metadata": {"name": name, "namespace": scene.name, "labels": labels},
+        "spec": {"backupPolicyName": "shop-data-store", "deletionPolicy": policy},
+    })).await?;
+    let status = json!({"phase": "Completed", "targets": ["old-0", "old-1", "old-2", "old-3"]});
+    scene.set_status(VERSION, "Backup", name, status).await
+}
+
+fn annotation<'a>(object: &'a Value, name: &str) -> &'a Value {
+    &object["metadata"]["annotations"][format!("clusters.configurator.dev/{name}")]
+}
+
+on_both!(
+    /// Row 40.
+    shards_fan_out_and_the_cluster_overrides_the_backup_template,
+    async |scene: Scene| {
+        create(&scene, |_| ()).await?;
+        until_names(&scene, "Component", &SHARDS).await?;
+        let account = async || scene.object("v1", "Secret", "shop-data-account-admin").await;
+        let before = account().await?.unwrap();
+        assert!(before["data"]["password"].is_string());
+        assert!(names(&scene, "BackupSchedule").await?.is_empty());
+        for name in SHARDS {
+            let shard = report(&scene, name, 1, "Running").await?;
+            assert_eq!(shard["spec"]["accountSecrets"]["admin"], before["metadata"]["name"]);
+        }
+        let merged = json!([{"method": "full", "enabled": true, "cronExpression": "0 3 * * *", "retentionPeriod": "7d"}]);
+        scene.until_field((VERSION, "BackupSchedule"), "shop-data-store", "/spec/schedules", merged).await?;
+        assert_eq!(names(&scene, "BackupPolicy").await?, ["shop-data-store"]);
+        scale(&scene, 4, 2).await?;
+        report(&scene, "shop-data-3", 1, "Running").await?;
+        scale(&scene, 2, 2).await?;
+        until_names(&scene, "Component", &SHARDS[..2]).await?;
+        assert_eq!(account().await?.unwrap(), before);
+        scene.world.stop().await
+    }
+);
+
+on_both!(
+    /// Row 63. `configurators/cluster/tests/phase.rs` has the whole table.
+    the_cluster_phase_follows_its_components_in_any_order,
+    async |scene: Scene| {
+        replicated(&scene).await?;
+        for (data, proxy, phase) in [
+            ("Failed", "Running", "Abnormal"),
+            ("Failed", "Failed", "Failed"),
+            ("Running", "Failed", "Abnormal"),
+            ("Starting", "Failed", "Updating"),
+            ("Stopping", "Stopped", "Stopping"),
+            ("Stopped", "Stopped", "Stopped"),
+            ("Stopped", "Running", "Running"),
+        ] {
+            report(&scene, "shop-data", 1, data).await?;
+            report(&scene, "shop-proxy", 1, proxy).await?;
+            until_status(&scene, "components/data/phase", json!(data)).await?;
+            let cluster = until_status(&scene, "components/proxy/phase", json!(proxy)).await?;
+            assert_eq!(cluster["status"]["phase"], phase, "{data} and {proxy}");
+        }
+        scene.world.stop().await
+    }
+);
+
+on_both!(
+    /// Row 64.
+    the_observed_generation_is_the_minimum_over_components,
+    async |scene: Scene| {
+        replicated(&scene).await?;
+        edit(&scene, json!({"componentSpecs": [{"name": "data", "replicas": 3}, {"name": "proxy", "replicas": 2}]})).await?;
+        report(&scene, "shop-data", 2, "Running").await?;
+        let cluster = until_status(&scene, "components/data/observedGeneration", json!(2)).await?;
+        assert_eq!(cluster["status"]["observedGeneration"], 1);
+        assert_eq!(cluster["status"]["phase"], "Updating");
+        assert_eq!(cluster["status"]["conditions"][0]["status"], "False");
+        report(&scene, "shop-proxy", 2, "Running").await?;
+        let cluster = until_status(&scene, "observedGeneration", json!(2)).await?;
+        assert_eq!(cluster["status"]["conditions"][0]["status"], "True");
+        scene.world.stop().await
+    }
+);
+
+on_both!(
+    /// Row 68.
+    placement_is_sticky_and_seeded,
+    async |scene: Scene| {
+        let request = json!({"annotations": {"clusters.configurator.dev/placement": ""}});
+        create(&scene, |cluster| cluster["metadata"]["annotations"] = request["annotations"].clone()).await?;
+        let shard = report(&scene, SHARDS[0], 1, "Running").await?;
+        let placement = annotation(&shard, "placement");
+        assert_eq!(placement.as_str().unwrap().split(',').count(), 2);
+        // A second choice is the same.
+        scene.meddle(VERSION, "Cluster", "shop", json!({"metadata": request})).await?;
+        scene.until_field(CLUSTER, "shop", "/metadata/annotations/clusters.configurator.dev~1placement", placement.clone()).await?;
+        // A new choice would now have three contexts.
+        scale(&scene, 4, 3).await?;
+        assert_eq!(annotation(&report(&scene, "shop-data-3", 1, "Running").await?, "placement"), placement);
+        scene.world.stop().await
+    }
+);
+
+on_both!(
+    /// Row 69.
+    a_restore_gives_each_shard_one_target_and_refuses_too_many,
+    async |scene: Scene| {
+        let source = json!({"clusters.configurator.dev/restore-from-backup": r#"{"data": "night"}"#});
+        create(&scene, |cluster| cluster["metadata"]["annotations"] = source).await?;
+        until_status(&scene, "conditions/0/reason", json!("ReferenceMissing")).await?;
+        backup(&scene, "night", "earlier", "Retain").await?;
+        let message = "the Backup night has 4 targets, but data has 3 shards; add shards";
+        until_status(&scene, "conditions/0/message", json!(message)).await?;
+        assert!(scene.object_set("shop").await?.is_none());
+        scale(&scene, 5, 2).await?;
+        for shard in 0..5 {
+            let component = report(&scene, &format!("shop-data-{shard}"), 1, "Running").await?;
+            assert_eq!(*annotation(&component, "restore-target"), json!((shard < 4).then(|| format!("night/old-{shard}"))));
+        }
+        let cluster = until_status(&scene, "phase", json!("Running")).await?;
+        assert!(annotation(&cluster, "restore-from-backup").is_null());
+        scene.world.stop().await
+    }
+);
+
+on_both!(
+    a_protected_cluster_keeps_its_phase_and_wipe_out_spares_retained_and_foreign_backups,
+    async |scene: Scene| {
+        let cluster = replicated(&scene).await?;
+        let uid = cluster["metadata"]["uid"].as_str().unwrap();
+        backup(&scene, "own", uid, "Delete").await?;
+        backup(&scene, "retained", uid, "Retain").await?;
+        backup(&scene, "foreign", "earlier", "Delete").await?;
+        scene
+            .api(VERSION, "Cluster")
+            .await?
+            .delete("shop", &DeleteParams::default())
+            .await?;
+        scene.events("SetKept").await?;
+        until_status(&scene, "phase", json!("Running")).await?;
+        let hold = async |finalizers: Value| {
+            scene
+                .meddle(
+                    VERSION,
+                    "Component",
+                    "shop-proxy",
+                    json!({"metadata": {"finalizers": finalizers}}),
+                )
+                .await
+        };
+        hold(json!(["sets.example/hold"])).await?;
+        edit(&scene, json!({"terminationPolicy": "WipeOut"})).await?;
+        until_status(&scene, "phase", json!("Deleting")).await?;
+        assert_eq!(
+            names(&scene, "Component").await?,
+            ["shop-data", "shop-proxy"]
+        );
+        hold(Value::Null).await?;
+        until_names(&scene, "Cluster", &[]).await?;
+        assert!(names(&scene, "Component").await?.is_empty());
+        assert_eq!(names(&scene, "Backup").await?, ["foreign", "retained"]);
+        scene.world.stop().await
+    }
+);
+
+on_both!(
+    a_foreign_secret_with_the_name_of_an_account_blocks_the_shards,
+    async |scene: Scene| {
+        let name = "shop-data-account-admin";
+        scene.world.apply(&json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name, "namespace": scene.name}})).await?;
+        create(&scene, |_| ()).await?;
+        scene
+            .until_reason("shop", "exists and belongs to no set")
+            .await?;
+        assert!(names(&scene, "Component").await?.is_empty());
+        assert!(scene.object("v1", "Secret", name).await?.unwrap()["data"].is_null());
+        scene.world.stop().await
+    }
+);
