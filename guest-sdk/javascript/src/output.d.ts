@@ -13,8 +13,8 @@ export type EventType = 'normal' | 'warning';
  * Requests, and what goes with them. Each method returns the output itself, so that they can follow one another.
  *
  * What a host refuses does nothing at all, and the run fails. In a chain it refuses `again`, `wait` and `nextPhase`; in a machine the
- * `desired` of a node with `once`, and of all but one of several nodes side by side; today, in chains and machines, `stop`, and outside of
- * a pipeline `removeFromPlan` and `read`. In a chain `data`, `output`, `details` and `progress` are left unread.
+ * `desired` of a node with `once`, and of all but one of several nodes side by side; outside a pipeline `stop`, `removeFromPlan` and
+ * `read`. A step of a pipeline may return `again` in a chain too. In a chain `data`, `output`, `details` and `progress` are left unread.
  */
 export class Output {
   constructor(...requests: Request[]);

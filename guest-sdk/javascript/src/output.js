@@ -5,7 +5,8 @@ import { milliseconds } from './error.js';
  * Requests, and what goes with them. Each method returns the output itself, so that they can follow one another.
  *
  * What a host refuses does nothing at all, and the run fails. In a chain it refuses `again`, `wait` and `nextPhase`, in a machine
- * `desired`; today, in chains and machines, `stop`, and outside of a pipeline `removeFromPlan` and `read`. In a chain `data`, `output`,
+ * the `desired` of a node with `once`; outside a pipeline `stop`, `removeFromPlan` and `read`.
+ * A step of a pipeline may return `again` in a chain too. In a chain `data`, `output`,
  * `details` and `progress` are left unread.
  */
 export class Output {

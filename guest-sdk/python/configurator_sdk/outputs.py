@@ -15,8 +15,9 @@ class Output:
     """Requests, and what goes with them. Each method returns the output itself, so that they can follow one another.
 
     What a host refuses does nothing at all, and the run fails. In a chain it refuses `again`, `wait` and `next_phase`; in a machine
-    the `desired` of a node with `once`, and of all but one of several nodes side by side; today, in chains and machines, `stop`, and
-    outside of a pipeline `remove_from_plan` and `read`. In a chain `data`, `output`, `details` and `progress` are left unread.
+    the `desired` of a node with `once`, and of all but one of several nodes side by side; outside a pipeline `stop`,
+    `remove_from_plan` and `read`. A step of a pipeline may return `again` in a chain too.
+    In a chain `data`, `output`, `details` and `progress` are left unread.
     """
 
     def __init__(self, *requests: wire.ResourceRequest) -> None:

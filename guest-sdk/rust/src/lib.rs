@@ -74,15 +74,16 @@
 //!
 //! An output that asks for any of this does nothing at all, and its run fails with `UnsupportedResourceOperation`:
 //!
-//! - in a chain: [`Output::again`], [`Output::again_after`], [`Output::wait`], [`Output::next_phase`];
+//! - in a chain: [`Output::wait`], [`Output::next_phase`], and, except in a pipeline, [`Output::again`] and [`Output::again_after`];
 //! - in a machine: [`Output::desired`] of a node with `once`, and of all but one of several nodes side by side;
-//! - in chains and machines, today: [`Output::stop`]; [`Request::once`], in whose place a node of a machine is marked `once`; [`Output::read`]
-//!   and [`Output::remove_from_plan`], which need a pipeline.
+//! - outside a pipeline: [`Output::stop`], [`Output::read`], [`Output::remove_from_plan`];
+//! - everywhere: [`Request::once`]. Mark a node of a machine as `once` instead.
 //!
 //! [`Request::depends_on`] and [`Request::ready_when`] need [`Output::graph`], and make any other output invalid.
 //!
 //! In a chain, [`Output::data`], [`Output::progress`], [`Output::output`] and [`Output::details`] are checked and then left unread,
-//! and in the input `last` and `outputs` are absent or empty.
+//! and in the input `last` and `outputs` are absent or empty. The exception is a step of a pipeline: after its reads, `last` has their
+//! results and its `data`.
 //!
 //! # Numbers, time and chance
 //!

@@ -234,7 +234,7 @@ impl Output {
         self
     }
 
-    /// In a pipeline: the handlers after this one are not called. Refused in a chain.
+    /// In a pipeline: the handlers after this one are not called. The host executes the plan, and prunes nothing.
     #[must_use]
     pub fn stop(mut self) -> Output {
         self.outcome = Outcome::Stop;

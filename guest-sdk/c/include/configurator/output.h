@@ -3,11 +3,11 @@
  *
  * An output that asks for what a host does not have does nothing at all, and its run fails with `UnsupportedResourceOperation`:
  *
- * - in a chain: cfgr_output_again, cfgr_output_again_after, cfgr_output_wait, the field `next_phase`;
+ * - in a chain: cfgr_output_wait, the field `next_phase`, and, except in a pipeline, cfgr_output_again and cfgr_output_again_after;
  * - in a machine: cfgr_output_desired, cfgr_output_desired_entry and cfgr_output_pre_terminate of a node with `once`, and of all but one of
  *   several nodes side by side;
- * - in chains and machines, today: cfgr_output_stop; `once`, in whose place a node of a machine is marked `once`; cfgr_output_read and
- *   cfgr_output_remove_from_plan, which need a pipeline.
+ * - outside a pipeline: cfgr_output_stop, cfgr_output_read, cfgr_output_remove_from_plan;
+ * - everywhere: `once`. Mark a node of a machine as `once` instead.
  *
  * `depends_on` and `ready_when` of a request need the strategy `graph`, and make any other output invalid.
  *
