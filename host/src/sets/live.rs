@@ -310,6 +310,12 @@ impl LiveSet {
         seen.is_some_and(|seen| is_known(seen.version, version))
     }
 
+    /// Returns whether the request that creates a member is under way.
+    pub(super) fn is_creating(&self, key: &MemberKey) -> bool {
+        let observation = self.members.get(key).map(|known| &known.observation);
+        observation.is_some_and(|seen| seen.is_busy && seen.found == Found::Absent)
+    }
+
     /// Has a member read again: its state is not known any more.
     pub(crate) fn doubt(&mut self, key: &MemberKey) {
         self.completed = None;

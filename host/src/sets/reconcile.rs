@@ -347,7 +347,9 @@ impl<'a> SetRun<'a> {
     pub(super) async fn load(self, owner: &SetOwner) -> Result<Box<LiveSet>, Fault> {
         let (stored, inventory) = self.sets.inventories.load(owner, self.is_new).await?;
         let members = Members::new(inventory, HashMap::new());
-        Ok(Box::new(LiveSet::new(stored, members)))
+        let set = Box::new(LiveSet::new(stored, members));
+        self.sets.subscribe(&set);
+        Ok(set)
     }
 
     pub(super) fn owner_of(self, member: &Member) -> SetOwner {

@@ -130,6 +130,11 @@ impl Inbox {
             is_news |= listing.take_in(set, now);
         }
         for (key, shown) in news.members {
+            if matches!(shown, Shown::Watched(_)) && set.is_creating(&key) {
+                // Most likely the echo of the write. Once the write is answered, its version tells that without parsing the object.
+                self.news().members.entry(key).or_insert(shown);
+                continue;
+            }
             is_news |= show(set, &key, &shown, now);
         }
         is_news
@@ -272,11 +277,17 @@ impl Sets {
         }
     }
 
+    /// Routes the events of a set's members to it from now on. Call this before the first member is read or written: another set may have
+    /// started the watch of their kind, and a watch delivers each event only once.
+    pub(super) fn subscribe(&self, set: &LiveSet) {
+        let uid = set.stored.owner.uid.clone();
+        self.known().owners.insert(set.id.to_string(), uid);
+    }
+
     /// Tells which members of a set are to be watched from now on.
     pub(super) fn watch(&self, set: &LiveSet, watched: BTreeSet<WatchedKind>) {
         let mut known = self.known();
         let uid = &set.stored.owner.uid;
-        known.owners.insert(set.id.to_string(), uid.clone());
         let Some(slot) = known.sets.get_mut(uid) else {
             return;
         };

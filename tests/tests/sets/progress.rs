@@ -10,7 +10,7 @@ use configurator_host::clock::{Clock, SystemClock};
 use configurator_tests::gate::{Gate, Pass};
 use serde_json::json;
 
-use crate::scene::{Scene, after, entry};
+use crate::scene::{CONFIG_MAP, Scene, after, entry};
 
 /// A clock on which a second passes each time that somebody looks at it.
 #[derive(Default)]
@@ -28,6 +28,16 @@ impl Clock for Hasty {
     }
 }
 
+async fn allow_keys(scene: &Scene) -> Result<()> {
+    scene
+        .configure(|object| {
+            let verbs = ["get", "create", "update", "delete"];
+            object["spec"]["capabilities"]["configstore"] =
+                json!([{"prefixes": ["basic/"], "verbs": verbs}]);
+        })
+        .await
+}
+
 /// The write of one member takes long. Meanwhile the status says which others are ready.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_status_of_a_set_is_published_while_members_are_written() -> Result<()> {
@@ -39,13 +49,7 @@ async fn the_status_of_a_set_is_published_while_members_are_written() -> Result<
             .decorate_sinks(move |sinks| before.before_configstore(sinks))
     })
     .await?;
-    scene
-        .configure(|object| {
-            let verbs = ["get", "create", "update", "delete"];
-            object["spec"]["capabilities"]["configstore"] =
-                json!([{"prefixes": ["basic/"], "verbs": verbs}]);
-        })
-        .await?;
+    allow_keys(&scene).await?;
     let slow = json!({"name": "slow", "config": ["slow", "1"]});
     scene
         .owner(
@@ -57,6 +61,57 @@ async fn the_status_of_a_set_is_published_while_members_are_written() -> Result<
         .until_status("web", "a member is ready", |status| status.ready >= 1)
         .await?;
     assert_eq!(status.state, "Progressing");
+    gate.set(Pass::Open);
+    scene.until_state("web", "Ready").await?;
+    scene.world.stop().await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_member_that_becomes_ready_during_the_first_writes_is_noticed() -> Result<()> {
+    let gate = Gate::new(Pass::Held);
+    let before = gate.clone();
+    let scene = Scene::embedded_with("early", |builder| {
+        builder.decorate_sinks(move |sinks| before.before_configstore(sinks))
+    })
+    .await?;
+    allow_keys(&scene).await?;
+    // All ConfigMaps share one watch. The repair of the marker shows that the host has seen all earlier events.
+    let catch_up = async || {
+        scene
+            .meddle(
+                "v1",
+                "ConfigMap",
+                "marker",
+                json!({"data": {"text": "drift"}}),
+            )
+            .await?;
+        scene
+            .until_field(CONFIG_MAP, "marker", "/data/text", json!("1"))
+            .await
+    };
+    scene.owner("other", json!([entry("marker", "1")])).await?;
+    scene.until_state("other", "Ready").await?;
+    catch_up().await?;
+    let mut early = entry("early", "1");
+    early["readyWhen"] = json!("has(object.data.ready)");
+    scene
+        .owner(
+            "web",
+            json!([early, {"name": "slow", "config": ["slow", "1"]}]),
+        )
+        .await?;
+    scene
+        .until_field(CONFIG_MAP, "early", "/data/text", json!("1"))
+        .await?;
+    scene
+        .meddle(
+            "v1",
+            "ConfigMap",
+            "early",
+            json!({"data": {"ready": "yes"}}),
+        )
+        .await?;
+    catch_up().await?;
     gate.set(Pass::Open);
     scene.until_state("web", "Ready").await?;
     scene.world.stop().await
