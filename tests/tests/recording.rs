@@ -481,6 +481,23 @@ async fn a_pipeline_is_recorded_without_secrets_and_can_be_replayed() -> Result<
     check_scenario(&configurator).await
 }
 
+#[tokio::test]
+async fn a_run_with_too_many_calls_succeeds_without_a_recording() -> Result<()> {
+    let steps = (0..64).map(|step| json!({"name": format!("s{step}"), "handler": "root"}));
+    let steps: Vec<Value> = steps.collect();
+    let mut configurator = configurator(None);
+    let phases = configurator["spec"]["chain"]["phases"]
+        .as_array_mut()
+        .unwrap();
+    phases.extend(["a", "b"].map(|name| json!({"name": name, "pipeline": steps})));
+    let folder = TempDir::new()?;
+    let world = recorded_of(folder.path(), &configurator, true).await?;
+    assert_eq!(world.metric_sum("configurator_runs_total", "succeeded"), 2);
+    world.stop().await?;
+    assert!(Recording::find(folder.path())?.is_empty());
+    Ok(())
+}
+
 /// Makes a scenario of a recorded run of this Configurator, and runs it.
 async fn check_scenario(configurator: &Value) -> Result<()> {
     let folder = TempDir::new()?;

@@ -318,6 +318,11 @@ impl Drive {
         let has_reserve = || self.answers.has_reserve();
         let called = self.place.call(calling, &context.clock, has_reserve);
         let CallReport { result, cost } = called.await;
+        if self.taking.take_if(|taking| taking.is_full()).is_some() {
+            tracing::warn!(
+                "a run is not recorded: it has too many calls; use fewer steps or rounds of reads"
+            );
+        }
         if let Some(taking) = &mut self.taking {
             taking.call(&call.handler, &module, &call.input, &result);
         }

@@ -12,6 +12,9 @@ use super::recorder::Recorder;
 use super::stand_in::{Replacer, StandIns, Unreplaced};
 use super::{RecordedCall, Recording, kept};
 
+/// The most calls of a recording. Pipelines can make thousands in one run, and each call keeps its input and output in memory.
+const MAX_CALLS: usize = 128;
+
 /// Calls as they were made, each with its module, secrets included. They are kept in memory until the run ends: what a call has seen may turn out later
 /// to be secret.
 pub(crate) struct Taking<M> {
@@ -42,6 +45,11 @@ impl<M: Clone + Send + 'static> Taking<M> {
     /// What the secret store has answered before.
     pub(crate) fn learn<'a>(&mut self, answers: impl IntoIterator<Item = &'a Document>) {
         self.stand_ins.learn_answers(answers);
+    }
+
+    /// Returns whether the recording has no room for another call.
+    pub(crate) fn is_full(&self) -> bool {
+        self.calls.len() >= MAX_CALLS
     }
 
     /// A call that was made.
