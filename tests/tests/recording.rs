@@ -492,7 +492,10 @@ async fn a_run_with_too_many_calls_succeeds_without_a_recording() -> Result<()> 
     phases.extend(["a", "b"].map(|name| json!({"name": name, "pipeline": steps})));
     let folder = TempDir::new()?;
     let world = recorded_of(folder.path(), &configurator, true).await?;
-    assert_eq!(world.metric_sum("configurator_runs_total", "succeeded"), 2);
+    let succeeded = || world.metric_sum("configurator_runs_total", "succeeded");
+    world
+        .until("both runs succeed", || async { Ok(succeeded() >= 2) })
+        .await?;
     world.stop().await?;
     assert!(Recording::find(folder.path())?.is_empty());
     Ok(())

@@ -82,9 +82,23 @@ mod tests {
 
     #[test]
     fn invalid_pipelines_are_refused() {
-        check(None, "[]", expect![""]);
-        check(None, "[{name: a}, {name: a}]", expect![""]);
-        check(None, "[{name: a/b}]", expect![""]);
-        check(Some("a"), "[{name: a}]", expect![""]);
+        check(None, "[]", expect!["pipeline: must have 1 to 64 steps"]);
+        check(
+            None,
+            "[{name: a}, {name: a}]",
+            expect![[
+                r#"pipeline[1].name: two steps are named "a"; rename one, and set its `handler`"#
+            ]],
+        );
+        check(
+            None,
+            "[{name: a/b}]",
+            expect!["pipeline[0].name: must not be empty or contain /"],
+        );
+        check(
+            Some("a"),
+            "[{name: a}]",
+            expect!["pipeline: set a handler or a pipeline, not both"],
+        );
     }
 }
