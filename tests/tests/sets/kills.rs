@@ -1,4 +1,4 @@
-//! Hosts are killed (`kill -9`) before and after every write of a set, in creation, update, prune and deletion: all ends as if one had lived on.
+//! Row 67: hosts are killed (`kill -9`) before and after every write of a set, in creation, update, prune and deletion: all ends as if one had lived on.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

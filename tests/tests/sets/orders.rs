@@ -1,5 +1,9 @@
 //! Independent entries, and orders other than that of dependencies.
 
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use configurator_host::resource::object_set::ObjectSet;
+use ring::hmac;
 use serde_json::{Value, json};
 
 use crate::scene::{Scene, after, entry, on_both};
@@ -111,3 +115,68 @@ on_both!(
         scene.world.stop().await
     }
 );
+
+on_both!(
+    /// Row 5.
+    many_roots_and_an_empty_graph_are_valid,
+    async |scene: Scene| {
+        scene.owner("web", json!([entry("a", "1"), entry("b", "1"), entry("c", "1")])).await?;
+        scene.until_status("web", "all are ready", |status| status.ready == 3).await?;
+        scene.owner_of_set("web", json!({"allowEmpty": true})).await?;
+        scene.until_status("web", "it is empty", |status| status.state == "Ready" && status.objects == 0).await?;
+        assert!(scene.members().await?.is_empty());
+        scene.world.stop().await
+    }
+);
+
+on_both!(
+    /// Row 55. With its wave, `b` would be deleted before `a`.
+    a_member_without_a_known_order_is_deleted_last,
+    async |scene: Scene| {
+        scene.owner("web", json!([entry("a", "1"), after("b", "1", &["a"])])).await?;
+        scene.until_state("web", "Ready").await?;
+        // The handler returns no set from now on, so nothing restores the wave.
+        scene.configure(|object| object["spec"]["parameters"] = json!({})).await?;
+        let scene = scene.restart().await?;
+        let mut set = scene.object_set("web").await?.unwrap();
+        set.spec.members.iter_mut().find(|member| member.name == "b").unwrap().wave = None;
+        store_sealed(&scene, set).await?;
+        scene.hold("a", true).await?;
+        scene.delete_owner("web").await?;
+        scene.world.until("a is being deleted", || is_terminating(&scene, "a")).await?;
+        assert!(scene.config_map("b").await?.is_some() && !is_terminating(&scene, "b").await?);
+        scene.hold("a", false).await?;
+        scene.until_gone("web").await?;
+        assert!(scene.members().await?.is_empty());
+        scene.world.stop().await
+    }
+);
+
+/// Stores an edited inventory with a valid seal, as if a host had written it.
+async fn store_sealed(scene: &Scene, mut set: ObjectSet) -> anyhow::Result<()> {
+    let key = scene
+        .world
+        .secrets
+        .get("configurator.dev/state-key")
+        .await
+        .unwrap()
+        .unwrap();
+    let key = URL_SAFE_NO_PAD.decode(key.value.read::<String>()?)?;
+    let name = set.metadata.name.unwrap();
+    set.spec.seal.clear();
+    let text = serde_json::to_string(&(&scene.name, &name, &set.spec))?;
+    let mut seal = hmac::Context::with_key(&hmac::Key::new(hmac::HMAC_SHA256, &key));
+    for part in ["inventory", &text] {
+        seal.update(&(part.len() as u64).to_be_bytes());
+        seal.update(part.as_bytes());
+    }
+    set.spec.seal = URL_SAFE_NO_PAD.encode(seal.sign());
+    scene
+        .meddle(
+            "configurator.dev/v1alpha1",
+            "ObjectSet",
+            &name,
+            json!({"spec": set.spec}),
+        )
+        .await
+}
