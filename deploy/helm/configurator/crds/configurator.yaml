@@ -269,6 +269,33 @@ spec:
                           maxLength: 253
                           minLength: 1
                           type: string
+                        pipeline:
+                          description: >-
+                            Handlers that edit one plan in turn, in place of `handler`. The host executes
+                            the plan after the last step.
+                          items:
+                            description: A step of a pipeline.
+                            properties:
+                              handler:
+                                description: The handler of the step. Defaults to the name of the step.
+                                nullable: true
+                                type: string
+                              name:
+                                description: The name of the step, unique in its pipeline.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                              parameters:
+                                description: Parameters for this step. They override all other parameters.
+                                type: object
+                                x-kubernetes-preserve-unknown-fields: true
+                            required:
+                            - name
+                            type: object
+                          maxItems: 64
+                          minItems: 1
+                          nullable: true
+                          type: array
                       required:
                       - name
                       type: object
@@ -319,6 +346,33 @@ spec:
                           maxLength: 253
                           minLength: 1
                           type: string
+                        pipeline:
+                          description: >-
+                            Handlers that edit one plan in turn, in place of `handler`. The host executes
+                            the plan after the last step.
+                          items:
+                            description: A step of a pipeline.
+                            properties:
+                              handler:
+                                description: The handler of the step. Defaults to the name of the step.
+                                nullable: true
+                                type: string
+                              name:
+                                description: The name of the step, unique in its pipeline.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                              parameters:
+                                description: Parameters for this step. They override all other parameters.
+                                type: object
+                                x-kubernetes-preserve-unknown-fields: true
+                            required:
+                            - name
+                            type: object
+                          maxItems: 64
+                          minItems: 1
+                          nullable: true
+                          type: array
                       required:
                       - name
                       type: object
@@ -445,7 +499,7 @@ spec:
                         serial:
                           description: The steps. Set either this or `steps`.
                           items:
-                            description: "A node of a tree: a handler, a flow, or nodes in series or in parallel. Deeper nodes have the same fields."
+                            description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Deeper nodes have the same fields."
                             properties:
                               description:
                                 description: A description for people.
@@ -465,7 +519,7 @@ spec:
                                 nullable: true
                                 type: string
                               once:
-                                description: "With a handler: its requests are never sent twice. If their outcome is unknown, a person decides."
+                                description: "With a handler or a pipeline: its requests are never sent twice. If their outcome is unknown, a person decides."
                                 type: boolean
                               parallel:
                                 description: Nodes that run side by side.
@@ -478,6 +532,33 @@ spec:
                                 description: Parameters for the handlers. They override the parameters of the parent node.
                                 type: object
                                 x-kubernetes-preserve-unknown-fields: true
+                              pipeline:
+                                description: >-
+                                  Handlers that edit one plan in turn, in place of `handler`. The host executes
+                                  the plan after the last step.
+                                items:
+                                  description: A step of a pipeline.
+                                  properties:
+                                    handler:
+                                      description: The handler of the step. Defaults to the name of the step.
+                                      nullable: true
+                                      type: string
+                                    name:
+                                      description: The name of the step, unique in its pipeline.
+                                      maxLength: 253
+                                      minLength: 1
+                                      type: string
+                                    parameters:
+                                      description: Parameters for this step. They override all other parameters.
+                                      type: object
+                                      x-kubernetes-preserve-unknown-fields: true
+                                  required:
+                                  - name
+                                  type: object
+                                maxItems: 64
+                                minItems: 1
+                                nullable: true
+                                type: array
                               retry:
                                 description: How failures of the handlers are retried.
                                 properties:
@@ -522,7 +603,7 @@ spec:
                             The steps, each with `stepName` and the handler `className`, which defaults to
                             `stepName`.
                           items:
-                            description: "A node of a tree: a handler, a flow, or nodes in series or in parallel. Deeper nodes have the same fields."
+                            description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Deeper nodes have the same fields."
                             properties:
                               className:
                                 description: The same as `handler`. Defaults to `stepName`.
@@ -546,7 +627,7 @@ spec:
                                 nullable: true
                                 type: string
                               once:
-                                description: "With a handler: its requests are never sent twice. If their outcome is unknown, a person decides."
+                                description: "With a handler or a pipeline: its requests are never sent twice. If their outcome is unknown, a person decides."
                                 type: boolean
                               parallel:
                                 description: Nodes that run side by side.
@@ -559,6 +640,33 @@ spec:
                                 description: Parameters for the handlers. They override the parameters of the parent node.
                                 type: object
                                 x-kubernetes-preserve-unknown-fields: true
+                              pipeline:
+                                description: >-
+                                  Handlers that edit one plan in turn, in place of `handler`. The host executes
+                                  the plan after the last step.
+                                items:
+                                  description: A step of a pipeline.
+                                  properties:
+                                    handler:
+                                      description: The handler of the step. Defaults to the name of the step.
+                                      nullable: true
+                                      type: string
+                                    name:
+                                      description: The name of the step, unique in its pipeline.
+                                      maxLength: 253
+                                      minLength: 1
+                                      type: string
+                                    parameters:
+                                      description: Parameters for this step. They override all other parameters.
+                                      type: object
+                                      x-kubernetes-preserve-unknown-fields: true
+                                  required:
+                                  - name
+                                  type: object
+                                maxItems: 64
+                                minItems: 1
+                                nullable: true
+                                type: array
                               retry:
                                 description: How failures of the handlers are retried.
                                 properties:
@@ -685,12 +793,12 @@ spec:
                           nullable: true
                           type: string
                         once:
-                          description: "With a handler: its requests are never sent twice. If their outcome is unknown, a person decides."
+                          description: "With a handler or a pipeline: its requests are never sent twice. If their outcome is unknown, a person decides."
                           type: boolean
                         parallel:
                           description: Nodes that run side by side.
                           items:
-                            description: "A node of a tree: a handler, a flow, or nodes in series or in parallel. Deeper nodes have the same fields."
+                            description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Deeper nodes have the same fields."
                             properties:
                               description:
                                 description: A description for people.
@@ -710,7 +818,7 @@ spec:
                                 nullable: true
                                 type: string
                               once:
-                                description: "With a handler: its requests are never sent twice. If their outcome is unknown, a person decides."
+                                description: "With a handler or a pipeline: its requests are never sent twice. If their outcome is unknown, a person decides."
                                 type: boolean
                               parallel:
                                 description: Nodes that run side by side.
@@ -723,6 +831,33 @@ spec:
                                 description: Parameters for the handlers. They override the parameters of the parent node.
                                 type: object
                                 x-kubernetes-preserve-unknown-fields: true
+                              pipeline:
+                                description: >-
+                                  Handlers that edit one plan in turn, in place of `handler`. The host executes
+                                  the plan after the last step.
+                                items:
+                                  description: A step of a pipeline.
+                                  properties:
+                                    handler:
+                                      description: The handler of the step. Defaults to the name of the step.
+                                      nullable: true
+                                      type: string
+                                    name:
+                                      description: The name of the step, unique in its pipeline.
+                                      maxLength: 253
+                                      minLength: 1
+                                      type: string
+                                    parameters:
+                                      description: Parameters for this step. They override all other parameters.
+                                      type: object
+                                      x-kubernetes-preserve-unknown-fields: true
+                                  required:
+                                  - name
+                                  type: object
+                                maxItems: 64
+                                minItems: 1
+                                nullable: true
+                                type: array
                               retry:
                                 description: How failures of the handlers are retried.
                                 properties:
@@ -766,6 +901,33 @@ spec:
                           description: Parameters for the handlers of this phase. They override `spec.parameters`.
                           type: object
                           x-kubernetes-preserve-unknown-fields: true
+                        pipeline:
+                          description: >-
+                            Handlers that edit one plan in turn, in place of `handler`. The host executes
+                            the plan after the last step.
+                          items:
+                            description: A step of a pipeline.
+                            properties:
+                              handler:
+                                description: The handler of the step. Defaults to the name of the step.
+                                nullable: true
+                                type: string
+                              name:
+                                description: The name of the step, unique in its pipeline.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                              parameters:
+                                description: Parameters for this step. They override all other parameters.
+                                type: object
+                                x-kubernetes-preserve-unknown-fields: true
+                            required:
+                            - name
+                            type: object
+                          maxItems: 64
+                          minItems: 1
+                          nullable: true
+                          type: array
                         retry:
                           description: How failures of the handlers are retried.
                           properties:
@@ -787,7 +949,7 @@ spec:
                         serial:
                           description: Nodes that run one after another.
                           items:
-                            description: "A node of a tree: a handler, a flow, or nodes in series or in parallel. Deeper nodes have the same fields."
+                            description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Deeper nodes have the same fields."
                             properties:
                               description:
                                 description: A description for people.
@@ -807,7 +969,7 @@ spec:
                                 nullable: true
                                 type: string
                               once:
-                                description: "With a handler: its requests are never sent twice. If their outcome is unknown, a person decides."
+                                description: "With a handler or a pipeline: its requests are never sent twice. If their outcome is unknown, a person decides."
                                 type: boolean
                               parallel:
                                 description: Nodes that run side by side.
@@ -820,6 +982,33 @@ spec:
                                 description: Parameters for the handlers. They override the parameters of the parent node.
                                 type: object
                                 x-kubernetes-preserve-unknown-fields: true
+                              pipeline:
+                                description: >-
+                                  Handlers that edit one plan in turn, in place of `handler`. The host executes
+                                  the plan after the last step.
+                                items:
+                                  description: A step of a pipeline.
+                                  properties:
+                                    handler:
+                                      description: The handler of the step. Defaults to the name of the step.
+                                      nullable: true
+                                      type: string
+                                    name:
+                                      description: The name of the step, unique in its pipeline.
+                                      maxLength: 253
+                                      minLength: 1
+                                      type: string
+                                    parameters:
+                                      description: Parameters for this step. They override all other parameters.
+                                      type: object
+                                      x-kubernetes-preserve-unknown-fields: true
+                                  required:
+                                  - name
+                                  type: object
+                                maxItems: 64
+                                minItems: 1
+                                nullable: true
+                                type: array
                               retry:
                                 description: How failures of the handlers are retried.
                                 properties:
@@ -875,6 +1064,31 @@ spec:
                             Without it, changes by others are reported and not corrected. Needs `spec.sets`.
                           nullable: true
                           type: string
+                        upkeepPipeline:
+                          description: A pipeline in place of `upkeep`.
+                          items:
+                            description: A step of a pipeline.
+                            properties:
+                              handler:
+                                description: The handler of the step. Defaults to the name of the step.
+                                nullable: true
+                                type: string
+                              name:
+                                description: The name of the step, unique in its pipeline.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                              parameters:
+                                description: Parameters for this step. They override all other parameters.
+                                type: object
+                                x-kubernetes-preserve-unknown-fields: true
+                            required:
+                            - name
+                            type: object
+                          maxItems: 64
+                          minItems: 1
+                          nullable: true
+                          type: array
                         view:
                           description: How the phase is displayed. Defaults to None.
                           enum:
@@ -1216,6 +1430,12 @@ spec:
                     format: int64
                     minimum: 0.0
                     type: integer
+                  rerunOnMemberChange:
+                    default: false
+                    description: |-
+                      Runs the chain again whenever a member object or its status changes, at most once a second. Set this if a handler derives the status
+                      of the owner from its members. By default, progress of a member calls no handler. Requires `spec.chain`.
+                    type: boolean
                 type: object
               suspend:
                 default: false
@@ -2124,6 +2344,33 @@ spec:
                           maxLength: 253
                           minLength: 1
                           type: string
+                        pipeline:
+                          description: >-
+                            Handlers that edit one plan in turn, in place of `handler`. The host executes
+                            the plan after the last step.
+                          items:
+                            description: A step of a pipeline.
+                            properties:
+                              handler:
+                                description: The handler of the step. Defaults to the name of the step.
+                                nullable: true
+                                type: string
+                              name:
+                                description: The name of the step, unique in its pipeline.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                              parameters:
+                                description: Parameters for this step. They override all other parameters.
+                                type: object
+                                x-kubernetes-preserve-unknown-fields: true
+                            required:
+                            - name
+                            type: object
+                          maxItems: 64
+                          minItems: 1
+                          nullable: true
+                          type: array
                       required:
                       - name
                       type: object
@@ -2174,6 +2421,33 @@ spec:
                           maxLength: 253
                           minLength: 1
                           type: string
+                        pipeline:
+                          description: >-
+                            Handlers that edit one plan in turn, in place of `handler`. The host executes
+                            the plan after the last step.
+                          items:
+                            description: A step of a pipeline.
+                            properties:
+                              handler:
+                                description: The handler of the step. Defaults to the name of the step.
+                                nullable: true
+                                type: string
+                              name:
+                                description: The name of the step, unique in its pipeline.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                              parameters:
+                                description: Parameters for this step. They override all other parameters.
+                                type: object
+                                x-kubernetes-preserve-unknown-fields: true
+                            required:
+                            - name
+                            type: object
+                          maxItems: 64
+                          minItems: 1
+                          nullable: true
+                          type: array
                       required:
                       - name
                       type: object
@@ -2300,7 +2574,7 @@ spec:
                         serial:
                           description: The steps. Set either this or `steps`.
                           items:
-                            description: "A node of a tree: a handler, a flow, or nodes in series or in parallel. Deeper nodes have the same fields."
+                            description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Deeper nodes have the same fields."
                             properties:
                               description:
                                 description: A description for people.
@@ -2320,7 +2594,7 @@ spec:
                                 nullable: true
                                 type: string
                               once:
-                                description: "With a handler: its requests are never sent twice. If their outcome is unknown, a person decides."
+                                description: "With a handler or a pipeline: its requests are never sent twice. If their outcome is unknown, a person decides."
                                 type: boolean
                               parallel:
                                 description: Nodes that run side by side.
@@ -2333,6 +2607,33 @@ spec:
                                 description: Parameters for the handlers. They override the parameters of the parent node.
                                 type: object
                                 x-kubernetes-preserve-unknown-fields: true
+                              pipeline:
+                                description: >-
+                                  Handlers that edit one plan in turn, in place of `handler`. The host executes
+                                  the plan after the last step.
+                                items:
+                                  description: A step of a pipeline.
+                                  properties:
+                                    handler:
+                                      description: The handler of the step. Defaults to the name of the step.
+                                      nullable: true
+                                      type: string
+                                    name:
+                                      description: The name of the step, unique in its pipeline.
+                                      maxLength: 253
+                                      minLength: 1
+                                      type: string
+                                    parameters:
+                                      description: Parameters for this step. They override all other parameters.
+                                      type: object
+                                      x-kubernetes-preserve-unknown-fields: true
+                                  required:
+                                  - name
+                                  type: object
+                                maxItems: 64
+                                minItems: 1
+                                nullable: true
+                                type: array
                               retry:
                                 description: How failures of the handlers are retried.
                                 properties:
@@ -2377,7 +2678,7 @@ spec:
                             The steps, each with `stepName` and the handler `className`, which defaults to
                             `stepName`.
                           items:
-                            description: "A node of a tree: a handler, a flow, or nodes in series or in parallel. Deeper nodes have the same fields."
+                            description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Deeper nodes have the same fields."
                             properties:
                               className:
                                 description: The same as `handler`. Defaults to `stepName`.
@@ -2401,7 +2702,7 @@ spec:
                                 nullable: true
                                 type: string
                               once:
-                                description: "With a handler: its requests are never sent twice. If their outcome is unknown, a person decides."
+                                description: "With a handler or a pipeline: its requests are never sent twice. If their outcome is unknown, a person decides."
                                 type: boolean
                               parallel:
                                 description: Nodes that run side by side.
@@ -2414,6 +2715,33 @@ spec:
                                 description: Parameters for the handlers. They override the parameters of the parent node.
                                 type: object
                                 x-kubernetes-preserve-unknown-fields: true
+                              pipeline:
+                                description: >-
+                                  Handlers that edit one plan in turn, in place of `handler`. The host executes
+                                  the plan after the last step.
+                                items:
+                                  description: A step of a pipeline.
+                                  properties:
+                                    handler:
+                                      description: The handler of the step. Defaults to the name of the step.
+                                      nullable: true
+                                      type: string
+                                    name:
+                                      description: The name of the step, unique in its pipeline.
+                                      maxLength: 253
+                                      minLength: 1
+                                      type: string
+                                    parameters:
+                                      description: Parameters for this step. They override all other parameters.
+                                      type: object
+                                      x-kubernetes-preserve-unknown-fields: true
+                                  required:
+                                  - name
+                                  type: object
+                                maxItems: 64
+                                minItems: 1
+                                nullable: true
+                                type: array
                               retry:
                                 description: How failures of the handlers are retried.
                                 properties:
@@ -2540,12 +2868,12 @@ spec:
                           nullable: true
                           type: string
                         once:
-                          description: "With a handler: its requests are never sent twice. If their outcome is unknown, a person decides."
+                          description: "With a handler or a pipeline: its requests are never sent twice. If their outcome is unknown, a person decides."
                           type: boolean
                         parallel:
                           description: Nodes that run side by side.
                           items:
-                            description: "A node of a tree: a handler, a flow, or nodes in series or in parallel. Deeper nodes have the same fields."
+                            description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Deeper nodes have the same fields."
                             properties:
                               description:
                                 description: A description for people.
@@ -2565,7 +2893,7 @@ spec:
                                 nullable: true
                                 type: string
                               once:
-                                description: "With a handler: its requests are never sent twice. If their outcome is unknown, a person decides."
+                                description: "With a handler or a pipeline: its requests are never sent twice. If their outcome is unknown, a person decides."
                                 type: boolean
                               parallel:
                                 description: Nodes that run side by side.
@@ -2578,6 +2906,33 @@ spec:
                                 description: Parameters for the handlers. They override the parameters of the parent node.
                                 type: object
                                 x-kubernetes-preserve-unknown-fields: true
+                              pipeline:
+                                description: >-
+                                  Handlers that edit one plan in turn, in place of `handler`. The host executes
+                                  the plan after the last step.
+                                items:
+                                  description: A step of a pipeline.
+                                  properties:
+                                    handler:
+                                      description: The handler of the step. Defaults to the name of the step.
+                                      nullable: true
+                                      type: string
+                                    name:
+                                      description: The name of the step, unique in its pipeline.
+                                      maxLength: 253
+                                      minLength: 1
+                                      type: string
+                                    parameters:
+                                      description: Parameters for this step. They override all other parameters.
+                                      type: object
+                                      x-kubernetes-preserve-unknown-fields: true
+                                  required:
+                                  - name
+                                  type: object
+                                maxItems: 64
+                                minItems: 1
+                                nullable: true
+                                type: array
                               retry:
                                 description: How failures of the handlers are retried.
                                 properties:
@@ -2621,6 +2976,33 @@ spec:
                           description: Parameters for the handlers of this phase. They override `spec.parameters`.
                           type: object
                           x-kubernetes-preserve-unknown-fields: true
+                        pipeline:
+                          description: >-
+                            Handlers that edit one plan in turn, in place of `handler`. The host executes
+                            the plan after the last step.
+                          items:
+                            description: A step of a pipeline.
+                            properties:
+                              handler:
+                                description: The handler of the step. Defaults to the name of the step.
+                                nullable: true
+                                type: string
+                              name:
+                                description: The name of the step, unique in its pipeline.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                              parameters:
+                                description: Parameters for this step. They override all other parameters.
+                                type: object
+                                x-kubernetes-preserve-unknown-fields: true
+                            required:
+                            - name
+                            type: object
+                          maxItems: 64
+                          minItems: 1
+                          nullable: true
+                          type: array
                         retry:
                           description: How failures of the handlers are retried.
                           properties:
@@ -2642,7 +3024,7 @@ spec:
                         serial:
                           description: Nodes that run one after another.
                           items:
-                            description: "A node of a tree: a handler, a flow, or nodes in series or in parallel. Deeper nodes have the same fields."
+                            description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Deeper nodes have the same fields."
                             properties:
                               description:
                                 description: A description for people.
@@ -2662,7 +3044,7 @@ spec:
                                 nullable: true
                                 type: string
                               once:
-                                description: "With a handler: its requests are never sent twice. If their outcome is unknown, a person decides."
+                                description: "With a handler or a pipeline: its requests are never sent twice. If their outcome is unknown, a person decides."
                                 type: boolean
                               parallel:
                                 description: Nodes that run side by side.
@@ -2675,6 +3057,33 @@ spec:
                                 description: Parameters for the handlers. They override the parameters of the parent node.
                                 type: object
                                 x-kubernetes-preserve-unknown-fields: true
+                              pipeline:
+                                description: >-
+                                  Handlers that edit one plan in turn, in place of `handler`. The host executes
+                                  the plan after the last step.
+                                items:
+                                  description: A step of a pipeline.
+                                  properties:
+                                    handler:
+                                      description: The handler of the step. Defaults to the name of the step.
+                                      nullable: true
+                                      type: string
+                                    name:
+                                      description: The name of the step, unique in its pipeline.
+                                      maxLength: 253
+                                      minLength: 1
+                                      type: string
+                                    parameters:
+                                      description: Parameters for this step. They override all other parameters.
+                                      type: object
+                                      x-kubernetes-preserve-unknown-fields: true
+                                  required:
+                                  - name
+                                  type: object
+                                maxItems: 64
+                                minItems: 1
+                                nullable: true
+                                type: array
                               retry:
                                 description: How failures of the handlers are retried.
                                 properties:
@@ -2730,6 +3139,31 @@ spec:
                             Without it, changes by others are reported and not corrected. Needs `spec.sets`.
                           nullable: true
                           type: string
+                        upkeepPipeline:
+                          description: A pipeline in place of `upkeep`.
+                          items:
+                            description: A step of a pipeline.
+                            properties:
+                              handler:
+                                description: The handler of the step. Defaults to the name of the step.
+                                nullable: true
+                                type: string
+                              name:
+                                description: The name of the step, unique in its pipeline.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                              parameters:
+                                description: Parameters for this step. They override all other parameters.
+                                type: object
+                                x-kubernetes-preserve-unknown-fields: true
+                            required:
+                            - name
+                            type: object
+                          maxItems: 64
+                          minItems: 1
+                          nullable: true
+                          type: array
                         view:
                           description: How the phase is displayed. Defaults to None.
                           enum:
@@ -3071,6 +3505,12 @@ spec:
                     format: int64
                     minimum: 0.0
                     type: integer
+                  rerunOnMemberChange:
+                    default: false
+                    description: |-
+                      Runs the chain again whenever a member object or its status changes, at most once a second. Set this if a handler derives the status
+                      of the owner from its members. By default, progress of a member calls no handler. Requires `spec.chain`.
+                    type: boolean
                 type: object
               suspend:
                 default: false
@@ -3759,7 +4199,7 @@ spec:
               serial:
                 description: The steps. Set either this or `steps`.
                 items:
-                  description: "A node of a tree: a handler, a flow, or nodes in series or in parallel. Deeper nodes have the same fields."
+                  description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Deeper nodes have the same fields."
                   properties:
                     description:
                       description: A description for people.
@@ -3779,7 +4219,7 @@ spec:
                       nullable: true
                       type: string
                     once:
-                      description: "With a handler: its requests are never sent twice. If their outcome is unknown, a person decides."
+                      description: "With a handler or a pipeline: its requests are never sent twice. If their outcome is unknown, a person decides."
                       type: boolean
                     parallel:
                       description: Nodes that run side by side.
@@ -3792,6 +4232,33 @@ spec:
                       description: Parameters for the handlers. They override the parameters of the parent node.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
+                    pipeline:
+                      description: >-
+                        Handlers that edit one plan in turn, in place of `handler`. The host executes
+                        the plan after the last step.
+                      items:
+                        description: A step of a pipeline.
+                        properties:
+                          handler:
+                            description: The handler of the step. Defaults to the name of the step.
+                            nullable: true
+                            type: string
+                          name:
+                            description: The name of the step, unique in its pipeline.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          parameters:
+                            description: Parameters for this step. They override all other parameters.
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                        required:
+                        - name
+                        type: object
+                      maxItems: 64
+                      minItems: 1
+                      nullable: true
+                      type: array
                     retry:
                       description: How failures of the handlers are retried.
                       properties:
@@ -3836,7 +4303,7 @@ spec:
                   The steps, each with `stepName` and the handler `className`, which defaults to
                   `stepName`.
                 items:
-                  description: "A node of a tree: a handler, a flow, or nodes in series or in parallel. Deeper nodes have the same fields."
+                  description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Deeper nodes have the same fields."
                   properties:
                     className:
                       description: The same as `handler`. Defaults to `stepName`.
@@ -3860,7 +4327,7 @@ spec:
                       nullable: true
                       type: string
                     once:
-                      description: "With a handler: its requests are never sent twice. If their outcome is unknown, a person decides."
+                      description: "With a handler or a pipeline: its requests are never sent twice. If their outcome is unknown, a person decides."
                       type: boolean
                     parallel:
                       description: Nodes that run side by side.
@@ -3873,6 +4340,33 @@ spec:
                       description: Parameters for the handlers. They override the parameters of the parent node.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
+                    pipeline:
+                      description: >-
+                        Handlers that edit one plan in turn, in place of `handler`. The host executes
+                        the plan after the last step.
+                      items:
+                        description: A step of a pipeline.
+                        properties:
+                          handler:
+                            description: The handler of the step. Defaults to the name of the step.
+                            nullable: true
+                            type: string
+                          name:
+                            description: The name of the step, unique in its pipeline.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          parameters:
+                            description: Parameters for this step. They override all other parameters.
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                        required:
+                        - name
+                        type: object
+                      maxItems: 64
+                      minItems: 1
+                      nullable: true
+                      type: array
                     retry:
                       description: How failures of the handlers are retried.
                       properties:
@@ -3984,7 +4478,7 @@ spec:
               serial:
                 description: The steps. Set either this or `steps`.
                 items:
-                  description: "A node of a tree: a handler, a flow, or nodes in series or in parallel. Deeper nodes have the same fields."
+                  description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Deeper nodes have the same fields."
                   properties:
                     description:
                       description: A description for people.
@@ -4004,7 +4498,7 @@ spec:
                       nullable: true
                       type: string
                     once:
-                      description: "With a handler: its requests are never sent twice. If their outcome is unknown, a person decides."
+                      description: "With a handler or a pipeline: its requests are never sent twice. If their outcome is unknown, a person decides."
                       type: boolean
                     parallel:
                       description: Nodes that run side by side.
@@ -4017,6 +4511,33 @@ spec:
                       description: Parameters for the handlers. They override the parameters of the parent node.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
+                    pipeline:
+                      description: >-
+                        Handlers that edit one plan in turn, in place of `handler`. The host executes
+                        the plan after the last step.
+                      items:
+                        description: A step of a pipeline.
+                        properties:
+                          handler:
+                            description: The handler of the step. Defaults to the name of the step.
+                            nullable: true
+                            type: string
+                          name:
+                            description: The name of the step, unique in its pipeline.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          parameters:
+                            description: Parameters for this step. They override all other parameters.
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                        required:
+                        - name
+                        type: object
+                      maxItems: 64
+                      minItems: 1
+                      nullable: true
+                      type: array
                     retry:
                       description: How failures of the handlers are retried.
                       properties:
@@ -4061,7 +4582,7 @@ spec:
                   The steps, each with `stepName` and the handler `className`, which defaults to
                   `stepName`.
                 items:
-                  description: "A node of a tree: a handler, a flow, or nodes in series or in parallel. Deeper nodes have the same fields."
+                  description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Deeper nodes have the same fields."
                   properties:
                     className:
                       description: The same as `handler`. Defaults to `stepName`.
@@ -4085,7 +4606,7 @@ spec:
                       nullable: true
                       type: string
                     once:
-                      description: "With a handler: its requests are never sent twice. If their outcome is unknown, a person decides."
+                      description: "With a handler or a pipeline: its requests are never sent twice. If their outcome is unknown, a person decides."
                       type: boolean
                     parallel:
                       description: Nodes that run side by side.
@@ -4098,6 +4619,33 @@ spec:
                       description: Parameters for the handlers. They override the parameters of the parent node.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
+                    pipeline:
+                      description: >-
+                        Handlers that edit one plan in turn, in place of `handler`. The host executes
+                        the plan after the last step.
+                      items:
+                        description: A step of a pipeline.
+                        properties:
+                          handler:
+                            description: The handler of the step. Defaults to the name of the step.
+                            nullable: true
+                            type: string
+                          name:
+                            description: The name of the step, unique in its pipeline.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          parameters:
+                            description: Parameters for this step. They override all other parameters.
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                        required:
+                        - name
+                        type: object
+                      maxItems: 64
+                      minItems: 1
+                      nullable: true
+                      type: array
                     retry:
                       description: How failures of the handlers are retried.
                       properties:
