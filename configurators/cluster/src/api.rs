@@ -1,4 +1,4 @@
-//! The resources, with the fields that the steps use. `crds/` describes each field.
+//! The resources, with the fields that the steps use. `crd.yaml` describes each field.
 
 pub mod backup;
 pub mod cluster;

@@ -17,13 +17,9 @@ const SHARDS: [&str; 3] = ["shop-data-0", "shop-data-1", "shop-data-2"];
 /// Installs the configurator with the definitions of its example.
 async fn install(scene: &Scene) -> Result<()> {
     let folder = guests::workspace().join("configurators/cluster");
-    for file in std::fs::read_dir(folder.join("crds"))? {
-        scene.world.apply_yaml(&read(&file?.path())?).await?;
+    for file in ["crd.yaml", "example/definitions.yaml"] {
+        scene.world.apply_yaml(&read(&folder.join(file))?).await?;
     }
-    scene
-        .world
-        .apply_yaml(&read(&folder.join("example/definitions.yaml"))?)
-        .await?;
     let mut spec = manifest("cluster", "configurator.yaml")?["spec"].take();
     spec["watch"]["namespaces"] = json!([scene.name]);
     spec["parameters"]["contexts"] = json!(["east", "north", "south", "west"]);
