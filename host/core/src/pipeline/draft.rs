@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use crate::desired::{DesiredSet, PipelinePlan};
 use crate::document::Document;
-use crate::handler::{Event, HandlerOutput, Outcome, StatusUpdate, Wake};
-use crate::request::{ObjectRef, Requests};
+use crate::handler::{HandlerOutput, Outcome, Wake};
+use crate::request::Requests;
 use crate::text::quoted;
 
 /// The merged output of the steps that have been called so far.
@@ -29,21 +29,9 @@ impl Draft {
         upsert(args, self.output.pass_through_args.clone(), |arg| &arg.0);
     }
 
-    /// Returns the bytes of all statuses and Events. They are in no input, so the limit of inputs does not bound them.
-    pub(crate) fn size_of_effects(&self) -> u64 {
-        let of = |of: &Option<ObjectRef>| {
-            of.as_ref()
-                .map_or(0, |of| of.namespace.len() + of.name.len())
-        };
-        let status =
-            |update: &StatusUpdate| size_of_val(update) + of(&update.of) + update.status.size();
-        let event = |event: &Event| {
-            size_of_val(event) + of(&event.of) + event.reason.len() + event.message.len()
-        };
-        let statuses = self.output.statuses.iter().map(status);
-        statuses
-            .chain(self.output.events.iter().map(event))
-            .sum::<usize>() as u64
+    /// Returns the bytes of the merged output as JSON.
+    pub(crate) fn size(&self) -> u64 {
+        serde_json::to_vec(&self.output).map_or(u64::MAX, |json| json.len() as u64)
     }
 
     /// Merges the output of a call, except for its reads.

@@ -104,13 +104,10 @@ impl Run {
     fn merge(&mut self, output: HandlerOutput) -> Result<&mut PipelineRun, Fault> {
         let pipeline = self.pipeline.get_or_insert_default();
         pipeline.draft.merge(output).map_err(invalid)?;
-        let (size, limit) = (
-            pipeline.draft.size_of_effects(),
-            self.configurator.limits.output_size,
-        );
+        let (size, limit) = (pipeline.draft.size(), self.configurator.limits.output_size);
         if size > limit {
             return Err(invalid(format!(
-                "the statuses and Events of the pipeline have {size} bytes; limits.outputSize allows {limit}"
+                "the merged output of the pipeline has {size} bytes; limits.outputSize allows {limit}"
             )));
         }
         Ok(pipeline)
@@ -162,6 +159,10 @@ impl Run {
 
     fn end_pipeline(&mut self, is_partial: bool, now: Timestamp) -> Step {
         let mut output = self.pipeline.take().unwrap_or_default().draft.into_output();
+        if let Some(set) = &mut output.desired {
+            // A partial set deletes nothing, so it may be empty.
+            set.allow_empty |= is_partial;
+        }
         if let (Outcome::Again(after), None) = (&output.outcome, &self.leaf) {
             let at = now.after(after.unwrap_or_default().max(MIN_REQUEUE));
             self.requeue_at = Some(self.requeue_at.map_or(at, |earlier| earlier.min(at)));

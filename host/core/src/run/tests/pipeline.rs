@@ -239,7 +239,8 @@ fn an_early_stop_keeps_the_plan_and_a_delayed_requeue() {
         ..again(30)
     };
     let mut stage = stage([first, ends(Outcome::Stop)]);
-    assert!(until_set(&mut stage).is_partial);
+    let request = until_set(&mut stage);
+    assert!(request.is_partial && request.set.allow_empty);
     stage.check(expect![[r#"
         a (attempt 1)
         b (attempt 1)
@@ -370,7 +371,18 @@ fn limits_hold_for_the_sum_of_all_steps() {
     check_refused(
         &mut limited(vec![verbose; 2]),
         expect![[
-            r#"step "b": the output is invalid: the statuses and Events of the pipeline have 2208 bytes; limits.outputSize allows 1500"#
+            r#"step "b": the output is invalid: the merged output of the pipeline has 2393 bytes; limits.outputSize allows 1500"#
+        ]],
+    );
+    let padded = ["x", "y"].map(|name| {
+        let mut output = desires(name);
+        output.desired.as_mut().unwrap().entries[0].failed_when = Some(" ".repeat(500));
+        output
+    });
+    check_refused(
+        &mut limited(padded.to_vec()),
+        expect![[
+            r#"step "b": the output is invalid: the merged output of the pipeline has 1911 bytes; limits.outputSize allows 1500"#
         ]],
     );
 }
