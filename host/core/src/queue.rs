@@ -383,7 +383,7 @@ impl<R> Queue<R> {
     /// With [`Configurator::reruns_on_member_change`], a new run replaces the one that waits.
     pub fn on_members(&mut self, key: &ObjectRef, now: Timestamp) -> Vec<Action<R>> {
         if self.configurator.reruns_on_member_change() {
-            self.cancel_wait(key, now);
+            self.supersede_paused_run(key, now);
         }
         match self.slots.get(key).map(|slot| slot.work) {
             None | Some(Work::Running(_)) => {}

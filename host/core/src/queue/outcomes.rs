@@ -28,8 +28,9 @@ impl<R> Queue<R> {
             return self.finish_call(now);
         };
         self.note_writes(&outcome, now);
+        let has_failed = matches!(outcome.end, RunEnd::Finished(Finish::Failed { .. }));
         for member in &outcome.members {
-            self.schedule_requeue(member, outcome.requeue_at);
+            self.schedule_requeue(member, outcome.requeue_at.filter(|_| !has_failed));
         }
         let RunOutcome {
             end,

@@ -39,8 +39,22 @@ impl<R> Queue<R> {
         }
     }
 
+    /// Drops the object's run if it waits for other objects. A run that is paused for another reason continues, and a new run follows it.
+    pub(super) fn supersede_paused_run(&mut self, key: &ObjectRef, now: Timestamp) {
+        self.cancel_wait(key, now);
+        if let Some(Work::Paused(ticket)) = self.slots.get(key).map(|slot| slot.work)
+            && self
+                .paused
+                .get(&ticket)
+                .is_some_and(|paused| paused.chain == Chain::Phases)
+            && let Some(live) = self.live_mut(key)
+        {
+            live.renews = true;
+        }
+    }
+
     /// Drops the object's run if it waits for other objects. A deletion continues.
-    pub(super) fn cancel_wait(&mut self, key: &ObjectRef, now: Timestamp) {
+    fn cancel_wait(&mut self, key: &ObjectRef, now: Timestamp) {
         if let Some(Work::Paused(ticket)) = self.slots.get(key).map(|slot| slot.work)
             && let Some(paused) = self.paused.get(&ticket)
             && paused.chain == Chain::Phases

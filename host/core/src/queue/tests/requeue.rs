@@ -59,16 +59,20 @@ fn a_requeue_does_not_shorten_a_backoff() {
     assert!(is_running(bench.wait(1)));
 }
 
-#[test]
-fn a_member_change_replaces_a_waiting_run_once_a_second_if_declared() {
+fn with_reruns() -> Bench {
     let sets = Some(Box::new(SetOptions {
         rerun_on_member_change: true,
         ..set_options()
     }));
-    let mut bench = Bench::listed(Configurator {
+    Bench::listed(Configurator {
         sets,
         ..configurator()
-    });
+    })
+}
+
+#[test]
+fn a_member_change_replaces_a_waiting_run_once_a_second_if_declared() {
+    let mut bench = with_reruns();
     await_members(bench.see("a", 1), "a", None);
     change_members(&mut bench, "a");
     assert!(!is_running(bench.wait(999)));
@@ -76,4 +80,28 @@ fn a_member_change_replaces_a_waiting_run_once_a_second_if_declared() {
         start Phases a:Added after 0 failures
         start Phases a:Resync after 0 failures
     "#]]);
+}
+
+#[test]
+fn a_member_change_during_an_outage_gets_a_run_afterwards() {
+    let mut bench = with_reruns();
+    park_at_store(bench.see("a", 1), "a");
+    change_members(&mut bench, "a");
+    let paused = bench.queue.paused.iter().next();
+    let (ticket, members) = paused
+        .map(|(ticket, run)| (*ticket, run.members.clone()))
+        .unwrap();
+    assert!(is_running(bench.wait(1000)));
+    let outcome = RunOutcome::new(RunEnd::Finished(Finish::Succeeded), (), members);
+    bench.queue.end(ticket, outcome, bench.now);
+    assert!(is_running(&bench));
+}
+
+#[test]
+fn a_permanent_failure_cancels_the_requeue() {
+    let mut bench = requeued(RunEnd::Finished(Finish::Failed {
+        failure: failure(FaultKind::ResourcePermission),
+        failures: 1,
+    }));
+    assert!(!is_running(bench.wait(5000)));
 }
