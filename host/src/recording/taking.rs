@@ -3,6 +3,7 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
+use configurator_core::desired::PipelinePlan;
 use configurator_core::document::Document;
 use configurator_core::handler::{CallFault, HandlerInput, HandlerOutput};
 use configurator_core::result::RequestResult;
@@ -120,7 +121,9 @@ impl<M: Clone + Send + 'static> Taking<M> {
             for part in parts::of_results(&mut call.results) {
                 replacer.replace(part)?;
             }
-            let has_stand_ins = input != *call.input || is_in_result(&replacer, &mut call.result);
+            let has_stand_ins = remade_editor(&recording.calls, &input).is_some()
+                || input != *call.input
+                || is_in_result(&replacer, &mut call.result);
             let result = match has_stand_ins {
                 false => kept(call.result),
                 true => {
@@ -148,6 +151,18 @@ impl<M: Clone + Send + 'static> Taking<M> {
             waiting,
         })
     }
+}
+
+/// Returns the previous call if it is made again with stand-ins and this input has its plan. That plan may hold values that are derived from a
+/// secret, which no search finds, so the recording builds it again.
+fn remade_editor<'a>(
+    earlier: &'a [RecordedCall],
+    input: &HandlerInput,
+) -> Option<&'a RecordedCall> {
+    let has_edits = *input.plan.as_ref()? != PipelinePlan::default();
+    earlier
+        .last()
+        .filter(|call| has_edits && call.has_stand_ins)
 }
 
 /// Whether a secret is in what a handler has returned.
@@ -183,7 +198,11 @@ impl<M: Send + 'static> Ended<M> {
     /// The next call that is to be made once more.
     pub(crate) fn next_call(&mut self) -> Option<Again<M>> {
         let (number, module) = self.waiting.pop_front()?;
-        let call = self.recording.calls.get(number)?;
+        let (call, earlier) = self.recording.calls.get_mut(..=number)?.split_last_mut()?;
+        if let Some(editor) = remade_editor(earlier, &call.input) {
+            let edit = editor.result.clone().unwrap_or_default();
+            call.input.plan = editor.input.plan.clone().map(|plan| plan.edited_by(edit));
+        }
         Some(Again {
             number,
             handler: call.handler.clone(),
@@ -426,6 +445,38 @@ mod tests {
         let create = Request::new("create", Operation::Secret(create));
         output.requests.resource_requests.push(create);
         output
+    }
+
+    #[test]
+    fn a_value_derived_from_a_secret_is_not_kept_in_later_plans() {
+        fn derives(input: &HandlerInput) -> HandlerOutput {
+            let request = HttpRequest {
+                method: "POST".into(),
+                url: "https://api.example".into(),
+                headers: vec![(
+                    "token".into(),
+                    json!(input.request_results).to_string().to_uppercase(),
+                )],
+                body: None,
+            };
+            let mut output = HandlerOutput::default();
+            output.requests.resource_requests =
+                vec![Request::new("call", Operation::Http(request))];
+            output
+        }
+        let folder = tempfile::TempDir::new().unwrap();
+        let mut taking = taking(folder.path());
+        let (mut first, mut later) = (input(&json!({})), input(&json!({})));
+        let read = result(SinkName::Secretstore, &json!({"value": SECRET}));
+        first.request_results = vec![("asked".into(), ResultEntry::One(read))];
+        first.plan = Some(PipelinePlan::default());
+        later.plan = Some(PipelinePlan::default().edited_by(derives(&first)));
+        call(&mut taking, derives, &first, &[]);
+        call(&mut taking, passes, &later, &[]);
+        call(&mut taking, passes, &later, &[]);
+        let text = text_of(&kept_of(taking));
+        assert!(!text.contains(&SECRET.to_uppercase()), "{text}");
+        assert_eq!(text.matches("https://api.example").count(), 3);
     }
 
     #[test]

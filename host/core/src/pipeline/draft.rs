@@ -103,6 +103,22 @@ impl Draft {
     }
 }
 
+impl PipelinePlan {
+    /// Returns the plan after the edits of one output. Invalid edits change nothing.
+    #[must_use]
+    pub fn edited_by(self, edit: HandlerOutput) -> Self {
+        let output = HandlerOutput {
+            requests: self.requests,
+            desired: self.desired,
+            ..HandlerOutput::default()
+        };
+        let mut draft = Draft { output };
+        // `merge` checks the edits before it applies any.
+        let _ = draft.merge(edit);
+        draft.plan()
+    }
+}
+
 fn merge_requests(merged: &mut Requests, edit: Requests) {
     replace_if_given(&mut merged.execute_strategy, edit.execute_strategy);
     replace_if_given(&mut merged.batch_error_strategy, edit.batch_error_strategy);
