@@ -68,7 +68,7 @@ spec:
                         pattern: "^(0|[1-9][0-9]{0,8})(\\.(0|[1-9][0-9]{0,8})){2}(-[a-z][a-z0-9]*)?$"
                       replicas:
                         type: integer
-                        description: The number of replicas. Defaults to the minimum of the definition.
+                        description: The number of replicas. Defaults to the current number or else to the minimum of the definition.
                         minimum: 1
                         maximum: 256
                       stop: {type: boolean, description: Removes all replicas and keeps the volumes.}
@@ -103,7 +103,7 @@ spec:
                         maxLength: 253
                       shards:
                         type: integer
-                        description: The number of shards. Defaults to the minimum of the definition.
+                        description: The number of shards. Defaults to the current number or else to the minimum of the definition.
                         minimum: 1
                         maximum: 256
                       template:
@@ -122,7 +122,7 @@ spec:
                             pattern: "^(0|[1-9][0-9]{0,8})(\\.(0|[1-9][0-9]{0,8})){2}(-[a-z][a-z0-9]*)?$"
                           replicas:
                             type: integer
-                            description: The number of replicas. Defaults to the minimum of the definition.
+                            description: The number of replicas. Defaults to the current number or else to the minimum of the definition.
                             minimum: 1
                             maximum: 256
                           stop: {type: boolean, description: Removes all replicas and keeps the volumes.}

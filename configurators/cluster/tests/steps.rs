@@ -294,3 +294,28 @@ fn a_restore_needs_a_completed_backup_and_skips_existing_components() {
     ];
     expect![[r#"[{"annotations":{},"name":"shop-data-0"},{"annotations":{"clusters.configurator.dev/restore-target":"night/b"},"name":"shop-data-1"}]"#]].assert_eq(&groups(&cluster, &more).unwrap()[0]["components"].to_string());
 }
+
+#[test]
+fn a_running_cluster_keeps_its_topology_and_counts_when_defaults_change() {
+    let mut cluster = cluster("clusterDef: store");
+    cluster["metadata"]["annotations"] = json!({"clusters.configurator.dev/topology": "sharded"});
+    let groups = groups(
+        &cluster,
+        &["{kind: Component, metadata: {name: shop-data-3}, spec: {replicas: 3}}"],
+    )
+    .unwrap();
+    assert_eq!(groups[0]["components"].as_array().unwrap().len(), 4);
+    assert_eq!(groups[0]["spec"]["replicas"], 3);
+}
+
+#[test]
+fn wipe_out_spares_the_backups_of_a_suspended_or_abandoned_set() {
+    for (annotation, reads) in [("suspend-set", 0), ("abandon-set", 0), ("other", 1)] {
+        let mut cluster = cluster("terminationPolicy: WipeOut");
+        cluster["metadata"]["deletionTimestamp"] = json!("2026-01-01T00:00:00Z");
+        cluster["metadata"]["annotations"] =
+            json!({format!("configurator.dev/{annotation}"): "true"});
+        let output = cluster::HANDLERS.call("deletion", &Input::builder().object(cluster).build());
+        assert_eq!(output.unwrap().reads.len(), reads);
+    }
+}

@@ -229,6 +229,7 @@ on_both!(
     a_protected_cluster_keeps_its_phase_and_wipe_out_spares_retained_and_foreign_backups,
     async |scene: Scene| {
         let cluster = replicated(&scene).await?;
+        assert_eq!(annotation(&cluster, "topology"), "replicated");
         let uid = cluster["metadata"]["uid"].as_str().unwrap();
         backup(&scene, "own", uid, "Delete").await?;
         backup(&scene, "retained", uid, "Retain").await?;

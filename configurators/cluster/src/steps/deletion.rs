@@ -23,6 +23,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
         });
     }
     let output = match cluster.spec.termination_policy.as_str() {
+        _ if is_held(&cluster) => return Ok(Output::new()),
         "Delete" => Output::new(),
         "WipeOut" if is_first_call(input) => {
             // A name is not enough: an earlier Cluster of the same name may have left Backups.
@@ -52,4 +53,11 @@ fn deletion_of(backup: &Backup) -> Option<Request> {
         .uid(&metadata.uid)
         .resource_version(&metadata.resource_version);
     (backup.spec.deletion_policy == "Delete").then(|| Request::new(&metadata.name, delete))
+}
+
+/// Returns whether an operator has told the host to leave the members alone. The Backups then stay too.
+fn is_held(cluster: &Cluster) -> bool {
+    let annotation = |name: &str| cluster.metadata.annotations.get(name);
+    annotation("configurator.dev/abandon-set").is_some()
+        || annotation("configurator.dev/suspend-set").is_some_and(|value| value == "true")
 }

@@ -1,6 +1,7 @@
 //! Reads the definitions and the existing Components.
 
 use configurator_sdk::{HandlerError, Input, Output, Request};
+use serde_json::json;
 
 use crate::api::cluster::Cluster;
 use crate::api::component::Component;
@@ -11,6 +12,9 @@ use crate::api::{
 };
 use crate::context::{DEFINITIONS, EXISTING, Existing, answer, is_first_call};
 use crate::refusal::{invalid, missing, reported};
+
+/// Pins the default topology. Otherwise a new default would replace the Components of a running Cluster.
+const TOPOLOGY: &str = "clusters.configurator.dev/topology";
 
 /// Reads everything in one round, and passes it on.
 ///
@@ -36,7 +40,14 @@ fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {
     let components: Vec<Component> = answer(input, COMPONENT.plural)?.objects()?;
     let by_name = |component: Component| (component.metadata.name.clone(), component);
     let existing: Existing = components.into_iter().map(by_name).collect();
-    Output::new()
+    let mut output = Output::new();
+    if let (Some(default), None) = (&definitions.topology, chosen_topology(cluster)) {
+        output.push(cluster.patch_metadata(
+            "topology",
+            &json!({"annotations": {TOPOLOGY: default.name}}),
+        ));
+    }
+    output
         .pass(DEFINITIONS, &definitions)?
         .pass(EXISTING, &existing)
 }
@@ -65,7 +76,7 @@ fn topology(input: &Input, cluster: &Cluster, name: &str) -> Result<Topology, Ha
         )));
     };
     let mut topologies = definition.spec.topologies.into_iter();
-    match &cluster.spec.topology {
+    match chosen_topology(cluster) {
         Some(wanted) => topologies
             .find(|topology| topology.name == *wanted)
             .ok_or_else(|| {
@@ -79,4 +90,12 @@ fn topology(input: &Input, cluster: &Cluster, name: &str) -> Result<Topology, Ha
             ))
         }),
     }
+}
+
+fn chosen_topology(cluster: &Cluster) -> Option<&String> {
+    cluster
+        .spec
+        .topology
+        .as_ref()
+        .or(cluster.metadata.annotations.get(TOPOLOGY))
 }

@@ -11,6 +11,8 @@ use crate::refusal::{invalid, reported};
 
 /// The longest name of a Component. A StatefulSet with a longer name cannot create Pods.
 const MAX_NAME: usize = 52;
+/// The most shards that the schema of a Cluster allows.
+const MAX_SHARDS: u32 = 256;
 
 /// Passes on one group for each component and sharding.
 ///
@@ -104,10 +106,18 @@ impl Resolver<'_> {
         if spec.component_def.is_empty() {
             spec.component_def = definition.component_def;
         }
-        let shards = count(&name, "shards", shards, definition.shards_limit)?;
-        let components = (0..shards)
-            .map(|shard| self.planned(&format!("{name}-{shard}")))
-            .collect();
+        let shard = |index: u32| self.planned(&format!("{name}-{index}"));
+        // Without a count, a lower minimum in the definition must not delete shards.
+        let minimum = definition.shards_limit.map_or(1, |limit| limit.min);
+        let running =
+            (minimum..MAX_SHARDS).rfind(|index| self.existing.contains_key(&shard(*index).name));
+        let shards = count(
+            &name,
+            "shards",
+            shards.or(running.map(|last| last + 1)),
+            definition.shards_limit,
+        )?;
+        let components = (0..shards).map(shard).collect();
         self.resolve(Group {
             name,
             spec,
@@ -143,7 +153,7 @@ impl Resolver<'_> {
         spec.replicas = Some(count(
             name,
             "replicas",
-            spec.replicas,
+            spec.replicas.or(current.and_then(|one| one.spec.replicas)),
             definition.spec.replicas_limit,
         )?);
         let mut accounts = group
