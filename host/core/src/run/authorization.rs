@@ -107,7 +107,7 @@ impl Run {
     /// Checks that the members of a set may be watched that are of the same kind and in the same namespace as this object.
     ///
     /// # Errors
-    /// [`FaultKind::ResourcePermission`]; the message says whose rules lack one.
+    /// [`ResourcePermission`](crate::fault::FaultKind::ResourcePermission); the message says whose rules lack one.
     pub fn check_watch(&self, key: &ObjectKey) -> Result<(), Fault> {
         held_by(&self.configurator.capabilities, &self.ceiling, |rules| {
             rules.check_wait(key)
