@@ -104,8 +104,8 @@ fn what_stands_everything_is_left_in_peace() -> Result<()> {
     Ok(())
 }
 
-/// Fails each request of a set in a scenario, one at a time and then some together, and holds the set to its end state.
-fn check_set(name: &str) {
+/// Fails each request of a scenario, one at a time and then some together, and expects the same end state.
+fn check_convergence(name: &str, more_faults_than: usize) {
     let file = format!("tests/scenarios/{name}.yaml");
     let mut scenario = Scenario::read(&guests::workspace().join(file)).unwrap();
     scenario.modules.push(guests::folder().unwrap());
@@ -117,38 +117,31 @@ fn check_set(name: &str) {
     let explored = explored.unwrap();
     assert_eq!(told(&explored), "", "seed {}", exploration.seed);
     let Tried { worlds, of } = explored.singles;
-    assert!(worlds == of && of > 40, "{:?}", explored.singles);
+    assert!(
+        worlds == of && of > more_faults_than,
+        "{:?}",
+        explored.singles
+    );
 }
 
 #[test]
-fn a_pipeline_converges_whichever_read_or_write_fails() -> Result<()> {
-    let file = guests::workspace().join("tests/scenarios/a-pipeline-edits-one-plan.yaml");
-    let mut scenario = Scenario::read(&file)?;
-    scenario.modules.push(guests::folder()?);
-    let exploration = Exploration {
-        max_calls: 450,
-        ..Exploration::default()
-    };
-    let explored = simulator()?.explore(&scenario, &exploration)?;
-    assert_eq!(told(&explored), "", "seed {}", exploration.seed);
-    let Tried { worlds, of } = explored.singles;
-    assert!(worlds == of && of > 10, "{:?}", explored.singles);
-    Ok(())
+fn a_pipeline_converges_whichever_read_or_write_fails() {
+    check_convergence("a-pipeline-edits-one-plan", 10);
 }
 
 #[test]
 fn a_set_of_objects_converges() {
-    check_set("a-set-is-repaired-changed-and-deleted");
+    check_convergence("a-set-is-repaired-changed-and-deleted", 40);
 }
 
 #[test]
 fn a_set_that_spans_the_stores_converges() {
-    check_set("a-set-spans-the-stores");
+    check_convergence("a-set-spans-the-stores", 40);
 }
 
 #[test]
 fn a_set_of_a_machine_converges() {
-    check_set("a-machine-keeps-up-its-set");
+    check_convergence("a-machine-keeps-up-its-set", 40);
 }
 
 #[test]

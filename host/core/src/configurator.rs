@@ -130,7 +130,7 @@ pub struct SetOptions {
     pub idle_after: Duration,
     /// The field managers whose fields are taken over when an object is adopted, with `*` for any number of characters.
     pub adopted_managers: Arc<[String]>,
-    /// Whether every change of a member starts a new run, also in place of a run that waits for members.
+    /// Starts a new run on every change of a member. The new run replaces a run that waits for members.
     pub rerun_on_member_change: bool,
     /// `Some`: the Configurator is being deleted, and its sets end although their owners stay.
     pub ending: Option<Ending>,

@@ -1,6 +1,6 @@
 //! What an output must be before anything of it is carried out.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::desired::check::Defaults;
 use crate::desired::writes::check_writes;
@@ -88,15 +88,8 @@ pub fn check(output: &HandlerOutput, rules: OutputRules<'_>) -> Result<(), Fault
         };
         check_writes(set, requests, defaults).map_err(invalid)?;
     }
-    let mut names = std::collections::BTreeSet::new();
-    for (name, _) in &output.pass_through_args {
-        if !names.insert(name) {
-            return Err(invalid(format!(
-                "two pass-through arguments are named {}",
-                quoted(name)
-            )));
-        }
-    }
+    let args = output.pass_through_args.iter().map(|(name, _)| name);
+    check_distinct("pass-through arguments", args).map_err(invalid)?;
     let of_statuses = output
         .statuses
         .iter()
@@ -223,6 +216,18 @@ fn check_set(rules: OutputRules<'_>) -> Result<(), Fault> {
     }
 }
 
+/// Checks that no name occurs twice. `noun` is the plural that the message uses.
+pub(crate) fn check_distinct<'a>(
+    noun: &str,
+    mut names: impl Iterator<Item = &'a String>,
+) -> Result<(), String> {
+    let mut seen = BTreeSet::new();
+    match names.find(|name| !seen.insert(*name)) {
+        Some(name) => Err(format!("two {noun} are named {}", quoted(name))),
+        None => Ok(()),
+    }
+}
+
 fn check_names(requests: &[Request]) -> Result<(), Fault> {
     let mut groups: BTreeMap<&str, &str> = BTreeMap::new();
     for request in requests {
@@ -241,7 +246,7 @@ fn check_names(requests: &[Request]) -> Result<(), Fault> {
             groups.entry(group).or_insert(&request.name);
         }
     }
-    let mut seen = std::collections::BTreeSet::new();
+    let mut seen = BTreeSet::new();
     for request in requests {
         if !seen.insert(request.name.as_str()) {
             return Err(invalid(format!(

@@ -10,10 +10,10 @@ use serde_json::Value;
 
 use crate::document::Document;
 
-/// The most steps of a pipeline.
+/// The maximum number of steps in a pipeline.
 pub const MAX_STEPS: usize = 64;
 
-/// The most calls of one step that may return `reads`.
+/// The maximum number of times that one step may return `reads`.
 pub const MAX_READ_ROUNDS: u32 = 16;
 
 /// The shortest delay of a requeue in a chain. It keeps a pipeline from running in a hot loop.

@@ -121,7 +121,7 @@ pub struct SetRequest {
     pub taken: Vec<String>,
     /// Whether the next handler sees the members.
     pub needs_results: bool,
-    /// Whether a pipeline stopped before its last step. The set lacks the entries of the skipped steps, so the host deletes no member.
+    /// True if a pipeline stopped before its last step. The set lacks the entries of the skipped steps, so the host deletes no member.
     pub is_partial: bool,
 }
 

@@ -32,7 +32,7 @@ pub(crate) struct Sets {
     pub(super) key: Arc<HostKey>,
     pub(super) metrics: SetMetrics,
     pub(super) stores: Stores,
-    /// Whether every event of a member object needs a run, even if no plan depends on it.
+    /// True if every event of a member object needs a run, even if no plan depends on it.
     reports_every_change: bool,
     known: Mutex<Known>,
     /// Of the keys of members of idle sets.
@@ -131,7 +131,7 @@ impl Inbox {
         }
         for (key, shown) in news.members {
             if matches!(shown, Shown::Watched(_)) && set.is_creating(&key) {
-                // Most likely the echo of the write. Once the write is answered, its version tells that without parsing the object.
+                // This is probably the echo of our write. Defer it until the answer arrives, so that comparing versions can skip it.
                 self.news().members.entry(key).or_insert(shown);
                 continue;
             }

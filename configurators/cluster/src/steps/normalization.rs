@@ -109,12 +109,12 @@ impl Resolver<'_> {
         let shard = |index: u32| self.planned(&format!("{name}-{index}"));
         // Without a count, a lower minimum in the definition must not delete shards.
         let minimum = definition.shards_limit.map_or(1, |limit| limit.min);
-        let running =
-            (minimum..MAX_SHARDS).rfind(|index| self.existing.contains_key(&shard(*index).name));
+        let last_existing =
+            || (minimum..MAX_SHARDS).rfind(|index| self.existing.contains_key(&shard(*index).name));
         let shards = count(
             &name,
             "shards",
-            shards.or(running.map(|last| last + 1)),
+            shards.or_else(|| Some(last_existing()? + 1)),
             definition.shards_limit,
         )?;
         let components = (0..shards).map(shard).collect();

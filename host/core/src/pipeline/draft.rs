@@ -6,6 +6,7 @@ use std::time::Duration;
 use crate::desired::{DesiredSet, PipelinePlan};
 use crate::document::Document;
 use crate::handler::{HandlerOutput, Outcome, Wake};
+use crate::output::check_distinct;
 use crate::request::Requests;
 use crate::text::quoted;
 
@@ -178,17 +179,6 @@ fn upsert<T>(items: &mut Vec<T>, edits: Vec<T>, name: impl Fn(&T) -> &String) {
             Some(item) => *item = edit,
             None => items.push(edit),
         }
-    }
-}
-
-fn check_distinct<'a>(
-    noun: &str,
-    mut names: impl Iterator<Item = &'a String>,
-) -> Result<(), String> {
-    let mut seen = BTreeSet::new();
-    match names.find(|name| !seen.insert(*name)) {
-        Some(name) => Err(format!("two {noun} are named {}", quoted(name))),
-        None => Ok(()),
     }
 }
 

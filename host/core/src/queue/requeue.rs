@@ -2,7 +2,7 @@
 
 use super::slot::Work;
 use super::timers::Timer;
-use super::{AwaitedObjects, Queue};
+use super::{AwaitedObjects, PausedRun, Queue};
 use crate::handler::WatchEvent;
 use crate::request::ObjectRef;
 use crate::run::{Chain, Member};
@@ -42,11 +42,7 @@ impl<R> Queue<R> {
     /// Drops the object's run if it waits for other objects. A run that is paused for another reason continues, and a new run follows it.
     pub(super) fn supersede_paused_run(&mut self, key: &ObjectRef, now: Timestamp) {
         self.cancel_wait(key, now);
-        if let Some(Work::Paused(ticket)) = self.slots.get(key).map(|slot| slot.work)
-            && self
-                .paused
-                .get(&ticket)
-                .is_some_and(|paused| paused.chain == Chain::Phases)
+        if self.paused_run(key).is_some()
             && let Some(live) = self.live_mut(key)
         {
             live.renews = true;
@@ -55,12 +51,20 @@ impl<R> Queue<R> {
 
     /// Drops the object's run if it waits for other objects. A deletion continues.
     fn cancel_wait(&mut self, key: &ObjectRef, now: Timestamp) {
-        if let Some(Work::Paused(ticket)) = self.slots.get(key).map(|slot| slot.work)
-            && let Some(paused) = self.paused.get(&ticket)
-            && paused.chain == Chain::Phases
+        if let Some(paused) = self.paused_run(key)
             && paused.awaits != AwaitedObjects::None
         {
             self.abandon(key, now);
         }
+    }
+
+    /// Returns the paused run of an object, unless it is a deletion.
+    fn paused_run(&self, key: &ObjectRef) -> Option<&PausedRun<R>> {
+        let Work::Paused(ticket) = self.slots.get(key)?.work else {
+            return None;
+        };
+        self.paused
+            .get(&ticket)
+            .filter(|paused| paused.chain == Chain::Phases)
     }
 }

@@ -56,8 +56,8 @@ impl Run {
         }
     }
 
-    /// Returns how a run ends that was to rest and cannot be kept meanwhile. Phases begin again after the same wait. An entry of a machine has
-    /// failed, and is made again as its phase says.
+    /// Ends a run that the host cannot keep in memory during a pause. A chain restarts after the same delay. An entry of a machine fails,
+    /// and its phase decides about a retry.
     pub fn end_in_place_of(&mut self, pause: Pause) -> Finish {
         let (after, failure, tries) = match pause {
             Pause::Resend {

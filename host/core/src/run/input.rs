@@ -103,7 +103,7 @@ impl Run {
     }
 }
 
-/// Parameters, with those of others laid over them: of two with the same name, the last counts.
+/// Merges parameters. The last value of a name wins.
 pub(super) fn overlaid(parameters: &Document, over: &[Document]) -> Document {
     if over.is_empty() {
         return parameters.clone();

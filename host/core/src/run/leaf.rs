@@ -22,7 +22,7 @@ pub(super) struct LeafRun {
     pub(super) phase: String,
     pub(super) chain: [Phase; 1],
     pub(super) entry: Entry,
-    /// Whether requests were sent that may be sent but once.
+    /// True after the host has sent the requests of a leaf with `once`.
     pub(super) is_sent: bool,
     pub(super) output: Option<LeafOutput>,
     pub(super) failure: Option<LeafFailure>,
@@ -37,7 +37,7 @@ impl LeafRun {
         tries: Tries,
     ) -> Finish {
         let fault = &failure.fault;
-        // A server that is away may have carried out what it did not answer.
+        // An unavailable server may have executed a request without answering it.
         let may_be_done = self.is_sent && failure.reaction == Reaction::Park;
         self.failure.get_or_insert_with(|| LeafFailure {
             error: NodeError::new(fault.to_string()),
@@ -86,8 +86,7 @@ impl Run {
         (run, step)
     }
 
-    /// How the entry of a leaf ended, once the run has finished, and the results that the next leaf gets. `None` for a run
-    /// that is none of a leaf, or has not finished.
+    /// Takes the end of the entry, and the results for the next leaf. Returns `None` in a chain, and before the run has finished.
     pub fn take_end(&mut self) -> Option<(End, Vec<(String, ResultEntry)>)> {
         let leaf = self.leaf.as_mut()?;
         let end = match (leaf.output.take(), leaf.failure.take()) {
@@ -102,7 +101,7 @@ impl Run {
         Some((end, std::mem::take(&mut self.results)))
     }
 
-    /// Whether these requests may be sent but once, and the machine must hear of it first.
+    /// Returns whether these requests may be sent only once. The machine must record that before the host sends them.
     #[must_use]
     pub fn is_once(&self, plan: &Plan) -> bool {
         self.leaf
@@ -111,14 +110,14 @@ impl Run {
             && plan.steps.iter().any(PlannedStep::is_effect)
     }
 
-    /// Requests that may be sent but once are about to be: from now on nothing of this run is tried again.
+    /// Records that the host is about to send the requests of a leaf with `once`. The run retries nothing after that.
     pub fn note_sending(&mut self) {
         if let Some(leaf) = &mut self.leaf {
             leaf.is_sent = true;
         }
     }
 
-    /// Returns whether requests were sent that may be sent but once.
+    /// Returns whether the host has sent the requests of a leaf with `once`.
     #[must_use]
     pub fn has_sent_once(&self) -> bool {
         self.leaf.as_ref().is_some_and(|leaf| leaf.is_sent)
