@@ -282,6 +282,8 @@ func (p *plane) startKubernetes(self, etcd string) error {
 	}
 	if p.options.kwok {
 		kwok := p.add("kwok", self, "kwok", "--kubeconfig="+a.path("kwok.kubeconfig"), "--manage-all-nodes=true",
+			// Without Leases, the controller manager marks every Node as not ready after 50 seconds.
+			"--node-lease-duration-seconds=40",
 			"--config="+a.path("kwok.yaml"))
 		if err := kwok.start(); err != nil {
 			return err
