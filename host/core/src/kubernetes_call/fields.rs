@@ -29,10 +29,11 @@ impl<'a> Fields<'a> {
                 }
                 seen.push(name);
             }
-            let folded = folded(name);
+            let folded = (!name.is_ascii()).then(|| folded(name));
+            let folded = folded.as_deref().unwrap_or(name);
             let meant = identity
                 .iter()
-                .find(|known| **known != *name && known.to_ascii_lowercase() == folded);
+                .find(|known| **known != *name && known.eq_ignore_ascii_case(folded));
             if let Some(meant) = meant {
                 return Err(format!(
                     "{what} has a field {name:?}, which some servers read as `{meant}`"

@@ -181,6 +181,13 @@ impl Report {
                     let Some(place) = node.field(name) else {
                         continue;
                     };
+                    // Building a path costs more than the check, so skip fields that cannot hold a quantity.
+                    let is_scalar = !inner.is_object() && !inner.is_array();
+                    if (is_scalar && place.kind != Kind::Quantity)
+                        || (path.is_empty() && name == "metadata")
+                    {
+                        continue;
+                    }
                     let at = if node.property(name).is_none() && place.kind == Kind::Quantity {
                         format!("{path}[{name}]")
                     } else {
