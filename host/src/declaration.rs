@@ -146,6 +146,12 @@ pub fn check(
         ));
     }
     let mode = machine.as_ref();
+    if mode.is_some() && !watch.related.is_empty() {
+        return Err(wrong(
+            "spec.watch.related",
+            "is only valid in a chain: let the handlers of a machine `wait` for objects",
+        ));
+    }
     if sets.is_none() && mode.is_some_and(|mode| mode.machine.has_upkeep()) {
         return Err(wrong(
             "spec.machine.phases",

@@ -47,7 +47,7 @@ pub use self::status::{
     CanaryStatus, ConfiguratorStatus, CountsStatus, DegradedStatus, DelayStatus, FailureStatus,
     HostCanaryStatus, HostStatus, ModeStatus, RolledBackStatus,
 };
-pub use self::watch::{EventSpec, WatchSpec};
+pub use self::watch::{EventSpec, RelatedSpec, RelationSpec, WatchSpec};
 
 /// Declares which objects to watch, which module handles them, in which phases, and with which capabilities.
 #[derive(CustomResource, KubeSchema, Serialize, Deserialize, Clone, Debug, PartialEq)]

@@ -32,6 +32,8 @@ pub struct Watched {
     pub is_namespaced: bool,
     /// Whether it has a subresource `status`.
     pub has_status: bool,
+    /// The groups and plurals of the related kinds that the host watches in the same namespaces.
+    pub related: Vec<(String, String)>,
 }
 
 impl Watched {
@@ -45,6 +47,7 @@ impl Watched {
                 .subresources
                 .iter()
                 .any(|(subresource, _)| subresource.plural.ends_with("status")),
+            related: Vec::new(),
         }
     }
 }
@@ -318,6 +321,9 @@ impl Rights {
         let group = &configurator.watch.group;
         for scope in watched_scopes(configurator, watched) {
             self.grant(&scope, group, &watched.plural, &[], &["list", "watch"]);
+            for (group, plural) in &watched.related {
+                self.grant(&scope, group, plural, &[], &["list", "watch"]);
+            }
         }
     }
 

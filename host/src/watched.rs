@@ -11,6 +11,7 @@ use configurator_core::document::{Document, DocumentError};
 use configurator_core::field_manager;
 use configurator_core::queue::Observed;
 use configurator_core::request::{ObjectRef, api_version};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use kube::Resource;
 use kube::api::{ApiResource, ObjectMeta};
 use serde::de::{DeserializeSeed, IgnoredAny, MapAccess, SeqAccess, Visitor};
@@ -97,6 +98,23 @@ impl Watched {
             Value::String(label) => Some(label),
             _ => None,
         }
+    }
+
+    /// Returns the owner references. Malformed ones count as none.
+    #[must_use]
+    pub fn owners(&self) -> Vec<OwnerReference> {
+        #[derive(Deserialize)]
+        #[serde(rename_all = "camelCase")]
+        struct Owned {
+            #[serde(default)]
+            owner_references: Vec<OwnerReference>,
+        }
+        let owned = self
+            .field(METADATA)
+            .and_then(|text| serde_json::from_str::<Owned>(text).ok());
+        owned
+            .map(|owned| owned.owner_references)
+            .unwrap_or_default()
     }
 
     /// Adds the type, which servers leave out of the items of lists.

@@ -1579,6 +1579,42 @@ spec:
                     items:
                       type: string
                     type: array
+                  related:
+                    description: |-
+                      Other kinds whose changes start runs, such as the Pods of a ReplicaSet. Only valid in a chain. Each kind needs a capability with the verb
+                      `watch`.
+                    items:
+                      description: A kind whose changes start runs of the watched objects.
+                      properties:
+                        apiVersion:
+                          description: The API version of the related objects, such as `v1` or `apps/v1`.
+                          minLength: 1
+                          type: string
+                        interval:
+                          default: 250ms
+                          description: >-
+                            The time for which the host collects further changes after it has reported one.
+                            At least `10ms`.
+                          type: string
+                        kind:
+                          description: The kind, such as `Pod`.
+                          minLength: 1
+                          type: string
+                        relation:
+                          default: Owned
+                          description: Selects the watched objects that a change affects.
+                          enum:
+                          - Owned
+                          - Adoptable
+                          - SameName
+                          - Any
+                          type: string
+                      required:
+                      - apiVersion
+                      - kind
+                      type: object
+                    maxItems: 16
+                    type: array
                   resyncPeriod:
                     default: 36000s
                     description: >-
@@ -3653,6 +3689,42 @@ spec:
                     description: Namespaces of the objects. Empty selects all namespaces.
                     items:
                       type: string
+                    type: array
+                  related:
+                    description: |-
+                      Other kinds whose changes start runs, such as the Pods of a ReplicaSet. Only valid in a chain. Each kind needs a capability with the verb
+                      `watch`.
+                    items:
+                      description: A kind whose changes start runs of the watched objects.
+                      properties:
+                        apiVersion:
+                          description: The API version of the related objects, such as `v1` or `apps/v1`.
+                          minLength: 1
+                          type: string
+                        interval:
+                          default: 250ms
+                          description: >-
+                            The time for which the host collects further changes after it has reported one.
+                            At least `10ms`.
+                          type: string
+                        kind:
+                          description: The kind, such as `Pod`.
+                          minLength: 1
+                          type: string
+                        relation:
+                          default: Owned
+                          description: Selects the watched objects that a change affects.
+                          enum:
+                          - Owned
+                          - Adoptable
+                          - SameName
+                          - Any
+                          type: string
+                      required:
+                      - apiVersion
+                      - kind
+                      type: object
+                    maxItems: 16
                     type: array
                   resyncPeriod:
                     default: 36000s

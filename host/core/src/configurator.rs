@@ -12,6 +12,7 @@ use crate::machine::phase::Machine;
 use crate::partition::Partition;
 use crate::pipeline::HandlerRef;
 use crate::projection::Projection;
+use crate::related::RelatedKind;
 use crate::request::ObjectRef;
 use crate::service_account::ServiceAccount;
 use crate::time::Timestamp;
@@ -86,6 +87,8 @@ pub struct Watch {
     pub resync_period: Option<Duration>,
     /// Which parts of each object are kept.
     pub fields: Projection,
+    /// Other kinds whose changes start runs.
+    pub related: Vec<RelatedKind>,
 }
 
 impl Watch {

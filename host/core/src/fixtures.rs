@@ -51,6 +51,7 @@ pub(crate) fn configurator() -> Configurator {
             events: vec![WatchEvent::Added, WatchEvent::Modified],
             resync_period: None,
             fields: Projection::default(),
+            related: Vec::new(),
         },
         batch: None,
         secrets: Vec::new(),

@@ -10,6 +10,7 @@ pub mod document;
 pub mod fault;
 pub mod field;
 pub mod handler;
+pub mod related;
 pub mod request;
 pub mod result;
 mod text;

@@ -30,6 +30,7 @@ mod places;
 pub(crate) mod policies;
 pub(crate) mod quota_usage;
 pub(crate) mod rbac_changes;
+mod related;
 pub mod report;
 pub(crate) mod requesters;
 pub mod rights;

@@ -46,6 +46,7 @@ use super::parking::Availability;
 use super::pending::{CommandLimits, PendingCommands};
 use super::places::{Lending, PlaceNews};
 use super::policies::Policies;
+use super::related::{RelatedChanges, RelatedWatch};
 use super::report::Reporter;
 use super::requesters::Requesters;
 use super::round_robin::RoundRobin;
@@ -79,6 +80,8 @@ pub struct WorkerParts {
     pub resource: ApiResource,
     /// Whether its objects have namespaces.
     pub is_namespaced: bool,
+    /// Other kinds whose changes start runs.
+    pub(crate) related: Vec<RelatedWatch>,
     /// Limits how often runs of its namespace begin.
     pub(crate) run_rates: RunRates,
     /// The namespaces whose objects are selected; `None`: all.
@@ -165,6 +168,7 @@ pub fn start(parts: WorkerParts) -> WorkerHandle {
         ),
         has_swept: false,
         streams: SelectAll::new(),
+        related: None,
         orders: orders(&parts),
         changes: parts.claim.as_ref().map(ConfiguratorClaim::changes),
         recorded: Vec::new(),
@@ -248,6 +252,8 @@ struct Worker {
     has_swept: bool,
     /// The watches of the objects.
     streams: SelectAll<ObjectStream>,
+    /// The watches of related kinds, if there are any.
+    related: Option<RelatedStream>,
     /// With a machine: what people tell it to do.
     orders: OrderStream,
     /// Where hosts share the objects: whether their shards have changed.
@@ -286,6 +292,8 @@ enum News<E> {
     Ended(E),
     /// A watch of these objects has an event.
     Object(Box<ScopedEvent>),
+    /// Related objects have changed.
+    Related(RelatedChanges),
     /// The watch of Commands has an event.
     Order(Box<CommandEvent>),
     /// What this object's machine waits for has changed.
@@ -301,6 +309,7 @@ enum News<E> {
 /// Sources that are left alone while the worker drains.
 struct Watches<'a> {
     streams: &'a mut SelectAll<ObjectStream>,
+    related: Option<&'a mut RelatedStream>,
     /// `None` while no more Commands can be taken in.
     orders: Option<&'a mut OrderStream>,
     awaited: Option<&'a mut Awaited>,
@@ -308,6 +317,7 @@ struct Watches<'a> {
 }
 
 type OrderStream = BoxStream<'static, CommandEvent>;
+type RelatedStream = BoxStream<'static, RelatedChanges>;
 type ObjectStream = BoxStream<'static, ScopedEvent>;
 /// An event, with the namespace that is watched; empty: all of them.
 type ScopedEvent = (String, ObjectEvent);
@@ -349,7 +359,7 @@ impl Worker {
                 self.is_unreported = true;
             }
         }
-        self.streams = SelectAll::new();
+        self.stop_watching();
         // Cleanups that are under way are finished, so that they are not repeated after a restart.
         if let Some(cleanups) = self.cleanups.take() {
             cleanups.end().await;
@@ -384,6 +394,7 @@ impl Worker {
         let takes_commands = !self.errands.is_full();
         let watches = Watches {
             streams: &mut self.streams,
+            related: self.related.as_mut(),
             orders: takes_commands.then_some(&mut self.orders),
             awaited: self.awaited.as_deref_mut(),
             member_watches: self.member_watches.as_deref_mut(),
@@ -455,6 +466,7 @@ impl Worker {
                 let (scope, event) = *event;
                 self.on_event(&scope, event).await;
             }
+            News::Related(changes) => self.on_related(changes).await,
             News::Order(event) => self.on_command_event(*event).await,
             News::Awaited(machine, seen) => self.tell(&machine, Wake::Changed(seen)).await,
             News::MemberKinds => {
@@ -543,6 +555,7 @@ async fn next_news<E>(
         };
         let Watches {
             streams,
+            related,
             orders,
             awaited,
             member_watches,
@@ -554,6 +567,10 @@ async fn next_news<E>(
                 &mut |context| {
                     item(streams.poll_next_unpin(context))
                         .map(|event| News::Object(Box::new(event)))
+                },
+                &mut |context| match related {
+                    Some(related) => item(related.poll_next_unpin(context)).map(News::Related),
+                    None => Poll::Pending,
                 },
                 &mut |context| match orders {
                     Some(orders) => item(orders.poll_next_unpin(context))
@@ -647,6 +664,7 @@ mod tests {
         for _ in 0..7 {
             let watches = Watches {
                 streams: &mut streams,
+                related: None,
                 orders: Some(&mut orders),
                 awaited: Some(&mut awaited),
                 member_watches: Some(&mut member_watches),

@@ -1,13 +1,19 @@
 //! From `spec.watch` to a checked [`Watch`].
 
+use std::time::Duration;
+
 use configurator_core::configurator::Watch;
 use configurator_core::handler::WatchEvent;
 use configurator_core::projection::Projection;
+use configurator_core::related::{RelatedKind, Relation};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use kube::core::{GroupVersionKind, Selector};
 
 use super::{DeclarationError, span, wrong};
-use crate::resource::{EventSpec, WatchSpec};
+use crate::resource::{EventSpec, RelatedSpec, RelationSpec, WatchSpec};
+
+/// The shortest `interval` of a related kind. It bounds the rate of a handler that changes a related object in every run.
+const MIN_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Checks `spec.watch`.
 pub(super) fn watch(spec: &WatchSpec) -> Result<Watch, DeclarationError> {
@@ -47,6 +53,43 @@ pub(super) fn watch(spec: &WatchSpec) -> Result<Watch, DeclarationError> {
         resync_period: (!resync.is_zero()).then_some(resync),
         fields: Projection::parse(&spec.fields)
             .map_err(|error| wrong("spec.watch.fields", &error.to_string()))?,
+        related: spec
+            .related
+            .iter()
+            .enumerate()
+            .map(related)
+            .collect::<Result<_, _>>()?,
+    })
+}
+
+fn related((index, spec): (usize, &RelatedSpec)) -> Result<RelatedKind, DeclarationError> {
+    let path = |field: &str| format!("spec.watch.related[{index}].{field}");
+    let GroupVersionKind {
+        group,
+        version,
+        kind,
+    } = spec
+        .group_version_kind()
+        .ok_or_else(|| wrong(&path("apiVersion"), "must be `VERSION` or `GROUP/VERSION`"))?;
+    let interval = span(&path("interval"), spec.interval)?;
+    if interval < MIN_INTERVAL {
+        return Err(wrong(
+            &path("interval"),
+            &format!("must be at least {MIN_INTERVAL:?}"),
+        ));
+    }
+    let relation = match spec.relation {
+        RelationSpec::Owned => Relation::Owned,
+        RelationSpec::Adoptable => Relation::Adoptable,
+        RelationSpec::SameName => Relation::SameName,
+        RelationSpec::Any => Relation::Any,
+    };
+    Ok(RelatedKind {
+        group,
+        version,
+        kind,
+        relation,
+        interval,
     })
 }
 

@@ -40,17 +40,66 @@ pub struct WatchSpec {
     /// and a change of them starts no run.
     #[serde(default)]
     pub fields: Vec<String>,
+    /// Other kinds whose changes start runs, such as the Pods of a ReplicaSet. Only valid in a chain. Each kind needs a capability with the verb
+    /// `watch`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 16))]
+    pub related: Vec<RelatedSpec>,
+}
+
+/// A kind whose changes start runs of the watched objects.
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq)]
+#[serde(rename_all = "camelCase")]
+pub struct RelatedSpec {
+    /// The API version of the related objects, such as `v1` or `apps/v1`.
+    #[schemars(length(min = 1))]
+    pub api_version: String,
+    /// The kind, such as `Pod`.
+    #[schemars(length(min = 1))]
+    pub kind: String,
+    /// Selects the watched objects that a change affects.
+    #[serde(default)]
+    pub relation: RelationSpec,
+    /// The time for which the host collects further changes after it has reported one. At least `10ms`.
+    #[serde(default = "default_related_interval")]
+    pub interval: Duration,
+}
+
+/// Selects the watched objects that a change of a related object affects.
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum RelationSpec {
+    /// The objects in its owner references.
+    #[default]
+    Owned,
+    /// As `Owned` if it has a controller, otherwise as `Any`.
+    Adoptable,
+    /// The object with the same name. With the watched kind itself, every write starts a run, including the handler's own.
+    SameName,
+    /// All objects in its namespace. All objects if either kind is cluster-scoped.
+    Any,
 }
 
 impl WatchSpec {
     /// The group, version and kind. `None` if `api_version` is not of the form `VERSION` or `GROUP/VERSION`.
     #[must_use]
     pub fn group_version_kind(&self) -> Option<GroupVersionKind> {
-        let version: GroupVersion = self.api_version.parse().ok()?;
-        let is_version = !version.version.is_empty() && !version.version.contains('/');
-        let is_whole = is_version && !self.api_version.starts_with('/');
-        is_whole.then(|| version.with_kind(&self.kind))
+        group_version_kind(&self.api_version, &self.kind)
     }
+}
+
+impl RelatedSpec {
+    /// The group, version and kind. `None` if `api_version` is not of the form `VERSION` or `GROUP/VERSION`.
+    #[must_use]
+    pub fn group_version_kind(&self) -> Option<GroupVersionKind> {
+        group_version_kind(&self.api_version, &self.kind)
+    }
+}
+
+fn group_version_kind(api_version: &str, kind: &str) -> Option<GroupVersionKind> {
+    let version: GroupVersion = api_version.parse().ok()?;
+    let is_version = !version.version.is_empty() && !version.version.contains('/');
+    let is_whole = is_version && !api_version.starts_with('/');
+    is_whole.then(|| version.with_kind(kind))
 }
 
 /// An event that starts runs.
@@ -70,4 +119,8 @@ fn default_events() -> Vec<EventSpec> {
 
 fn default_resync() -> Duration {
     std::time::Duration::from_secs(10 * 60 * 60).into()
+}
+
+fn default_related_interval() -> Duration {
+    std::time::Duration::from_millis(250).into()
 }

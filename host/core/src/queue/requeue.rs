@@ -1,14 +1,50 @@
 //! Runs an unchanged object again, even if its last run still waits for other objects.
 
+use std::collections::BTreeSet;
+
 use super::slot::Work;
 use super::timers::Timer;
-use super::{AwaitedObjects, PausedRun, Queue};
+use super::{Action, AwaitedObjects, PausedRun, Queue};
 use crate::handler::WatchEvent;
+use crate::related::Affected;
 use crate::request::ObjectRef;
 use crate::run::{Chain, Member};
 use crate::time::Timestamp;
 
 impl<R> Queue<R> {
+    /// Gives each affected object a run that starts after this call. It never shortens a backoff, and ignores objects that are being deleted.
+    pub fn on_related(&mut self, affected: BTreeSet<Affected>, now: Timestamp) -> Vec<Action<R>> {
+        let mut keys = BTreeSet::new();
+        for affected in affected {
+            match affected {
+                Affected::All => keys.extend(self.slots.keys().cloned()),
+                Affected::Namespace(namespace) => {
+                    let first = ObjectRef {
+                        namespace,
+                        name: String::new(),
+                    };
+                    let following = self.slots.range(&first..).map(|(key, _)| key);
+                    keys.extend(
+                        following
+                            .take_while(|key| key.namespace == first.namespace)
+                            .cloned(),
+                    );
+                }
+                Affected::Object(key) => keys.extend([key]),
+            }
+        }
+        for key in &keys {
+            self.cancel_wait(key, now);
+            let work = self.slots.get(key).map(|slot| slot.work);
+            if !matches!(work, Some(Work::Running(_) | Work::Paused(_))) {
+                self.requeue(key, now);
+            } else if let Some(live) = self.live_mut(key).filter(|live| !live.is_deleting) {
+                live.renews = true;
+            }
+        }
+        self.finish_call(now)
+    }
+
     /// Replaces the pending requeue of an object. `None` cancels it.
     pub(super) fn schedule_requeue(&mut self, member: &Member, at: Option<Timestamp>) {
         let live = self.live_mut(&member.key);

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use configurator_core::authorization::held_by;
 use configurator_core::ceiling::Ceiling;
 use configurator_core::configurator::{Configurator, StatePlace};
 use configurator_core::handler::{Accepts, HandlerDescription};
@@ -22,6 +23,7 @@ use crate::controller::canary;
 use crate::controller::earlier::Earlier;
 use crate::controller::namespaces::SelectedNamespaces;
 use crate::controller::parameters::ParameterSources;
+use crate::controller::related::RelatedWatch;
 use crate::controller::state_schema;
 use crate::controller::status::Refusal;
 use crate::declaration::{self, format_bytes};
@@ -43,6 +45,7 @@ pub(super) struct Loaded {
     pub(super) module: Arc<Module>,
     pub(super) resource: ApiResource,
     pub(super) watched: Watched,
+    pub(super) related: Vec<RelatedWatch>,
     /// The namespaces that `spec.watch.namespaceSelector` selects. `None`: all.
     pub(super) namespaces: Option<SelectedNamespaces>,
     /// Watches `spec.parametersFrom`, if there are any.
@@ -112,20 +115,21 @@ pub(super) async fn load(
     let declared = resource;
     let watch = &configurator.watch;
     let kind = GroupVersionKind::gvk(&watch.group, &watch.version, &watch.kind);
-    let (resource, capabilities) = discovery::pinned_kind(&shared.client, &kind)
-        .await
-        .map_err(|error| {
-            let kind = &watch.kind;
-            let api_version = api_version(&watch.group, &watch.version);
-            let message = if objects::is_missing(&error) {
-                format!("the API has no kind {kind} in {api_version}; it is looked for again")
-            } else {
-                format!("the API cannot be asked for the kind {kind} in {api_version}; it is asked again: {}", objects::explained(&error))
-            };
-            Refusal::for_now("WatchedKindMissing", message)
-        })?;
-    let watched = Watched::of(&resource, &capabilities);
+    let (resource, mut watched) = discover(shared, &kind).await?;
     check_watch(&configurator, &watched, &policy.ceiling)?;
+    let related = related(
+        shared,
+        &configurator,
+        &policy.ceiling,
+        (&resource, &watched),
+    )
+    .await?;
+    let beside = related
+        .iter()
+        .filter(|kind| kind.is_namespaced == watched.is_namespaced);
+    watched.related = beside
+        .map(|kind| (kind.resource.group.clone(), kind.resource.plural.clone()))
+        .collect();
     check_watching(shared, &configurator, &watched).await?;
     let namespaces = select(shared, selector, &watched).await?;
     check_objects(shared, &policy, declared, &configurator, &resource).await?;
@@ -136,10 +140,65 @@ pub(super) async fn load(
         configurator,
         module,
         watched,
+        related,
         namespaces,
         parameters: parameters.map(|parameters| parameters.watch(&client, shared.seed)),
         resource,
     })
+}
+
+/// Asks the API how it serves a kind.
+async fn discover(
+    shared: &Shared,
+    kind: &GroupVersionKind,
+) -> Result<(ApiResource, Watched), Refusal> {
+    let (resource, capabilities) = discovery::pinned_kind(&shared.client, kind)
+        .await
+        .map_err(|error| {
+            let api_version = api_version(&kind.group, &kind.version);
+            let kind = &kind.kind;
+            let message = if objects::is_missing(&error) {
+                format!("the API has no kind {kind} in {api_version}; it is looked for again")
+            } else {
+                format!("the API cannot be asked for the kind {kind} in {api_version}; it is asked again: {}", objects::explained(&error))
+            };
+            Refusal::for_now("WatchedKindMissing", message)
+        })?;
+    let watched = Watched::of(&resource, &capabilities);
+    Ok((resource, watched))
+}
+
+/// Discovers the related kinds, and checks that the capabilities and the policies allow watching them.
+async fn related(
+    shared: &Shared,
+    configurator: &Configurator,
+    ceiling: &Ceiling,
+    (owner, watched): (&ApiResource, &Watched),
+) -> Result<Vec<RelatedWatch>, Refusal> {
+    let mut related = Vec::new();
+    for (index, kind) in configurator.watch.related.iter().enumerate() {
+        let name = GroupVersionKind::gvk(&kind.group, &kind.version, &kind.kind);
+        let (resource, served) = discover(shared, &name).await?;
+        let namespaces = match served.is_namespaced {
+            true => &configurator.watch.namespaces[..],
+            false => &[],
+        };
+        held_by(&configurator.capabilities, ceiling, |rules| {
+            rules.check_watch(&kind.group, &resource.plural, namespaces)
+        })
+        .map_err(|fault| {
+            let message = format!("spec.watch.related[{index}]: {}", fault.message);
+            Refusal::denied("WatchNotAllowed", message)
+        })?;
+        related.push(RelatedWatch {
+            kind: kind.clone(),
+            resource,
+            is_namespaced: served.is_namespaced,
+            owner: owner.clone(),
+            is_owner_namespaced: watched.is_namespaced,
+        });
+    }
+    Ok(related)
 }
 
 /// What a policy of the namespace does not allow also ends an earlier generation.

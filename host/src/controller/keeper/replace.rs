@@ -44,6 +44,7 @@ impl Keeper {
             module,
             resource,
             watched,
+            related,
             namespaces,
             ..
         } = loaded;
@@ -149,6 +150,7 @@ impl Keeper {
             context,
             resource,
             is_namespaced,
+            related,
             namespaces: namespaces.map(Box::new),
             client,
             object_watches: shared.object_watches.clone(),

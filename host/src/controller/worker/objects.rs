@@ -10,15 +10,16 @@ use configurator_core::time::Timestamp;
 use futures::StreamExt as _;
 use futures::stream::SelectAll;
 use kube::Resource as _;
-use kube::api::Api;
+use kube::api::{Api, ApiResource};
 use kube::runtime::watcher::Event;
 
-use super::{ObjectStream, Worker};
+use super::{ObjectStream, RelatedStream, Worker};
 use crate::controller::cleanup::{self, Cleanup, Records};
 use crate::controller::driver::Resting;
 use crate::controller::finalizer::finalizer_name;
 use crate::controller::inbox::Wake;
 use crate::controller::object_watches::{ObjectEvent, OwnWatch, Subject};
+use crate::controller::related::RelatedChanges;
 use crate::shards::ConfiguratorClaim;
 use crate::tasks::TaskKind;
 use crate::watched::Watched;
@@ -29,9 +30,17 @@ impl Worker {
         // What the ledger has is known before the first run asks, so that nothing is recorded twice.
         self.recorded = self.read_recorded().await;
         // Dropped first: otherwise the new watches would be shared with the old ones.
-        self.streams = SelectAll::new();
-        self.streams = self.streams();
+        self.stop_watching();
+        let watch = &self.parts.configurator.watch;
+        let selectors = (&*watch.label_selector, &*watch.field_selector);
+        self.streams = self.streams(&self.parts.resource, self.parts.is_namespaced, selectors);
+        self.related = self.related_changes();
         self.unlisted = self.streams.len();
+    }
+
+    pub(super) fn stop_watching(&mut self) {
+        self.streams = SelectAll::new();
+        self.related = None;
     }
 
     /// Takes over the objects of shards that were gained, and lets go of those of shards that were lost.
@@ -56,7 +65,7 @@ impl Worker {
             self.act(actions).await;
         }
         if held.is_empty() {
-            self.streams = SelectAll::new();
+            self.stop_watching();
             self.unlisted = 0;
         } else if held.difference(&before).next().is_some() {
             // Nothing is kept of objects that are another host's, so they are listed when they no longer are.
@@ -80,10 +89,51 @@ impl Worker {
         claim.is_none_or(|claim| self.held.contains(&claim.of(uid)))
     }
 
-    pub(super) fn streams(&self) -> SelectAll<ObjectStream> {
+    /// Watches the related kinds. Returns `None` if there are none.
+    fn related_changes(&self) -> Option<RelatedStream> {
+        let kinds = self.parts.related.iter().cloned().map(|related| {
+            let events = self.streams(&related.resource, related.is_namespaced, ("", ""));
+            let clock = self.parts.context.clock.clone();
+            let configurator = self.parts.configurator.clone();
+            let events = events.map(|(_, event)| event).filter(move |event| {
+                let namespace = match event {
+                    Ok(Event::Apply(object) | Event::Delete(object)) => {
+                        object.meta().namespace.as_ref()
+                    }
+                    _ => None,
+                };
+                std::future::ready(
+                    namespace.is_none_or(|namespace| !configurator.watch.excludes(namespace)),
+                )
+            });
+            related.changes(events, clock).boxed()
+        });
+        (!self.parts.related.is_empty()).then(|| SelectAll::from_iter(kinds).boxed())
+    }
+
+    pub(super) async fn on_related(&mut self, changes: RelatedChanges) {
+        match changes {
+            Ok(affected) => {
+                let actions = self.queue.on_related(affected, self.now());
+                self.act(actions).await;
+            }
+            Err(error) => tracing::warn!(
+                configurator = %self.parts.configurator.key,
+                error,
+                "the watch of a related kind failed; the host retries"
+            ),
+        }
+    }
+
+    /// Watches a kind in the namespaces of `spec.watch`.
+    fn streams(
+        &self,
+        resource: &ApiResource,
+        is_namespaced: bool,
+        (labels, fields): (&str, &str),
+    ) -> SelectAll<ObjectStream> {
         let watched = &self.parts.configurator.watch;
-        let namespaces: Vec<String> = if watched.namespaces.is_empty() || !self.parts.is_namespaced
-        {
+        let namespaces: Vec<String> = if watched.namespaces.is_empty() || !is_namespaced {
             vec![String::new()]
         } else {
             watched.namespaces.clone()
@@ -92,17 +142,17 @@ impl Worker {
         for namespace in namespaces {
             let client = self.parts.client.clone();
             let api: Api<Watched> = if namespace.is_empty() {
-                Api::all_with(client, &self.parts.resource)
+                Api::all_with(client, resource)
             } else {
-                Api::namespaced_with(client, &namespace, &self.parts.resource)
+                Api::namespaced_with(client, &namespace, resource)
             };
             let subject = Subject {
                 account: self.parts.configurator.service_account.clone(),
-                api_version: self.parts.resource.api_version.clone(),
-                plural: self.parts.resource.plural.clone(),
+                api_version: resource.api_version.clone(),
+                plural: resource.plural.clone(),
                 namespace: namespace.clone(),
-                label_selector: watched.label_selector.clone(),
-                field_selector: watched.field_selector.clone(),
+                label_selector: labels.to_owned(),
+                field_selector: fields.to_owned(),
             };
             let own = OwnWatch {
                 subject: Arc::new(subject),

@@ -1,6 +1,7 @@
 //! Runs of objects that have not changed.
 
 use super::*;
+use crate::related::Affected;
 
 /// Runs an object once. The run ends like this, and asks for a requeue after five seconds.
 fn requeued(end: RunEnd) -> Bench {
@@ -104,4 +105,34 @@ fn a_permanent_failure_cancels_the_requeue() {
         failures: 1,
     }));
     assert!(!is_running(bench.wait(5000)));
+}
+
+fn change_related(bench: &mut Bench, affected: Affected) {
+    let actions = bench.queue.on_related([affected].into(), bench.now);
+    bench.note(actions);
+}
+
+#[test]
+fn a_related_change_runs_only_the_affected_objects() {
+    for (affected, runs) in [
+        (Affected::All, true),
+        (Affected::Namespace(key("a").namespace), true),
+        (Affected::Namespace("a-neighbor".into()), false),
+        (Affected::Object(key("a")), true),
+        (Affected::Object(key("b")), false),
+    ] {
+        let mut bench = requeued(RunEnd::Finished(Finish::Succeeded));
+        change_related(&mut bench, affected.clone());
+        assert_eq!(is_running(&bench), runs, "{affected:?}");
+    }
+}
+
+#[test]
+fn related_changes_during_a_run_cause_one_more_run() {
+    let mut bench = Bench::listed(configurator());
+    bench.see("a", 1);
+    change_related(&mut bench, Affected::All);
+    change_related(&mut bench, Affected::All);
+    assert!(is_running(bench.succeed("a")));
+    assert!(!is_running(bench.succeed("a")));
 }

@@ -1,0 +1,44 @@
+//! Related objects: objects of other kinds whose changes start runs of the watched objects.
+
+use std::time::Duration;
+
+use crate::request::ObjectRef;
+
+/// A kind of related objects.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct RelatedKind {
+    /// The API group. Empty for the core group.
+    pub group: String,
+    /// The API version, without the group.
+    pub version: String,
+    /// The kind.
+    pub kind: String,
+    /// Selects the watched objects that a change affects.
+    pub relation: Relation,
+    /// The time for which the host collects further changes after it has reported one.
+    pub interval: Duration,
+}
+
+/// Selects the watched objects that a change of a related object affects.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Relation {
+    /// The objects in its owner references.
+    Owned,
+    /// As [`Owned`](Self::Owned) if it has a controller, otherwise as [`Any`](Self::Any).
+    Adoptable,
+    /// The object with the same name. With the watched kind itself, every write starts a run, including the handler's own.
+    SameName,
+    /// All objects in its namespace. All objects if either kind is cluster-scoped.
+    Any,
+}
+
+/// The watched objects that a change affects.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Affected {
+    /// All objects.
+    All,
+    /// All objects in this namespace.
+    Namespace(String),
+    /// One object, which may not exist.
+    Object(ObjectRef),
+}
