@@ -1,0 +1,114 @@
+//! The ControllerRevisions of a StatefulSet or DaemonSet, in the form that `kubectl rollout` reads.
+
+use configurator_sdk::kubernetes::Resource;
+use configurator_sdk::{HandlerError, Input};
+use serde::Deserialize;
+use serde_json::json;
+
+use crate::api::{Metadata, Pod, Template};
+use crate::reconcile::{Reconcile, items};
+
+pub const CONTROLLER_REVISION: Resource =
+    Resource::new("apps", "v1", "controllerrevisions", "ControllerRevision");
+/// The label of a Pod that names its revision: by name for a StatefulSet, by hash for a DaemonSet.
+pub const REVISION_LABEL: &str = "controller-revision-hash";
+
+#[derive(Clone, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct Revision {
+    metadata: Metadata,
+    revision: i64,
+    data: Data,
+}
+
+#[derive(Clone, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct Data {
+    spec: Spec,
+}
+
+#[derive(Clone, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct Spec {
+    template: Template,
+}
+
+pub struct History {
+    /// The name of the revision of the current template.
+    pub name: String,
+    /// The hash of the current template.
+    pub hash: String,
+    /// The other revisions, oldest first.
+    older: Vec<Revision>,
+}
+
+impl History {
+    /// Makes the template the newest revision.
+    pub fn record(
+        input: &Input,
+        reconcile: &mut Reconcile,
+        template: &Template,
+    ) -> Result<Self, HandlerError> {
+        let mut older: Vec<Revision> = items(input, CONTROLLER_REVISION)?;
+        older.retain(|revision| reconcile.claim(CONTROLLER_REVISION, &revision.metadata));
+        older.sort_by_key(|revision| revision.revision);
+        let hash = template.hash();
+        let name = format!("{}-{hash}", reconcile.object.name);
+        let current = older
+            .extract_if(.., |revision| revision.metadata.name == name)
+            .next();
+        let number = older.last().map_or(1, |last| last.revision + 1);
+        match current {
+            Some(current) if current.revision >= number => {}
+            Some(current) => reconcile.patch(
+                CONTROLLER_REVISION,
+                &current.metadata,
+                json!({"revision": number}),
+            ),
+            None => {
+                let labels = template
+                    .clone()
+                    .with_label(REVISION_LABEL, &hash)
+                    .metadata
+                    .labels;
+                let revision = json!({
+                    "metadata": {"labels": labels, "annotations": reconcile.object.annotations, "ownerReferences": [reconcile.reference()]},
+                    "revision": number,
+                    "data": {"spec": {"template": {"$patch": "replace", "metadata": template.metadata, "spec": template.spec}}},
+                });
+                reconcile.create(CONTROLLER_REVISION, &name, revision);
+            }
+        }
+        Ok(Self { name, hash, older })
+    }
+
+    /// Returns the template of an older revision.
+    pub fn template_of(&self, name: &str) -> Option<&Template> {
+        let revision = self
+            .older
+            .iter()
+            .find(|revision| revision.metadata.name == name)?;
+        Some(&revision.data.spec.template)
+    }
+
+    /// Deletes the oldest unused revisions beyond the limit. The revisions of the Pods and the one named `kept` are in use.
+    pub fn truncate(
+        &self,
+        reconcile: &mut Reconcile,
+        limit: usize,
+        pods: &[Pod],
+        kept: Option<&str>,
+    ) {
+        let revisions = self.older.iter().rev().map(|revision| &revision.metadata);
+        let unused = revisions.filter(|revision| {
+            let names = [&revision.name, revision.label(REVISION_LABEL)];
+            kept != Some(&revision.name)
+                && !pods
+                    .iter()
+                    .any(|pod| names.contains(&pod.metadata.label(REVISION_LABEL)))
+        });
+        for revision in unused.skip(limit) {
+            reconcile.delete(CONTROLLER_REVISION, revision);
+        }
+    }
+}

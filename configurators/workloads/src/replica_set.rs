@@ -1,0 +1,149 @@
+//! Keeps the number of Pods of a ReplicaSet.
+
+use std::time::Duration;
+
+use configurator_sdk::kubernetes::{POD, REPLICA_SET};
+use configurator_sdk::{HandlerError, Input, Output};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use crate::api::{Condition, Conditions, Object, Pod, Selector, Template, count, is_default};
+use crate::reconcile::{BURST, Reconcile, items, list, list_all, read};
+
+/// The condition of a ReplicaSet or Deployment that cannot create Pods.
+pub const FAILURE: &str = "ReplicaFailure";
+/// The group of the requests that create Pods.
+const CREATIONS: &str = "creations";
+/// The wait after the API has refused a Pod.
+const RETRY: Duration = Duration::from_secs(5);
+
+pub type ReplicaSet = Object<Spec, Status>;
+
+#[derive(Clone, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct Spec {
+    pub replicas: i64,
+    pub min_ready_seconds: i64,
+    pub selector: Selector,
+    pub template: Template,
+}
+
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct Status {
+    pub observed_generation: i64,
+    pub replicas: i64,
+    #[serde(skip_serializing_if = "is_default")]
+    fully_labeled_replicas: i64,
+    #[serde(skip_serializing_if = "is_default")]
+    pub ready_replicas: i64,
+    #[serde(skip_serializing_if = "is_default")]
+    pub available_replicas: i64,
+    pub terminating_replicas: i64,
+    #[serde(skip_serializing_if = "is_default")]
+    pub conditions: Conditions,
+}
+
+/// Creates and deletes Pods, and passes the status to [`report`].
+pub fn handle(input: &Input) -> Result<Output, HandlerError> {
+    let ReplicaSet {
+        metadata,
+        spec,
+        status,
+    } = input.object()?;
+    if let Some(reads) = read(input, [list(POD, &metadata.namespace, &spec.selector)]) {
+        return Ok(reads);
+    }
+    let pods: Vec<Pod> = items(input, POD)?;
+    // A missing Pod may have lost its labels, and must then be released. Only a list of the whole namespace finds it.
+    let controlled = count(
+        pods.iter()
+            .filter(|pod| pod.metadata.is_controlled_by(&metadata)),
+    );
+    if controlled < status.replicas.min(spec.replicas) && input.notes()? != Some(true) {
+        return Ok(Output::new()
+            .data(json!(true))
+            .read(list_all(POD, &metadata.namespace)));
+    }
+    let mut reconcile = Reconcile::new(input, REPLICA_SET, &metadata)?;
+    let (mut pods, strays): (Vec<_>, Vec<_>) = pods
+        .into_iter()
+        .partition(|pod| spec.selector.matches(&pod.metadata.labels));
+    for stray in strays
+        .iter()
+        .filter(|pod| pod.metadata.is_controlled_by(&metadata))
+    {
+        let mut owners = stray.metadata.owner_references.clone();
+        owners.retain(|owner| owner.uid != metadata.uid);
+        reconcile.update(
+            POD,
+            &stray.metadata,
+            json!({"metadata": {"ownerReferences": owners}}),
+        );
+    }
+    pods.retain(|pod| !pod.has_finished() && reconcile.claim(POD, &pod.metadata));
+    let terminating_replicas = count(pods.extract_if(.., |pod| !pod.is_active()));
+    let all_labels = Selector::from(spec.template.metadata.labels.clone());
+    let status = Status {
+        observed_generation: metadata.generation,
+        replicas: count(&pods),
+        fully_labeled_replicas: count(
+            pods.iter()
+                .filter(|pod| all_labels.matches(&pod.metadata.labels)),
+        ),
+        ready_replicas: count(pods.iter().filter(|pod| pod.is_ready())),
+        available_replicas: reconcile.count_available(&pods, spec.min_ready_seconds),
+        terminating_replicas,
+        ..status
+    };
+    if !metadata.is_deleting() {
+        // After a failure, a single Pod shows whether the cause is gone.
+        let burst = if status.conditions.is_true(FAILURE) {
+            1
+        } else {
+            BURST
+        };
+        for _ in 0..(spec.replicas - status.replicas).min(burst) {
+            reconcile.push(
+                reconcile
+                    .new_pod(&metadata.name, &spec.template)
+                    .group_by(CREATIONS),
+            );
+        }
+        pods.sort_by_cached_key(Pod::deletion_rank);
+        for (pod, _) in pods
+            .iter()
+            .zip(0..(status.replicas - spec.replicas).min(BURST))
+        {
+            reconcile.delete(POD, &pod.metadata);
+        }
+    }
+    reconcile.finish().pass("status", &status)
+}
+
+/// Writes the status, with the condition `ReplicaFailure` if the API refused a Pod.
+pub fn report(input: &Input) -> Result<Output, HandlerError> {
+    let set: ReplicaSet = input.object()?;
+    let mut status: Status = input.arg("status")?;
+    let mut reconcile = Reconcile::new(input, REPLICA_SET, &set.metadata)?;
+    let error = input
+        .group_opt(CREATIONS)
+        .iter()
+        .find_map(|result| result.error.as_ref());
+    match error {
+        None => status.conditions.remove(FAILURE),
+        // The message names the Pod, so it differs in each attempt.
+        Some(_) if status.conditions.is_true(FAILURE) => {}
+        Some(error) => status.conditions.set(
+            Condition::new(FAILURE, true, "FailedCreate", &error.message),
+            reconcile.now,
+        ),
+    }
+    reconcile.set_status(&set.status, &status);
+    let output = reconcile.finish();
+    Ok(if error.is_some() {
+        output.again_after(RETRY)
+    } else {
+        output
+    })
+}

@@ -1,0 +1,21 @@
+//! Plays the Stage resources of KWOK: "when an object matches this selector, wait, and then change it like this".
+//!
+//! This is a module of its own, because jq, CEL and Go templates make it large. A host loads it only when a Stage exists.
+
+mod action;
+mod expression;
+mod player;
+mod stage;
+mod template;
+
+use configurator_sdk::Handler;
+
+/// The error describes a mistake in a Stage.
+type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
+
+configurator_sdk::module! {
+    handlers: [Handler::new("play", player::handle).description("Plays the next Stage that matches an object.")],
+}
+
+#[cfg(test)]
+mod tests;
