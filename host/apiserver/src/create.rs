@@ -14,7 +14,7 @@ use crate::server::{Call, Inner, Reply};
 use crate::status::{Result, Status};
 use crate::update::{self, Part};
 use crate::write::Next;
-use crate::{admission, crd, event, strict};
+use crate::{admission, crd, event, quota, strict};
 
 /// How many generated names are tried.
 const NAMES: usize = 8;
@@ -73,6 +73,9 @@ async fn insert(
     warnings: &mut Vec<String>,
 ) -> Result<bytes::Bytes> {
     let prepared = prepare(server, call, object, Recording::Update, warnings)?;
+    if quota::is_new_pod(server, call, name)? {
+        quota::admit(server, call, name).await?;
+    }
     let target = call.target(name);
     let outcome = server
         .commit(&target, call.query.dry_run, |live| match live {
@@ -460,16 +463,11 @@ pub(crate) fn check_fields(
     Ok(())
 }
 
-/// `pods/x/binding` and `pods/x/eviction`: how a scheduler places a Pod, and how a drain removes it.
-pub(crate) async fn pod_subresource(
-    server: &Arc<Inner>,
-    call: &Call,
-    name: &str,
-    subresource: &str,
-) -> Result<Reply> {
+/// `pods/x/binding`: assigns a Pod to a Node.
+pub(crate) async fn bind(server: &Arc<Inner>, call: &Call, name: &str) -> Result<Reply> {
     let (document, _) = call.document()?;
     let target = call.target(name);
-    if subresource == "binding" && object::text(&document, "/target/name").is_empty() {
+    if object::text(&document, "/target/name").is_empty() {
         return Err(Status::unclassified("target.name: Required value"));
     }
     let node = document
@@ -480,13 +478,6 @@ pub(crate) async fn pod_subresource(
     server
         .commit(&target, call.query.dry_run, |live| {
             let live = live.ok_or_else(|| Status::not_found(&call.resource, name))?;
-            if subresource == "eviction" {
-                return Ok(crate::delete::deletion(
-                    &call.resource,
-                    &live.value,
-                    call.now(),
-                ));
-            }
             let mut pod = live.value.clone();
             if !pod
                 .pointer("/spec/nodeName")
@@ -513,6 +504,11 @@ pub(crate) async fn pod_subresource(
             Ok(Next::Put(pod))
         })
         .await?;
+    created()
+}
+
+/// The answer to a POST that stores no object of its own.
+pub(crate) fn created() -> Result<Reply> {
     let mut reply = Reply::value(
         &json!({"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Success", "code": 201}),
     )?;

@@ -73,10 +73,11 @@ pub(crate) const FOREGROUND: &str = "foregroundDeletion";
 /// While it is there, the object waits for its dependents to be let go.
 pub(crate) const ORPHAN: &str = "orphan";
 
-struct Deletion {
+/// A checked request to delete an object.
+pub(crate) struct Deletion {
     preconditions: Preconditions,
     propagation: Propagation,
-    dry_run: bool,
+    pub(crate) dry_run: bool,
 }
 
 impl Deletion {
@@ -97,6 +98,17 @@ impl Deletion {
                 Status::bad_request(format!("the body is no DeleteOptions: {error}"))
             })?
         };
+        Self::new(call, options)
+    }
+
+    /// Reads the `deleteOptions` of an Eviction.
+    pub(crate) fn of_eviction(call: &Call, eviction: &Value) -> Result<Self> {
+        let options = Option::deserialize(eviction.get("deleteOptions").unwrap_or(&Value::Null))
+            .map_err(|error| Status::bad_request(format!("invalid deleteOptions: {error}")))?;
+        Self::new(call, options.unwrap_or_default())
+    }
+
+    fn new(call: &Call, options: DeleteOptions) -> Result<Self> {
         let Query {
             propagation_policy,
             orphan_dependents,
@@ -161,6 +173,13 @@ impl Deletion {
             propagation,
             dry_run: *dry_run || !options.dry_run.is_empty(),
         })
+    }
+
+    /// Checks the preconditions, and restricts the deletion to this object, so that it cannot hit a later one of the same name.
+    pub(crate) fn pin(&mut self, resource: &Resource, live: &Value) -> Result<()> {
+        self.check(resource, live)?;
+        self.preconditions.uid = Some(object::uid(live).to_owned());
+        Ok(())
     }
 
     fn check(&self, resource: &Resource, live: &Value) -> Result<()> {
@@ -278,7 +297,7 @@ pub(crate) async fn one(server: &Arc<Inner>, call: &Call, name: &str) -> Result<
     call.output.one(resource, &outcome.object).map(Reply::ok)
 }
 
-async fn delete(
+pub(crate) async fn delete(
     server: &Arc<Inner>,
     call: &Call,
     deletion: &Deletion,

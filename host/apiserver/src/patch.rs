@@ -91,6 +91,21 @@ fn patched(
     (patch, repeated): (&Value, &[String]),
     warnings: &mut Vec<String>,
 ) -> Result<Value> {
+    let object = merged(call, live, kind, patch)?;
+    check_identity(live, &object)?;
+    create::decode(call, object, repeated.to_vec(), warnings).or_else(|status| {
+        // Only a refusal quotes the patched object, so it is computed again instead of kept.
+        let shown = match kind {
+            Kind::Strategic => configurator_schema::field_error::in_go(patch),
+            _ if call.resource.custom.is_some() => merged(call, live, kind, patch)?.to_string(),
+            _ => in_order(&merged(call, live, kind, patch)?),
+        };
+        Err(in_patch(call, &shown, status))
+    })
+}
+
+/// Applies a patch to the served form of an object.
+fn merged(call: &Call, live: &Live, kind: Kind, patch: &Value) -> Result<Value> {
     let mut object = as_served(call, &live.value);
     let unprocessable = |error: patches::PatchError| {
         if !patch.is_array() {
@@ -116,14 +131,7 @@ fn patched(
                 .map_err(|error| Status::unclassified(error.to_string()))?;
         }
     }
-    check_identity(live, &object)?;
-    let shown = match kind {
-        Kind::Strategic => configurator_schema::field_error::in_go(patch),
-        Kind::Merge | Kind::Json if call.resource.custom.is_some() => object.to_string(),
-        Kind::Merge | Kind::Json => in_order(&object),
-    };
-    create::decode(call, object, repeated.to_vec(), warnings)
-        .map_err(|status| in_patch(call, &shown, status))
+    Ok(object)
 }
 
 /// That a patched object cannot be read is a fault of the patch.
@@ -276,44 +284,54 @@ async fn apply(server: &Arc<Inner>, call: &Call, name: &str, part: Part) -> Resu
     }
     let schema = call.resource.schema().ok_or_else(|| unsupported(call))?;
     let api_version = call.resource.api_version();
+    let compute = |live: Option<&Live>| {
+        if live.is_none() && part != Part::Main {
+            return Err(Status::not_found(&call.resource, name));
+        }
+        if live.is_none() && !object::uid(&config).is_empty() {
+            let why = format!(
+                "uid mismatch: the provided object specified uid {}, and no existing object was found",
+                object::uid(&config)
+            );
+            return Err(Status::conflict(&call.resource, name, &why));
+        }
+        let served = live.map(|live| as_served(call, &live.value));
+        let mut config = config.clone();
+        let revision = object::metadata_mut(&mut config).remove("resourceVersion");
+        let request = ApplyRequest {
+            schema: &schema,
+            live: served.as_ref(),
+            config: only_part(call, config, part),
+            writer: Writer {
+                manager: &call.manager,
+                api_version: &api_version,
+                subresource: part.subresource(),
+                now: call.now(),
+            },
+            force: call.query.force.unwrap_or(false),
+        };
+        let mut wanted = apply::apply(request).map_err(|error| refused(call, &what, error))?;
+        if event::is_converted(&call.resource) {
+            wanted = event::to_core_group(wanted);
+        }
+        match live {
+            Some(live) => {
+                if let Some(Value::String(revision)) = revision {
+                    object::set_meta(&mut wanted, "resourceVersion", json!(revision));
+                }
+                update::change(server, call, live, wanted, part, Recording::Applied)
+            }
+            None => create::prepare(server, call, wanted, Recording::Applied, &mut Vec::new())
+                .map(Next::Put),
+        }
+    };
+    if crate::quota::is_new_pod(server, call, name)? {
+        // An invalid Pod must not use up the quota.
+        compute(None)?;
+        crate::quota::admit(server, call, name).await?;
+    }
     let outcome = server
-        .commit(&call.target(name), call.query.dry_run, |live| {
-            if live.is_none() && part != Part::Main {
-                return Err(Status::not_found(&call.resource, name));
-            }
-            if live.is_none() && !object::uid(&config).is_empty() {
-                let why = format!(
-                    "uid mismatch: the provided object specified uid {}, and no existing object was found",
-                    object::uid(&config)
-                );
-                return Err(Status::conflict(&call.resource, name, &why));
-            }
-            let served = live.map(|live| as_served(call, &live.value));
-            let mut config = config.clone();
-            let revision = object::metadata_mut(&mut config).remove("resourceVersion");
-            let request = ApplyRequest {
-                schema: &schema,
-                live: served.as_ref(),
-                config: only_part(call, config, part),
-                writer: Writer { manager: &call.manager, api_version: &api_version, subresource: part.subresource(), now: call.now() },
-                force: call.query.force.unwrap_or(false),
-            };
-            let mut wanted = apply::apply(request).map_err(|error| refused(call, &what, error))?;
-            if event::is_converted(&call.resource) {
-                wanted = event::to_core_group(wanted);
-            }
-            match live {
-                Some(live) => {
-                    if let Some(Value::String(revision)) = revision {
-                        object::set_meta(&mut wanted, "resourceVersion", json!(revision));
-                    }
-                    update::change(server, call, live, wanted, part, Recording::Applied)
-                }
-                None => {
-                    create::prepare(server, call, wanted, Recording::Applied, &mut Vec::new()).map(Next::Put)
-                }
-            }
-        })
+        .commit(&call.target(name), call.query.dry_run, compute)
         .await?;
     let code = if outcome.created {
         StatusCode::CREATED

@@ -9,20 +9,21 @@ use bytes::Bytes;
 use configurator_schema::FieldError;
 use configurator_store::Read;
 use http::StatusCode;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::continuation::Continuation;
 use crate::history::ChangeKind;
 use crate::keys;
-use crate::object::Traits;
+use crate::object::{self, Traits};
 use crate::output::{ListMeta, Output, traits_of};
 use crate::pieces::Pieces;
 use crate::query::Query;
 use crate::request::ResourcePath;
 use crate::resource::Resource;
 use crate::selector::Selector;
-use crate::server::Inner;
+use crate::server::{Call, Inner};
 use crate::status::{Result, Status};
+use crate::write::Target;
 
 /// One object as it is stored.
 pub(crate) fn one(
@@ -153,7 +154,9 @@ impl Scope<'_> {
     }
 
     fn selects(&self, namespace: &str, name: &str, value: &[u8]) -> Result<bool> {
-        if self.name.is_some_and(|only| only != name) || !self.selector.matches_key(namespace, name)
+        if self.name.is_some_and(|only| only != name)
+            || !self.selector.matches_key(namespace, name)
+            || !self.selector.may_match(value)
         {
             return Ok(false);
         }
@@ -428,4 +431,35 @@ pub(crate) fn parse_revision(text: &str) -> Result<Option<u64>> {
             "invalid resource version: resourceVersion: Invalid value: {text:?}: strconv.ParseUint: parsing {text:?}: invalid syntax"
         ))
     })
+}
+
+/// Returns the objects of another kind in the namespace of a request.
+pub(crate) fn neighbors(
+    server: &Inner,
+    call: &Call,
+    api_version: &str,
+    kind: &str,
+) -> Result<Vec<(Target, Value)>> {
+    let Some(resource) = server.registry().by_kind(api_version, kind) else {
+        return Ok(Vec::new());
+    };
+    let path = ResourcePath {
+        name: None,
+        ..call.path.clone()
+    };
+    let (_, items) = all(
+        server,
+        &resource,
+        &path,
+        &Selector::parse("", "", &resource)?,
+    )?;
+    let neighbors = items.iter().map(|item| {
+        let value = object::parse_stored(item)?;
+        let target = Target {
+            resource: resource.clone(),
+            ..call.target(object::name(&value))
+        };
+        Ok((target, value))
+    });
+    neighbors.collect()
 }

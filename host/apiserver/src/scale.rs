@@ -139,7 +139,7 @@ fn scale_of(paths: &ScalePaths, object: &Value) -> Value {
 }
 
 /// A selector as a client would write it in a query.
-fn selector_text(selector: &Value) -> String {
+pub(crate) fn selector_text(selector: &Value) -> String {
     if let Some(text) = selector.as_str() {
         return text.to_owned();
     }

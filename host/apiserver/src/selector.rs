@@ -1,5 +1,8 @@
 //! Label and field selectors.
 
+use memchr::memmem::Finder;
+use serde_json::json;
+
 use crate::labels::{self, LabelRequirement};
 use crate::object::Traits;
 use crate::resource::Resource;
@@ -10,6 +13,8 @@ use crate::status::{Result, Status};
 pub(crate) struct Selector {
     labels: Vec<LabelRequirement>,
     fields: Vec<FieldRequirement>,
+    /// The required labels as they appear in a stored object: `"key":"value"`.
+    required_texts: Vec<Finder<'static>>,
 }
 
 #[derive(Debug, Clone)]
@@ -31,7 +36,24 @@ impl Selector {
     pub(crate) fn parse(labels: &str, fields: &str, resource: &Resource) -> Result<Self> {
         let labels = labels::parse(labels).map_err(Status::bad_request)?;
         let fields = parse_fields(fields, resource)?;
-        Ok(Self { labels, fields })
+        let required_texts = labels.iter().filter_map(|requirement| match requirement {
+            LabelRequirement::In(key, values) if values.len() == 1 => {
+                Some(Finder::new(&format!("{}:{}", json!(key), json!(values.first()))).into_owned())
+            }
+            _ => None,
+        });
+        Ok(Self {
+            required_texts: required_texts.collect(),
+            labels,
+            fields,
+        })
+    }
+
+    /// Returns false for most stored objects that the labels exclude, without parsing them. Never returns false for a selected object.
+    pub(crate) fn may_match(&self, stored: &[u8]) -> bool {
+        self.required_texts
+            .iter()
+            .all(|text| text.find(stored).is_some())
     }
 
     /// Selects everything.

@@ -448,10 +448,11 @@ async fn dispatch(server: &Arc<Inner>, method: &Method, call: &Call) -> Result<R
         (_, Some(name), Some("scale")) if call.resource.scale.is_some() => {
             scale::answer(server, method, call, name).await?
         }
-        ("POST", Some(name), Some(subresource @ ("binding" | "eviction")))
-            if call.resource.is("", "pods") =>
-        {
-            create::pod_subresource(server, call, name, subresource).await?
+        ("POST", Some(name), Some("binding")) if call.resource.is("", "pods") => {
+            create::bind(server, call, name).await?
+        }
+        ("POST", Some(name), Some("eviction")) if call.resource.is("", "pods") => {
+            crate::eviction::evict(server, call, name).await?
         }
         (_, Some(name), Some("status" | "scale"))
             if call.resource.custom.is_some()

@@ -1,0 +1,70 @@
+//! Enforces ResourceQuotas on the number of Pods.
+//!
+//! As in a cluster, only the status of a quota counts. So a quota has no effect until a controller has written its status.
+
+use std::sync::Arc;
+
+use configurator_schema::quantity::Quantity;
+use http::StatusCode;
+use serde_json::{Value, json};
+
+use crate::server::{Call, Inner};
+use crate::status::{Result, Status};
+use crate::write::Next;
+use crate::{object, read};
+
+/// The names under which a quota limits the number of Pods.
+const COUNTS: [&str; 2] = ["count/pods", "pods"];
+
+/// Returns whether a write would create a Pod.
+pub(crate) fn is_new_pod(server: &Inner, call: &Call, name: &str) -> Result<bool> {
+    Ok(call.resource.is("", "pods") && server.live(&call.target(name))?.is_none())
+}
+
+/// Charges a new Pod to the quotas of its namespace.
+pub(crate) async fn admit(server: &Arc<Inner>, call: &Call, name: &str) -> Result<()> {
+    let quotas = read::neighbors(server, call, "v1", "ResourceQuota")?;
+    // No quota is charged for a Pod that another one refuses.
+    for (_, quota) in &quotas {
+        charge(call, quota, name)?;
+    }
+    for (target, _) in &quotas {
+        let charged = server.commit(target, call.query.dry_run, |live| {
+            live.map_or(Ok(Next::Keep), |live| charge(call, &live.value, name))
+        });
+        match charged.await {
+            Err(status) if status.code != StatusCode::NOT_FOUND => return Err(status),
+            _ => {}
+        }
+    }
+    Ok(())
+}
+
+fn charge(call: &Call, quota: &Value, pod: &str) -> Result<Next> {
+    let mut charged = quota.clone();
+    for count in COUNTS {
+        let number = |pointer: &str| {
+            Quantity::from_json(quota.pointer(pointer)?.get(count)?)
+                .ok()?
+                .as_integer()
+        };
+        let (Some(hard), Some(used)) = (number("/status/hard"), number("/status/used")) else {
+            continue;
+        };
+        if used >= hard {
+            let quota = object::name(quota);
+            let why = format!(
+                "exceeded quota: {quota}, requested: {count}=1, used: {count}={used}, limited: {count}={hard}"
+            );
+            return Err(Status::forbidden(&call.resource, pod, &why));
+        }
+        if let Some(usage) = charged.pointer_mut("/status/used") {
+            object::set_field(usage, count, Some(json!((used + 1).to_string())));
+        }
+    }
+    Ok(if charged == *quota {
+        Next::Keep
+    } else {
+        Next::Put(charged)
+    })
+}
