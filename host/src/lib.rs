@@ -39,6 +39,7 @@ pub mod sinks;
 pub mod suspect_requests;
 pub mod tasks;
 mod watched;
+pub mod workloads;
 
 #[cfg(feature = "apiserver")]
 pub mod simulator;

@@ -13,6 +13,7 @@ use super::settings::{Settings, user_folder};
 use crate::clock::{Clock as _, SystemClock};
 use crate::sinks::configstore::EmbeddedConfigStore;
 use crate::sinks::secretstore::{EmbeddedSecretStore, SealingKey};
+use crate::workloads;
 
 /// Opens the embedded config store: under the data folder, or in memory without one.
 ///
@@ -66,8 +67,27 @@ fn api_options(settings: &Settings, background: Background) -> ApiServerOptions 
         jiff::Timestamp::from_millisecond(SystemClock.now().as_millis()).unwrap_or_default()
     });
     options.background = background;
-    options.namespace_defaults = settings.namespace_defaults;
+    options.namespace_defaults = settings.namespace_defaults || settings.workloads;
     options
+}
+
+/// Checks that a module folder has the module of the workloads. Falls back to the folder that `cargo xtask guests` fills.
+///
+/// # Errors
+/// When no folder has the module.
+pub fn find_workloads(folders: &mut Vec<PathBuf>) -> anyhow::Result<()> {
+    let has_module = |folder: &PathBuf| folder.join(workloads::MODULE).is_file();
+    if folders.iter().any(has_module) {
+        return Ok(());
+    }
+    let built = user_folder("XDG_CACHE_HOME", ".cache").map(|cache| cache.join("guests"));
+    folders.push(built.filter(has_module).with_context(|| {
+        format!(
+            "--workloads needs the module {}: build it with `cargo xtask guests workloads stages`, or name its folder with --modules",
+            workloads::MODULE
+        )
+    })?);
+    Ok(())
 }
 
 /// Creates a background as the settings say.

@@ -29,12 +29,12 @@ use crate::module_source::{
     ConfigMaps, Copies, DEFAULT_COPIES, ModuleDirectory, ModulePolicy, ModuleSources,
 };
 use crate::network::Reach;
-use crate::objects;
 use crate::recording::{DEFAULT_RECORDINGS, Recorder, make_folder};
 use crate::sinks::configstore::ConfigStore;
 use crate::sinks::http::HttpOptions;
 use crate::sinks::secretstore::SecretStore;
 use crate::sinks::secretstore::vault::{VaultOptions, VaultSecretStore};
+use crate::{objects, workloads};
 
 /// The first wait before a cluster that cannot be used is tried again; it doubles.
 const FIRST_WAIT: Duration = Duration::from_millis(250);
@@ -70,6 +70,10 @@ pub struct RunArgs {
     #[arg(long)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     namespace_defaults: bool,
+    /// Simulate Nodes and workloads on the embedded API, so that Deployments become ready. Implies --namespace-defaults.
+    #[arg(long)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    workloads: bool,
     /// Serve /metrics, /livez and /readyz on this address.
     #[arg(long, value_name = "ADDR")]
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -288,6 +292,9 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
     if module_folders.is_empty() {
         module_folders.push(PathBuf::from("."));
     }
+    if settings.workloads {
+        embedded::find_workloads(&mut module_folders)?;
+    }
     let client = cluster.client.clone();
     let modules = ModuleDirectory::of(module_folders);
     let modules = match args.look {
@@ -340,6 +347,9 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
             stop.cancel();
             return Ok(ExitCode::SUCCESS);
         }
+    }
+    if settings.workloads {
+        declared.extend(workloads::install(&client).await?);
     }
     let tasks = host.tasks();
     let running = tokio::spawn(host.run(stop.clone().cancelled_owned()));

@@ -93,6 +93,10 @@ pub fn check(settings: &Settings) -> anyhow::Result<()> {
         !settings.namespace_defaults || !settings.is_cluster(),
         "--namespace-defaults applies to the embedded API, and this host uses a cluster, whose own controllers create these objects: remove it"
     );
+    anyhow::ensure!(
+        !settings.workloads || !settings.is_cluster(),
+        "--workloads applies to the embedded API, and this host uses a cluster, which has its own controllers: remove it"
+    );
     if scope(settings)?.is_limited() {
         anyhow::ensure!(
             settings.sharding.shards.is_some() && settings.sharding.name.is_some(),

@@ -35,6 +35,8 @@ pub struct Settings {
     pub listen: Option<SocketAddr>,
     /// Create the ServiceAccount `default` and the ConfigMap `kube-root-ca.crt` in each namespace of the embedded API.
     pub namespace_defaults: bool,
+    /// Simulate Nodes and workloads on the embedded API. Implies `namespace_defaults`.
+    pub workloads: bool,
     /// Where metrics and health are served.
     pub metrics_listen: Option<SocketAddr>,
     /// Folders with modules: a list, or one text in which colons part them.
@@ -178,6 +180,7 @@ impl Default for Settings {
             data_dir: None,
             listen: None,
             namespace_defaults: false,
+            workloads: false,
             metrics_listen: None,
             modules: Vec::new(),
             kubeconfig: None,

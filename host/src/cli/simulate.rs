@@ -200,6 +200,9 @@ impl Player {
         let mut scenario = Scenario::read(file)?;
         scenario.modules.extend(self.modules.iter().cloned());
         played.description.clone_from(&scenario.description);
+        if scenario.workloads {
+            played.description += &format!(" (seed {})", scenario.seed);
+        }
         let outcome = self.simulator.play(&scenario)?;
         let is_changed = update && outcome.accept(&scenario)?;
         played.mistakes = match update {

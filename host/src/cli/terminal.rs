@@ -98,6 +98,10 @@ impl RunObserver for Terminal {
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
             .remove(run.id());
+        // Thousands of Pods would bury the runs of the user's Configurators. Failures still reach the log and Events.
+        if crate::workloads::is_controller(&run.configurator().key) {
+            return;
+        }
         let (phases, took) = match seen {
             Some(seen) => (
                 // A run that goes on after a rest may call no handler.
@@ -157,6 +161,11 @@ impl RunObserver for Terminal {
     }
 
     fn noticed(&self, configurator: &ObjectRef, notice: &Notice) {
+        if crate::workloads::is_controller(configurator)
+            && !matches!(notice, Notice::Refused { .. })
+        {
+            return;
+        }
         let (style, mark, text) = match notice {
             Notice::Loading { module } => (FAINT, "…", format!("loads {module}")),
             Notice::Started { digest, .. } => (GOOD, "▶", format!("runs {digest:.19}…")),

@@ -253,6 +253,9 @@ impl Sink for FaultySink {
         operation: &AuthorizedOperation,
         scope: &Scope,
     ) -> Result<Answer, Fault> {
+        if crate::workloads::is_controller(&scope.configurator) {
+            return self.inner.execute(operation, scope).await;
+        }
         let before = match self.script.is_repeated() {
             true => self.script.version(operation).await,
             false => None,

@@ -20,6 +20,8 @@ mod answers;
 pub mod explore;
 mod extensions;
 mod faults;
+mod modules;
+mod observer;
 pub mod outcome;
 mod play;
 mod record;

@@ -1,11 +1,9 @@
 //! Plays a scenario.
 
 use std::collections::BTreeMap;
-use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use async_trait::async_trait;
 use configurator_apiserver::{ApiServer, ApiServerOptions};
 use configurator_core::backoff::mix;
 use configurator_core::desired::marks;
@@ -31,27 +29,27 @@ use tokio_util::sync::CancellationToken;
 use super::SimulatorError;
 use super::extensions::ScriptedExtensions;
 use super::faults::{FaultScript, ScriptedHttp, SeenRequest};
+use super::modules::PreparedModules;
+use super::observer::ScenarioObserver;
 use super::outcome::Outcome;
 use super::record::Recorder;
 use super::scenario::{ConfiguratorSource, InjectedFault, ObjectName, Scenario, Step};
 use crate::clock::{Clock as _, VirtualClock};
 use crate::controller::call_mode::CallMode;
 use crate::host::{Host, Unselected};
-use crate::module_source::{Fetched, ModuleDirectory, ModulePolicies, ModuleSource, SourceError};
 use crate::objects::{self, ObjectError, text};
 use crate::resource::flow::resource_of;
 use crate::resource::object_set::{MemberSpec, ObjectSet, StoreSpec};
-use crate::resource::{self, ModuleSpec, definitions};
+use crate::resource::{self, definitions};
 use crate::seal::StateKey;
 use crate::sinks::configstore::{ConfigStore as _, EmbeddedConfigStore, is_host_key};
 use crate::sinks::secretstore::{
     EmbeddedSecretStore, SealingKey, SecretGenerator, SecretStore as _,
 };
+use crate::workloads;
 
 /// Who applies what the scenario says.
 const MANAGER: &str = "scenario";
-/// Decides all chance of a scenario.
-const SEED: u64 = 0x005c_e9a2;
 /// Virtual time in which what has just happened reaches everyone.
 const A_MOMENT: Duration = Duration::from_secs(2);
 
@@ -94,6 +92,8 @@ pub(super) enum Unsettled {
     Late(Duration),
     #[error("it did not settle within {0} calls of handlers")]
     Calls(usize),
+    #[error("NoProgress: {0}; let the handler wait, or raise maxCallsPerInstant")]
+    NoProgress(String),
 }
 
 /// Plays the scenario on a runtime of its own, whose clock is paused: it jumps to the next timer whenever nothing
@@ -123,6 +123,7 @@ pub(super) fn play_and_look(
                 end.map_or(Err(Unsettled::Late(limit)), Ok)
             }
             max = recorder.too_many_calls() => Err(Unsettled::Calls(max)),
+            found = world.observer.found_loop() => Err(Unsettled::NoProgress(found)),
         };
         Ok::<_, Failed>(Played {
             module: world.modules.bytes(),
@@ -145,6 +146,7 @@ struct World<'a> {
     config: EmbeddedConfigStore,
     secrets: EmbeddedSecretStore,
     recorder: Arc<Recorder>,
+    observer: Arc<ScenarioObserver>,
     faults: Arc<FaultScript>,
     /// Whether there are faults beside the scenario's own.
     is_tried: bool,
@@ -227,8 +229,8 @@ impl<'a> World<'a> {
             .parse()
             .map_err(|error| format!("start: {:?} is no time: {error}", scenario.start))?;
         let clock = VirtualClock::starting_at(start);
-        let chance = Mutex::new(SEED);
-        let options = ApiServerOptions::new(move || {
+        let chance = Mutex::new(scenario.seed);
+        let mut options = ApiServerOptions::new(move || {
             jiff::Timestamp::from_millisecond(clock.now().as_millis()).unwrap_or_default()
         })
         .with_random(move |buffer| {
@@ -238,6 +240,7 @@ impl<'a> World<'a> {
                 *byte = chance.to_be_bytes()[0];
             }
         });
+        options.namespace_defaults = scenario.workloads;
         let server = ApiServer::open(Store::memory(), options).await?;
         let client = Client::new(server, "default");
         let (file, configurator) = match &scenario.configurator {
@@ -261,6 +264,10 @@ impl<'a> World<'a> {
             client,
             config: EmbeddedConfigStore::memory(),
             secrets: EmbeddedSecretStore::memory(&SealingKey::random()?),
+            observer: Arc::new(ScenarioObserver::new(
+                recorder.clone(),
+                scenario.max_calls_per_instant,
+            )),
             recorder,
             http: ScriptedHttp::new(&scenario.http),
             extensions: ScriptedExtensions::new(&scenario.extensions),
@@ -274,6 +281,9 @@ impl<'a> World<'a> {
     async fn fill(&self) -> Result<(), Failed> {
         for definition in definitions() {
             self.apply(&definition).await?;
+        }
+        if self.scenario.workloads {
+            workloads::install(&self.client).await?;
         }
         for file in &self.scenario.manifests {
             let file = self.scenario.beside(file);
@@ -353,8 +363,8 @@ impl<'a> World<'a> {
             .clock(self.clock)
             .guest(self.guest.clone())
             .call_mode(CallMode::Inline)
-            .observer(self.recorder.clone())
-            .seed(SEED)
+            .observer(self.observer.clone())
+            .seed(self.scenario.seed)
             .build()?;
         let report = host.report();
         let stop = CancellationToken::new();
@@ -366,6 +376,21 @@ impl<'a> World<'a> {
     /// since.
     async fn settle(&self, running: &mut Running) -> Result<(), Failed> {
         self.settle_once(running).await?;
+        // Between two steps of a rollout no controller has work, so only an unchanged API shows the end.
+        let mut revision = None;
+        while self.scenario.workloads {
+            let sets = Api::<ObjectSet>::all(self.client.clone());
+            let latest = sets
+                .list(&ListParams::default().limit(1))
+                .await?
+                .metadata
+                .resource_version;
+            if latest == revision {
+                break;
+            }
+            revision = latest;
+            self.settle_once(running).await?;
+        }
         let reads_in_vain = running.report.borrow().reads_in_vain();
         if reads_in_vain {
             tokio::time::sleep(LONGEST_WAIT).await;
@@ -708,53 +733,6 @@ impl SecretGenerator for NamedSecrets {
                 error.to_string(),
             )
         })
-    }
-}
-
-/// The scenario's module, read before time begins.
-#[derive(Clone)]
-struct PreparedModules {
-    fetched: Arc<Result<Fetched, String>>,
-}
-
-impl PreparedModules {
-    async fn fetch(scenario: &Scenario, configurator: &Value, file: &Path) -> Result<Self, Failed> {
-        let spec: ModuleSpec = serde_json::from_value(
-            configurator
-                .pointer("/spec/module")
-                .cloned()
-                .unwrap_or(Value::Null),
-        )?;
-        if spec.oci.is_some() || spec.config_map.is_some() {
-            return Err("spec.module: a scenario plays a module that is a file. Name it in the manifest beside the sources, `module: {file: …}`; where hosts have it from is for their manifest".into());
-        }
-        let mut folders: Vec<_> = scenario
-            .modules
-            .iter()
-            .map(|folder| scenario.beside(folder))
-            .collect();
-        folders.extend(file.parent().map(Path::to_path_buf));
-        let fetched = ModuleDirectory::of(folders)
-            .fetch(&spec, &ModulePolicies::default())
-            .await
-            .map_err(|error| error.to_string());
-        Ok(Self {
-            fetched: Arc::new(fetched),
-        })
-    }
-}
-
-impl PreparedModules {
-    fn bytes(&self) -> Option<ModuleBytes> {
-        let fetched = self.fetched.as_ref().as_ref().ok()?;
-        Some(fetched.bytes.clone())
-    }
-}
-
-#[async_trait]
-impl ModuleSource for PreparedModules {
-    async fn fetch(&self, _: &ModuleSpec, _: &ModulePolicies) -> Result<Fetched, SourceError> {
-        self.fetched.as_ref().clone().map_err(SourceError::Refused)
     }
 }
 

@@ -27,6 +27,15 @@ pub struct Scenario {
     /// Folders with modules, from the scenario's folder. The simulator's own come after these.
     #[serde(default)]
     pub modules: Vec<PathBuf>,
+    /// Simulates Nodes and [workloads](crate::workloads). Their runs are not recorded and meet no faults.
+    #[serde(default)]
+    pub workloads: bool,
+    /// The most handler calls for one object at one instant of virtual time. One more fails the scenario with `NoProgress`.
+    #[serde(default = "default_calls_per_instant")]
+    pub max_calls_per_instant: usize,
+    /// Decides uids, generated names, jitter, the Nodes of Pods, and the choice among Stages.
+    #[serde(default = "default_seed")]
+    pub seed: u64,
     /// What the clock shows at the start.
     #[serde(default = "default_start")]
     pub start: String,
@@ -397,6 +406,14 @@ fn is_any(pattern: &str) -> bool {
 
 fn is_default_message(message: &str) -> bool {
     message == default_message()
+}
+
+fn default_calls_per_instant() -> usize {
+    10_000
+}
+
+fn default_seed() -> u64 {
+    0x005c_e9a2
 }
 
 fn default_start() -> String {

@@ -177,6 +177,7 @@ mod tests {
             data_dir
             listen
             namespace_defaults
+            workloads
             metrics_listen
             modules
             kubeconfig
