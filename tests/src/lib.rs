@@ -20,4 +20,5 @@ pub mod registry;
 pub mod shelf;
 pub mod unlimited;
 pub mod witness;
+pub mod workloads;
 pub mod world;

@@ -281,3 +281,12 @@ fn faults_of_one_request_count_each_for_itself() -> Result<()> {
     .assert_eq(&ends.join("\n"));
     Ok(())
 }
+
+#[test]
+fn too_many_calls_at_one_instant_are_named() {
+    let phases = "{name: root}, {name: second, handler: root}";
+    check(
+        |text| text.replace("{name: root}", phases) + "maxCallsPerInstant: 1",
+        expect![[""]],
+    );
+}

@@ -43,7 +43,15 @@ impl Cluster {
         Ok(Self { host, place })
     }
 
-    fn command(&self, arguments: &str) -> Command {
+    /// Kills the host with SIGKILL, and returns its folder.
+    pub fn kill(mut self) -> Result<Place> {
+        self.host.signal("KILL")?;
+        self.host.ended()?;
+        Ok(self.place)
+    }
+
+    /// Returns a kubectl command for this cluster.
+    pub fn command(&self, arguments: &str) -> Command {
         self.tool(Path::new("kubectl"), arguments)
     }
 

@@ -27,3 +27,4 @@ mod simulating;
 mod stopping;
 mod traces;
 mod web;
+mod workloads;

@@ -1,0 +1,169 @@
+//! Plays each case on both clusters. Both must reach the states in `tests/workloads/states.json`, and keep the declared orders.
+//!
+//! `UPDATE_EXPECT=1` writes the states of the simulation. They are right only if the real cluster then reaches them too.
+//! `WORKLOAD_ROUNDS=20` repeats the cases with orders on the real cluster: do that before you declare a new order.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, ensure};
+use configurator_tests::guests::workspace;
+use configurator_tests::workloads;
+use configurator_tests::world::{World, read, until};
+use expect_test::expect_file;
+use futures::{StreamExt as _, stream};
+use serde_json::json;
+
+use crate::case::Step;
+use crate::mirror::{self, Mirror, Namespace};
+
+/// The time for one step. The slowest steps wait for the next minute, or for a sync of the real volume controller.
+const STEP: Duration = Duration::from_secs(100);
+/// The cases that run at the same time on the real cluster.
+const CONCURRENCY: usize = 16;
+
+/// The summaries after each step, by case.
+type States = BTreeMap<String, Vec<Vec<String>>>;
+
+fn cases() -> Result<BTreeMap<String, Vec<Step>>> {
+    let cases: BTreeMap<_, _> =
+        serde_saphyr::from_str(&read(&workspace().join("tests/workloads/cases.yaml"))?)?;
+    ensure!(cases.len() >= 60, "cases are missing");
+    Ok(cases)
+}
+
+async fn create_namespace(world: &World, name: &str) -> Result<()> {
+    world
+        .apply(&json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}}))
+        .await
+}
+
+fn inspect<T: Default>(mirror: &Mirror, namespace: &str, read: impl Fn(&Namespace) -> T) -> T {
+    mirror.borrow().get(namespace).map(read).unwrap_or_default()
+}
+
+fn keeps_order(step: &Step, changes: &[String]) -> bool {
+    let mut changes = changes.iter();
+    step.order
+        .iter()
+        .all(|wanted| changes.any(|change| change == wanted))
+}
+
+async fn simulate(steps: &[Step]) -> Result<Vec<Vec<String>>> {
+    let world = workloads::simulated().await?;
+    let mirror = mirror::start(&world.client).await?;
+    create_namespace(&world, "case").await?;
+    let mut states = Vec::new();
+    for step in steps {
+        let before = inspect(&mirror, "case", |found| found.changes.len());
+        step.perform(&world.client, "case")
+            .await
+            .context(step.action.clone())?;
+        tokio::time::sleep(STEP).await;
+        let changes = inspect(&mirror, "case", |found| found.changes[before..].to_vec());
+        ensure!(keeps_order(step, &changes), "{}: {changes:?}", step.action);
+        states.push(inspect(&mirror, "case", Namespace::summary));
+    }
+    let configurators = world
+        .objects("configurator.dev/v1alpha1", "ClusterConfigurator", "")
+        .await?;
+    for configurator in configurators.list(&Default::default()).await? {
+        let failures = &configurator.data["status"]["failures"];
+        ensure!(failures[0].is_null(), "{failures}");
+    }
+    Ok(states)
+}
+
+#[test]
+fn the_simulation_reaches_the_states() -> Result<()> {
+    let mut states = States::new();
+    for (name, steps) in cases()? {
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_all()
+            .start_paused(true)
+            .build()?;
+        states.insert(
+            name.clone(),
+            runtime.block_on(simulate(&steps)).context(name)?,
+        );
+    }
+    expect_file!["../../workloads/states.json"].assert_eq(&format!("{:#}\n", json!(states)));
+    Ok(())
+}
+
+async fn play(
+    world: &World,
+    mirror: &Mirror,
+    namespace: &str,
+    steps: &[Step],
+    states: &[Vec<String>],
+) -> Result<()> {
+    create_namespace(world, namespace).await?;
+    let accounts = world.objects("v1", "ServiceAccount", namespace).await?;
+    until("the default ServiceAccount", || async {
+        Ok(accounts.get_opt("default").await?.is_some())
+    })
+    .await?;
+    ensure!(steps.len() == states.len(), "the states are out of date");
+    for (step, state) in steps.iter().zip(states) {
+        let before = inspect(mirror, namespace, |found| found.changes.len());
+        step.perform(&world.client, namespace)
+            .await
+            .context(step.action.clone())?;
+        let current = || {
+            inspect(mirror, namespace, |found| {
+                (found.summary(), found.changes[before..].to_vec())
+            })
+        };
+        let reached = async {
+            let mut updates = mirror.clone();
+            while !matches!(current(), (summary, changes) if summary == *state && keeps_order(step, &changes))
+            {
+                updates.changed().await?;
+            }
+            anyhow::Ok(())
+        };
+        tokio::time::timeout(STEP, reached)
+            .await
+            .with_context(|| {
+                let (summary, changes) = current();
+                format!(
+                    "{}: expected {state:#?}, found {summary:#?} after {changes:?}",
+                    step.action
+                )
+            })??;
+    }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_real_controllers_reach_the_states() -> Result<()> {
+    let states: States =
+        serde_json::from_str(&read(&workspace().join("tests/workloads/states.json"))?)?;
+    let rounds = std::env::var("WORKLOAD_ROUNDS").map_or(Ok(1), |text| text.parse())?;
+    let (_plane, world) = workloads::real().await?;
+    let (cases, mirror) = (cases()?, mirror::start(&world.client).await?);
+    let ordered = cases
+        .iter()
+        .filter(|(_, steps)| steps.iter().any(|step| !step.order.is_empty()));
+    let all = cases
+        .iter()
+        .chain((1..rounds).flat_map(|_| ordered.clone()));
+    let plays = stream::iter(all.enumerate()).map(async |(number, (name, steps))| {
+        let played = play(
+            &world,
+            &mirror,
+            &format!("case-{number}"),
+            steps,
+            &states[name],
+        )
+        .await;
+        played
+            .err()
+            .map(|error| format!("{name}: {error:#}\n"))
+            .unwrap_or_default()
+    });
+    let failures: String = plays.buffer_unordered(CONCURRENCY).collect().await;
+    ensure!(failures.is_empty(), failures);
+    world.kill().await
+}

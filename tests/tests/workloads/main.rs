@@ -1,0 +1,18 @@
+//! The simulated workloads, compared with the real kube-controller-manager and KWOK.
+
+#![allow(
+    clippy::unwrap_used,
+    clippy::expect_used,
+    clippy::panic,
+    clippy::indexing_slicing,
+    reason = "tests"
+)]
+
+mod applications;
+mod case;
+mod comparison;
+mod kubelet;
+mod mirror;
+mod related;
+mod stages;
+mod summary;
