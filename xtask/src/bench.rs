@@ -50,6 +50,8 @@ enum What {
     Graph,
     /// 100,000 objects of a real control plane: start to ready beside a bare watcher, and memory of an idle object.
     Objects,
+    /// 5,000 simulated Pods on 500 Nodes, beside the real kube-controller-manager with KWOK.
+    Workloads,
 }
 
 impl Bench {
@@ -105,6 +107,11 @@ impl Bench {
                 controlplane::build()?;
                 controlplane::clients()?;
                 vec!["graph".to_owned()]
+            }
+            What::Workloads => {
+                controlplane::build()?;
+                guests::build(&["workloads"])?;
+                vec!["workloads".to_owned()]
             }
             What::Objects => {
                 controlplane::build()?;

@@ -43,10 +43,12 @@ mod measure;
 mod modules;
 mod objects;
 mod real;
+mod replay;
 mod sets;
 mod shares;
 mod swap;
 mod waits;
+mod workloads;
 
 use measure::{allocated, count_allocations, cpu_time, resident_bytes, stop_counting};
 
@@ -166,6 +168,9 @@ fn main() -> Result<()> {
         graph::measure(&mut figures);
         runtime.block_on(sets::embedded(&mut figures))?;
         runtime.block_on(sets::real(&mut figures))?;
+    }
+    if is_named("workloads") {
+        runtime.block_on(workloads::measure(&mut figures))?;
     }
     if is_named("objects") {
         runtime.block_on(objects::measure(&mut figures))?;

@@ -90,12 +90,21 @@ pub fn cpu_time_of(process: u32) -> Result<Duration> {
 
 /// Resident memory of this process, in bytes.
 pub fn resident_bytes() -> Result<u64> {
+    status_bytes("VmRSS:")
+}
+
+/// The highest resident memory of this process so far, in bytes.
+pub fn peak_resident_bytes() -> Result<u64> {
+    status_bytes("VmHWM:")
+}
+
+fn status_bytes(field: &'static str) -> Result<u64> {
     let status = std::fs::read_to_string("/proc/self/status")?;
     let line = status
         .lines()
-        .find(|line| line.starts_with("VmRSS:"))
-        .context("VmRSS")?;
-    let kib: u64 = line.split_whitespace().nth(1).context("VmRSS")?.parse()?;
+        .find(|line| line.starts_with(field))
+        .context(field)?;
+    let kib: u64 = line.split_whitespace().nth(1).context(field)?.parse()?;
     Ok(kib * 1024)
 }
 

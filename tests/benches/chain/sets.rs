@@ -25,6 +25,7 @@ use serde_json::{Value, json};
 use tokio::sync::Notify;
 
 use crate::measure::{allocated, count_allocations, cpu_time, cpu_time_of, median, stop_counting};
+use crate::replay::Replay;
 use crate::row;
 
 const MEMBERS: usize = 100;
@@ -32,10 +33,10 @@ const FEW_MEMBERS: usize = 20;
 const ROUNDS: usize = 15;
 /// Changes of an owner that change nothing of its set.
 const TOUCHES: usize = 200;
-const CONCURRENCY: usize = 32;
+pub const CONCURRENCY: usize = 32;
 /// Owners whose memory is measured, with [`FEW_MEMBERS`] each.
 const OWNERS: usize = 1_000;
-const NAMESPACE: &str = "sets";
+pub const NAMESPACE: &str = "sets";
 const WATCHED: &str = "bench";
 const PATIENCE: Duration = Duration::from_secs(600);
 /// The time in which watches show what was written, and nothing is left to do.
@@ -91,6 +92,33 @@ impl Runs {
     }
 }
 
+/// A way to create the same objects.
+#[derive(Debug, Clone, Copy)]
+enum Side {
+    Host,
+    Bare,
+    Replay,
+}
+
+/// Returns each side [`ROUNDS`] times, in a rotating order, with a unique name.
+fn turns(members: usize) -> impl Iterator<Item = (Side, String)> {
+    (0..ROUNDS).flat_map(move |round| {
+        let mut sides = [Side::Host, Side::Bare, Side::Replay];
+        sides.rotate_left(round % 3);
+        sides.map(|side| (side, format!("{side:?}-{members}-{round}").to_lowercase()))
+    })
+}
+
+fn median_ratio(dividends: &[f64], divisors: &[f64]) -> f64 {
+    median(
+        dividends
+            .iter()
+            .zip(divisors)
+            .map(|(dividend, divisor)| dividend / divisor)
+            .collect(),
+    )
+}
+
 /// A host with one Configurator, whose owners are ConfigMaps.
 struct Host {
     world: World,
@@ -139,8 +167,14 @@ impl Host {
 
     /// Creates an owner with a set, and returns when the set is ready.
     async fn set(&self, owner: &str, members: usize) -> Result<()> {
-        create(&self.maps(), &owner_of(owner, WATCHED, members)).await?;
-        self.runs.until_more(owner, 0).await
+        self.create_owner(owner, &owner_of(owner, WATCHED, members))
+            .await
+    }
+
+    /// As [`set`](Self::set), for an owner that was built before the measurement.
+    async fn create_owner(&self, name: &str, owner: &Value) -> Result<()> {
+        create(&self.maps(), owner).await?;
+        self.runs.until_more(name, 0).await
     }
 
     /// Changes an object so often, so that nothing of its set changes.
@@ -215,26 +249,25 @@ pub async fn embedded(figures: &mut Vec<(String, f64)>) -> Result<()> {
     let world = World::start_at(&place, |builder| builder.observer(observer)).await?;
     let host = Host::start(world, runs).await?;
     let maps = host.maps();
-    let (mut by_set, mut plain) = (Vec::new(), Vec::new());
-    for round in 0..ROUNDS {
-        for side in [round % 2, (round + 1) % 2] {
-            let since = Instant::now();
-            if side == 0 {
-                host.set(&format!("set-{round}"), MEMBERS).await?;
-                by_set.push(since.elapsed().as_secs_f64());
-            } else {
-                let name = format!("plain-{round}");
-                send(&name, MEMBERS, |object| {
-                    let maps = maps.clone();
-                    async move { create(&maps, &object).await }
-                })
-                .await?;
-                plain.push(since.elapsed().as_secs_f64());
-            }
+    let replay = Replay::of(&host.world, "warm", MEMBERS).await?;
+    let mut times: [Vec<f64>; 3] = Default::default();
+    for (side, name) in turns(MEMBERS) {
+        let owner = owner_of(&name, WATCHED, MEMBERS);
+        let since = Instant::now();
+        match side {
+            Side::Host => host.create_owner(&name, &owner).await?,
+            Side::Bare => send(&name, MEMBERS, async |object| create(&maps, &object).await).await?,
+            Side::Replay => replay.play(&name).await?,
         }
+        times[side as usize].push(since.elapsed().as_secs_f64());
     }
-    let ratios = plain.iter().zip(&by_set).map(|(plain, set)| plain / set);
-    let ratio = median(ratios.collect());
+    drop(replay);
+    let [by_set, plain, replayed] = times;
+    let ratio = median_ratio(&plain, &by_set);
+    figures.push((
+        "replayed set traffic ratio to plain creates".into(),
+        median_ratio(&plain, &replayed),
+    ));
     let rate = |took: Vec<f64>| MEMBERS as f64 / median(took);
     row(
         &format!("a set of {MEMBERS} objects is created, durable"),
@@ -301,38 +334,34 @@ pub async fn real(figures: &mut Vec<(String, f64)>) -> Result<()> {
     let rest = (cpu_time() - rest).as_secs_f64() / (REST * 10).as_secs_f64();
     let mut of_many = 0.0;
     for members in [MEMBERS, FEW_MEMBERS] {
-        let (mut by_host, mut bare) = (Vec::new(), Vec::new());
+        let model = format!("model-{members}");
+        host.set(&model, members).await?;
+        let replay = Replay::of(&host.world, &model, members).await?;
+        let mut costs: [Vec<f64>; 3] = Default::default();
         let requests = host.requests();
-        for round in 0..ROUNDS {
-            for side in [round % 2, (round + 1) % 2] {
-                let (wall, cpu) = (Instant::now(), cpu_time());
-                if side == 0 {
-                    host.set(&format!("set-{members}-{round}"), members).await?;
-                } else {
-                    apply_bare(&host.maps(), &format!("bare-{members}-{round}"), members).await?;
-                }
-                tokio::time::sleep(REST).await;
-                let not_its_own = if side == 1 {
-                    rest * wall.elapsed().as_secs_f64()
-                } else {
-                    0.0
-                };
-                let us = ((cpu_time() - cpu).as_secs_f64() - not_its_own) * 1e6 / members as f64;
-                if side == 0 {
-                    by_host.push(us)
-                } else {
-                    bare.push(us)
-                }
+        for (side, name) in turns(members) {
+            let owner = owner_of(&name, WATCHED, members);
+            let (wall, cpu) = (Instant::now(), cpu_time());
+            match side {
+                Side::Host => host.create_owner(&name, &owner).await?,
+                Side::Bare => apply_bare(&host.maps(), &name, members).await?,
+                Side::Replay => replay.play(&name).await?,
             }
+            tokio::time::sleep(REST).await;
+            let idle_host = match side {
+                Side::Host => 0.0,
+                Side::Bare | Side::Replay => rest * wall.elapsed().as_secs_f64(),
+            };
+            costs[side as usize]
+                .push(((cpu_time() - cpu).as_secs_f64() - idle_host) * 1e6 / members as f64);
         }
+        let [by_host, bare, replayed] = costs;
         let sent = (host.requests() - requests) as f64 / (ROUNDS * members) as f64;
-        let ratio = median(
-            by_host
-                .iter()
-                .zip(&bare)
-                .map(|(host, bare)| host / bare)
-                .collect(),
-        );
+        let ratio = median_ratio(&by_host, &bare);
+        figures.push((
+            format!("replayed set traffic cpu ratio to bare loop at {members} members"),
+            median_ratio(&replayed, &bare),
+        ));
         let us = median(by_host);
         if members == MEMBERS {
             of_many = us;

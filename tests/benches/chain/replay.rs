@@ -1,0 +1,132 @@
+//! Replays the traffic of a new set without a host. This is the least that a set can cost, unless the protocol changes.
+//!
+//! The replay calls no handler, checks no rights, and parses neither watch events nor the answers for members.
+
+use std::sync::Arc;
+
+use anyhow::{Context as _, Result};
+use configurator_core::layers::Write;
+use configurator_host::objects::text;
+use configurator_host::sinks::configstore::ConfigStore;
+use configurator_tests::world::World;
+use futures::{StreamExt as _, TryStreamExt as _, stream};
+use kube::Client;
+use kube::api::{ListParams, Patch, PatchParams, PostParams, WatchParams};
+use kube::core::{PartialObjectMeta, Request};
+use serde_json::{Value, json};
+use tokio_util::task::AbortOnDropHandle;
+
+use crate::sets::{CONCURRENCY, NAMESPACE};
+
+/// A label that only the replay watches. It replaces the label by which the host watches members.
+const LABEL: &str = "bench.configurator.dev/replayed";
+
+/// The objects of a set that a host has created.
+pub struct Replay {
+    client: Client,
+    config: Arc<dyn ConfigStore>,
+    inventory: Value,
+    member: String,
+    members: usize,
+    _watch: AbortOnDropHandle<std::io::Result<u64>>,
+}
+
+fn maps() -> Request {
+    Request::new(format!("/api/v1/namespaces/{NAMESPACE}/configmaps"))
+}
+
+fn inventories() -> Request {
+    Request::new(format!(
+        "/apis/configurator.dev/v1alpha1/namespaces/{NAMESPACE}/objectsets"
+    ))
+}
+
+impl Replay {
+    /// Copies the set of an owner.
+    pub async fn of(world: &World, owner: &str, members: usize) -> Result<Self> {
+        let client = world.client.clone();
+        let all: Value = client
+            .request(inventories().list(&ListParams::default())?)
+            .await?;
+        let mut all = all["items"].as_array().into_iter().flatten();
+        let inventory = all
+            .find(|set| text(set, "/spec/owner/name") == owner)
+            .context("the inventory")?
+            .clone();
+        let mut member: Value = client
+            .request(maps().get(&format!("{owner}-0"), &Default::default())?)
+            .await?;
+        let old = member["metadata"].take();
+        member["metadata"] =
+            json!({"name": "NAME", "labels": old["labels"], "annotations": old["annotations"]});
+        let member = member
+            .to_string()
+            .replace(configurator_core::desired::marks::CONFIGURATOR, LABEL);
+        let watch = maps().watch(
+            &WatchParams::default().labels(LABEL),
+            text(&inventory, "/metadata/resourceVersion"),
+        )?;
+        let events = client.request_stream(watch).await?;
+        let watch =
+            tokio::spawn(
+                async move { futures::io::copy_buf(events, &mut futures::io::sink()).await },
+            );
+        Ok(Self {
+            client,
+            config: world.config.clone(),
+            inventory,
+            member,
+            members,
+            _watch: AbortOnDropHandle::new(watch),
+        })
+    }
+
+    /// Creates an empty owner with a finalizer, records the members, applies them, records their uids, and writes the status.
+    pub async fn play(&self, name: &str) -> Result<()> {
+        let (post, patch) = (PostParams::default(), PatchParams::default());
+        let owner = json!({"metadata": {"name": name, "labels": {LABEL: ""}}});
+        self.client
+            .request_text(maps().create(&post, serde_json::to_vec(&owner)?)?)
+            .await?;
+        let finalizer = Patch::Merge(json!({"metadata": {"finalizers": [LABEL]}}));
+        self.client
+            .request_text(maps().patch(name, &patch, &finalizer)?)
+            .await?;
+        let key = format!("replay/{name}");
+        self.config.get(&key).await?;
+        let mut inventory = self.inventory.clone();
+        inventory["metadata"] = json!({"name": name});
+        let created: PartialObjectMeta = self
+            .client
+            .request(inventories().create(&post, serde_json::to_vec(&inventory)?)?)
+            .await?;
+        self.config
+            .write(vec![Write::Put(key.clone(), "1".into())], &[])
+            .await?;
+        let applies = stream::iter(0..self.members).map(async |number| {
+            let name = format!("{name}-{number}");
+            let request = maps().patch(&name, &PatchParams::apply("replay"), &Patch::Apply(()))?;
+            self.client
+                .request_text(request.map(|_| self.member.replace("NAME", &name).into()))
+                .await?;
+            anyhow::Ok(())
+        });
+        applies
+            .buffer_unordered(CONCURRENCY)
+            .try_collect::<()>()
+            .await?;
+        inventory["metadata"]["resourceVersion"] = json!(created.metadata.resource_version);
+        inventory["spec"]["sequence"] = json!(0);
+        self.client
+            .request_text(inventories().replace(name, &post, serde_json::to_vec(&inventory)?)?)
+            .await?;
+        self.config
+            .write(vec![Write::Put(key, "2".into())], &[])
+            .await?;
+        let status = Patch::Merge(json!({"status": inventory["status"]}));
+        self.client
+            .request_text(inventories().patch_subresource("status", name, &patch, &status)?)
+            .await?;
+        Ok(())
+    }
+}

@@ -1,0 +1,80 @@
+//! The simulated workloads, beside the real kube-controller-manager with KWOK.
+
+use std::collections::BTreeSet;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context as _, Result};
+use configurator_host::workloads::install;
+use configurator_tests::workloads;
+use configurator_tests::world::World;
+use futures::{StreamExt as _, TryStreamExt as _, stream};
+use k8s_openapi::api::apps::v1::Deployment;
+use kube::Api;
+use kube::runtime::{WatchStreamExt as _, watcher};
+use serde_json::json;
+
+use crate::measure::peak_resident_bytes;
+use crate::row;
+
+const NODES: usize = 500;
+const DEPLOYMENTS: usize = 50;
+const REPLICAS: i32 = 100;
+const PATIENCE: Duration = Duration::from_secs(600);
+
+/// The time of the simulation includes its start. That of the real control plane does not.
+pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
+    let start = Instant::now();
+    let world = World::start().await?;
+    install(&world.client).await?;
+    fill(&world).await?;
+    let simulated = start.elapsed().as_secs_f64();
+    let memory = peak_resident_bytes()? as f64 / f64::from(1 << 20);
+    row(
+        &format!("{DEPLOYMENTS} Deployments of {REPLICAS} Pods on {NODES} Nodes"),
+        &format!("{simulated:.1} s, {memory:.0} MiB at the peak"),
+    );
+    world.kill().await?;
+
+    let (_plane, world) = workloads::real().await?;
+    let start = Instant::now();
+    fill(&world).await?;
+    let real = start.elapsed().as_secs_f64();
+    row(
+        "the same with kube-controller-manager and KWOK",
+        &format!("{real:.1} s"),
+    );
+    figures.push(("workloads start to ready, s".into(), simulated));
+    figures.push(("workloads peak memory, MiB".into(), memory));
+    figures.push(("workloads speed ratio to kwok".into(), real / simulated));
+    world.kill().await
+}
+
+/// Creates the Nodes and Deployments, and waits until all Pods are ready.
+async fn fill(world: &World) -> Result<()> {
+    let nodes = (0..NODES).map(|number| json!({"apiVersion": "v1", "kind": "Node", "metadata": {"name": format!("node-{number}")}}));
+    let deployments = (0..DEPLOYMENTS).map(|number| {
+        let name = format!("web-{number}");
+        let pod = json!({"metadata": {"labels": {"app": name}}, "spec": {"containers": [{"name": "main", "image": "web"}]}});
+        json!({
+            "apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name, "namespace": "default"},
+            "spec": {"replicas": REPLICAS, "selector": {"matchLabels": {"app": name}}, "template": pod},
+        })
+    });
+    let applies =
+        stream::iter(nodes.chain(deployments)).map(async |object| world.apply(&object).await);
+    applies.buffered(8).try_collect::<()>().await?;
+    let api: Api<Deployment> = Api::all(world.client.clone());
+    let mut changes = watcher(api, watcher::Config::default())
+        .applied_objects()
+        .boxed();
+    let mut ready = BTreeSet::new();
+    while ready.len() < DEPLOYMENTS {
+        let deployment = tokio::time::timeout(PATIENCE, changes.next())
+            .await?
+            .context("the watch ended")??;
+        if deployment.status.and_then(|status| status.ready_replicas) == Some(REPLICAS) {
+            ready.insert(deployment.metadata.name);
+        }
+    }
+    Ok(())
+}
