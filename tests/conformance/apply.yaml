@@ -214,3 +214,7 @@ cases:
   steps:
   - {APPLY: "{svcs}/a?fieldManager=m", body: {apiVersion: v1, kind: Service, metadata: {name: a}, spec: {clusterIP: None, ports: [{name: http, port: 80}]}}}
   - {APPLY: "{svcs}/a?fieldManager=n", body: {apiVersion: v1, kind: Service, metadata: {name: a}, spec: {ports: [{name: other, port: 81, protocol: TCP}]}}}
+- name: The last of two YAML keys wins, unless validation is strict
+  steps:
+  - {APPLY: "/api/v1/namespaces/{ns}/configmaps/a?fieldManager=m&fieldValidation=Strict", raw: &twice "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\ndata:\n  k: a\n  k: b\n"}
+  - {APPLY: "/api/v1/namespaces/{ns}/configmaps/a?fieldManager=m&fieldValidation=Ignore", raw: *twice, show: [/data]}

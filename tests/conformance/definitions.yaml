@@ -139,3 +139,15 @@ cases:
   - {GET: "{crds}/things.{group}", until: {status: {storedVersions: [v1], conditions: [{type: Established}]}}, show: [/kind]}
   - {JSON: "{crds}/things.{group}", body: [{op: replace, path: /spec/versions, value: [{name: v1, served: true, storage: false, schema: {openAPIV3Schema: "{object}"}}, {name: v2, served: true, storage: true, schema: {openAPIV3Schema: "{object}"}}]}], show: [/status/storedVersions]}
   - {JSON: "{crds}/things.{group}", body: [{op: replace, path: /spec/versions, value: [{name: v2, served: true, storage: true, schema: {openAPIV3Schema: "{object}"}}]}], show: [/reason, /message]}
+- name: A definition keeps a condition of a client
+  steps:
+  - {POST: "{crds}", body: "{crd}", show: [/kind]}
+  - {GET: "{crds}/things.{group}", until: {status: {conditions: [{type: Established, status: "True"}]}}, show: [/kind]}
+  - {JSON: "{crds}/things.{group}/status", body: [{op: add, path: /status/conditions/-, value: {type: Migrated, status: "True"}}], show: [/status/conditions/2/type]}
+- name: A new default applies to stored objects when they are read
+  steps:
+  - {POST: "{crds}", body: "{crd}", show: [/kind]}
+  - {GET: "/apis/{group}/v1/namespaces/{ns}/things", until: {kind: ThingList}, show: [/kind]}
+  - {POST: "/apis/{group}/v1/namespaces/{ns}/things", body: {apiVersion: "{group}/v1", kind: Thing, metadata: {name: a}, spec: {}}, show: [/spec]}
+  - {JSON: "{crds}/things.{group}", body: [{op: add, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/size/default, value: 3}], show: [/kind]}
+  - {GET: "/apis/{group}/v1/namespaces/{ns}/things/a", until: {spec: {size: 3}}, show: [/spec]}

@@ -226,6 +226,9 @@ pub(crate) fn resources() -> Vec<Arc<Resource>> {
         )
         .cluster()
         .review(),
+        Row::new("authentication.k8s.io", "v1", "TokenReview", "tokenreviews")
+            .cluster()
+            .review(),
         Row::new(
             "authorization.k8s.io",
             "v1",

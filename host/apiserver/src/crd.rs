@@ -114,6 +114,8 @@ fn served_resource(
         custom: Some(Custom {
             schema: Arc::new(schema),
             openapi: Arc::new(openapi),
+            defaults_on_read: version.get("storage") == Some(&Value::Bool(true))
+                && definition.pointer("/metadata/generation") != Some(&json!(1)),
             table: Arc::new(table),
             deprecation: deprecated.then(|| {
                 let warning = version.get("deprecationWarning").and_then(Value::as_str);
@@ -243,6 +245,17 @@ fn set_status(server: &Inner, old: Option<&Value>, definition: &mut Value, now: 
             "CustomResource deletion is in progress",
         );
     }
+    // Clients may add conditions of their own through the status subresource.
+    let given = definition
+        .pointer("/status/conditions")
+        .and_then(Value::as_array);
+    let is_foreign = |condition: &&Value| {
+        !matches!(
+            object::text(condition, "/type"),
+            "NamesAccepted" | "Established" | "Terminating"
+        )
+    };
+    conditions.extend(given.into_iter().flatten().filter(is_foreign).cloned());
     let stored_now = definition
         .pointer("/spec/versions")
         .and_then(Value::as_array)

@@ -3,9 +3,11 @@
 use http::HeaderMap;
 use http::header::CONTENT_TYPE;
 use serde_json::Value;
+use serde_saphyr::DuplicateKeyPolicy;
 
 use crate::json;
 use crate::protobuf::PROTOBUF;
+use crate::query::FieldValidation;
 use crate::status::{Result, Status};
 use crate::wire;
 
@@ -32,12 +34,14 @@ pub(crate) enum Purpose<'a> {
     Options,
 }
 
-/// Reads a document of the API, at most `depth` levels deep, and the paths of fields that it has twice.
+/// Reads a document of the API, at most `depth` levels deep, and the paths of fields that it has twice. YAML with a duplicate key is
+/// refused under strict validation. Otherwise the last value wins.
 pub(crate) fn parse(
     media: &str,
     body: &[u8],
     depth: usize,
     purpose: Purpose<'_>,
+    validation: FieldValidation,
 ) -> Result<(Value, Vec<String>)> {
     let value = match media {
         "application/json"
@@ -46,13 +50,13 @@ pub(crate) fn parse(
         | "application/strategic-merge-patch+json" => {
             return parse_json(body, depth, purpose);
         }
-        "application/yaml" => parse_yaml(body, depth)?,
+        "application/yaml" => parse_yaml(body, depth, validation)?,
         // Server-side apply sends YAML. Nearly all JSON is YAML, and is quicker to read; YAML in braces may also have comments and a last comma.
         "application/apply-patch+yaml" => {
             let is_braced = body.iter().find(|byte| !byte.is_ascii_whitespace()) == Some(&b'{');
             match is_braced.then(|| parse_json(body, depth, purpose)) {
                 Some(Ok(read)) => return Ok(read),
-                Some(Err(_)) | None => parse_yaml(body, depth)?,
+                Some(Err(_)) | None => parse_yaml(body, depth, validation)?,
             }
         }
         PROTOBUF => wire::decode(body, depth).map_err(|why| {
@@ -121,11 +125,23 @@ pub(crate) fn unrecognized(kind: &str, why: &str, body: &[u8]) -> Status {
     ))
 }
 
-fn parse_yaml(body: &[u8], depth: usize) -> Result<Value> {
+fn parse_yaml(body: &[u8], depth: usize, validation: FieldValidation) -> Result<Value> {
     let text = std::str::from_utf8(body)
         .map_err(|_| Status::bad_request("error decoding YAML: not UTF-8"))?;
-    let value: Value = serde_saphyr::from_str(text)
-        .map_err(|error| Status::bad_request(format!("error decoding YAML: {error}")))?;
+    let duplicate_keys = match validation {
+        FieldValidation::Strict => DuplicateKeyPolicy::Error,
+        FieldValidation::Ignore | FieldValidation::Warn => DuplicateKeyPolicy::LastWins,
+    };
+    let options = serde_saphyr::options! { duplicate_keys: duplicate_keys };
+    let value: Value = serde_saphyr::from_str_with_options(text, options).map_err(|error| {
+        Status::bad_request(match error.without_snippet() {
+            serde_saphyr::Error::DuplicateMappingKey { key: Some(key), location } => format!(
+                "error strict decoding YAML: error converting YAML to JSON: yaml: unmarshal errors:\n  line {}: key {key:?} already set in map",
+                location.line()
+            ),
+            _ => format!("error decoding YAML: {error}"),
+        })
+    })?;
     if depth_of_value(&value, depth) {
         Ok(value)
     } else {
@@ -182,7 +198,7 @@ mod tests {
     use super::*;
 
     fn read(media: &str, body: &[u8], depth: usize) -> Result<Value> {
-        parse(media, body, depth, Purpose::Patch).map(|(value, _)| value)
+        parse(media, body, depth, Purpose::Patch, FieldValidation::Warn).map(|(value, _)| value)
     }
 
     #[test]

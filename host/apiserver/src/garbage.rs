@@ -449,8 +449,12 @@ async fn empty_namespace(server: &Arc<Inner>, name: &str) -> Result<()> {
         .map(|resource| Arc::clone(&resource.storage))
         .collect();
     let mut left = Left::default();
-    for storage in storages {
-        empty(server, &keys::namespace_prefix(&storage, name), &mut left).await?;
+    // As in a cluster, everything else stays until the Pods are gone.
+    empty(server, &keys::namespace_prefix("/pods", name), &mut left).await?;
+    if left.objects.is_empty() {
+        for storage in storages {
+            empty(server, &keys::namespace_prefix(&storage, name), &mut left).await?;
+        }
     }
     if !left.objects.is_empty() {
         // Each of them orders this chore again when it goes.

@@ -162,7 +162,15 @@ fn served(resource: &Resource, stored: &Bytes) -> Result<Bytes> {
         let value = event::to_events_group(object::parse_stored(stored)?);
         return encode(&value);
     }
-    Ok(object::with_api_version(stored, &resource.api_version()))
+    let served = object::with_api_version(stored, &resource.api_version());
+    match &resource.custom {
+        Some(custom) if custom.defaults_on_read => {
+            let mut value = object::parse_stored(&served)?;
+            custom.schema.default(&mut value);
+            encode(&value)
+        }
+        _ => Ok(served),
+    }
 }
 
 /// Adds an item of a list of a built-in kind, which does not repeat what the list says.

@@ -85,6 +85,8 @@ pub(crate) struct Custom {
     pub(crate) schema: Arc<Schema>,
     /// The document that the schema was made from.
     pub(crate) openapi: Arc<Value>,
+    /// True for the storage version of a definition that has changed. Its objects may lack newer defaults.
+    pub(crate) defaults_on_read: bool,
     pub(crate) table: Arc<Table>,
     /// A warning for whoever uses a deprecated version.
     pub(crate) deprecation: Option<String>,

@@ -3,12 +3,21 @@
 use http::{HeaderMap, StatusCode};
 use serde_json::{Value, json};
 
+use crate::media::Form;
 use crate::object;
 use crate::server::{Call, Reply};
 use crate::status::{Result, Status};
 
 pub(crate) fn create(call: &Call, headers: &HeaderMap) -> Result<Reply> {
     let resource = &call.resource;
+    if call.output.form == Form::Table {
+        let message = "only the following media types are accepted: application/json, application/yaml, application/vnd.kubernetes.protobuf";
+        return Err(Status::new(
+            StatusCode::NOT_ACCEPTABLE,
+            "NotAcceptable",
+            message,
+        ));
+    }
     let (mut review, _) = call.document()?;
     let kind = review
         .get("kind")
@@ -22,6 +31,9 @@ pub(crate) fn create(call: &Call, headers: &HeaderMap) -> Result<Reply> {
     }
     let status = match resource.kind.as_str() {
         "SelfSubjectReview" => json!({"userInfo": user(headers)}),
+        "TokenReview" => {
+            json!({"user": {}, "error": "the embedded API issues no tokens that it could review"})
+        }
         "SelfSubjectRulesReview" => json!({
             "resourceRules": [{"verbs": ["*"], "apiGroups": ["*"], "resources": ["*"]}],
             "nonResourceRules": [{"verbs": ["*"], "nonResourceURLs": ["*"]}],

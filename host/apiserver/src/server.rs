@@ -241,7 +241,13 @@ impl Call {
 
     /// The body, for something.
     pub(crate) fn body_for(&self, purpose: document::Purpose<'_>) -> Result<(Value, Vec<String>)> {
-        document::parse(&self.media, &self.body, self.depth, purpose)
+        document::parse(
+            &self.media,
+            &self.body,
+            self.depth,
+            purpose,
+            self.query.field_validation,
+        )
     }
 
     pub(crate) fn now(&self) -> Timestamp {

@@ -255,3 +255,20 @@ async fn unfit_definitions_are_refused() {
             .contains("spec.scope: Unsupported value")
     );
 }
+
+#[tokio::test]
+async fn a_kind_without_a_schema_is_a_plain_object_in_openapi_v2() {
+    let mut definition = definition();
+    definition["spec"]["versions"][1]["schema"]["openAPIV3Schema"] =
+        json!({"type": "object", "x-kubernetes-preserve-unknown-fields": true});
+    let api = Api::new().await;
+    api.post(DEFINITIONS, definition).await.ok();
+    let document = api.get("/openapi/v2").await.ok();
+    let schema = document["definitions"]["com.example.stable.v1beta1.Shirt"]
+        .as_object()
+        .unwrap();
+    assert_eq!(
+        Vec::from_iter(schema.keys()),
+        ["type", "x-kubernetes-group-version-kind"]
+    );
+}

@@ -274,3 +274,34 @@ async fn what_a_stop_left_undone_is_done_at_the_next_start() {
     let api = Api::on(store).await;
     api.gone(&format!("{MAPS}/child")).await;
 }
+
+#[tokio::test]
+async fn a_namespace_deletes_its_pods_first() {
+    const SHOP: &str = "/api/v1/namespaces/shop";
+    let api = Api::new().await;
+    api.post("/api/v1/namespaces", json!({"metadata": {"name": "shop"}}))
+        .await
+        .ok();
+    let mut pod = support::pod("a");
+    pod["metadata"]["finalizers"] = json!(["example.com/held"]);
+    api.post(&format!("{SHOP}/pods"), pod).await.ok();
+    api.post(
+        &format!("{SHOP}/configmaps"),
+        support::config_map("a", json!({})),
+    )
+    .await
+    .ok();
+    let deleted = api.delete(SHOP).await.ok();
+    let version = deleted["metadata"]["resourceVersion"].as_str().unwrap();
+    // The next change of the namespace reports the remaining Pod.
+    api.watch(
+        &format!("/api/v1/namespaces?watch=true&resourceVersion={version}"),
+        1,
+    )
+    .await;
+    api.get(&format!("{SHOP}/configmaps/a")).await.ok();
+    let mut pod = api.get(&format!("{SHOP}/pods/a")).await.ok();
+    pod["metadata"]["finalizers"] = json!([]);
+    api.put(&format!("{SHOP}/pods/a"), pod).await.ok();
+    api.gone(SHOP).await;
+}

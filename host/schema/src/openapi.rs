@@ -85,6 +85,17 @@ pub fn v3(resources: &[Resource<'_>]) -> Value {
 pub fn v2(resources: &[Resource<'_>]) -> Value {
     let mut schemas = definitions(resources);
     schemas.values_mut().for_each(reduce);
+    // Kubernetes publishes a kind that keeps unknown fields at its root as a plain object.
+    for resource in resources {
+        let preserves = resource
+            .crd_schema
+            .and_then(|schema| schema.get("x-kubernetes-preserve-unknown-fields"));
+        if preserves == Some(&Value::Bool(true)) {
+            let plain =
+                json!({"type": "object", "x-kubernetes-group-version-kind": [resource.gvk()]});
+            schemas.insert(resource.definition(), plain);
+        }
+    }
     schemas.insert(
         "io.k8s.apimachinery.pkg.api.resource.Quantity".to_owned(),
         json!({"description": "A fixed-point number, as 500m or 1Gi.", "type": "string"}),

@@ -240,9 +240,15 @@ fn value(table: &Table, scalar: &Scalar, wire: Wire<'_>, depth: usize) -> Result
                 return Ok(Value::Null);
             }
             let purpose = crate::document::Purpose::Patch;
-            crate::document::parse("application/json", inner, depth, purpose)
-                .map(|(value, _)| value)
-                .map_err(|status| status.message)
+            crate::document::parse(
+                "application/json",
+                inner,
+                depth,
+                purpose,
+                Default::default(),
+            )
+            .map(|(value, _)| value)
+            .map_err(|status| status.message)
         }
         Scalar::Texts => {
             let mut items = Vec::new();
