@@ -376,20 +376,8 @@ impl<'a> World<'a> {
     /// since.
     async fn settle(&self, running: &mut Running) -> Result<(), Failed> {
         self.settle_once(running).await?;
-        // Between two steps of a rollout no controller has work, so only an unchanged API shows the end.
-        let mut revision = None;
-        while self.scenario.workloads {
-            let sets = Api::<ObjectSet>::all(self.client.clone());
-            let latest = sets
-                .list(&ListParams::default().limit(1))
-                .await?
-                .metadata
-                .resource_version;
-            if latest == revision {
-                break;
-            }
-            revision = latest;
-            self.settle_once(running).await?;
+        if self.scenario.workloads {
+            self.settle_workloads(running).await?;
         }
         let reads_in_vain = running.report.borrow().reads_in_vain();
         if reads_in_vain {
@@ -397,6 +385,21 @@ impl<'a> World<'a> {
             self.settle_once(running).await?;
         }
         Ok(())
+    }
+
+    /// Returns when the API has stopped changing. Idle controllers prove nothing, because they are also idle between two steps of a rollout.
+    async fn settle_workloads(&self, running: &mut Running) -> Result<(), Failed> {
+        // Any list has the revision of the whole API.
+        let sets: Api<ObjectSet> = Api::all(self.client.clone());
+        let mut revision = None;
+        loop {
+            let list = sets.list(&ListParams::default().limit(1)).await?;
+            if list.metadata.resource_version == revision {
+                return Ok(());
+            }
+            revision = list.metadata.resource_version;
+            self.settle_once(running).await?;
+        }
     }
 
     /// Returns when nothing is left to do but to read objects that nobody has changed.
