@@ -287,6 +287,8 @@ fn too_many_calls_at_one_instant_are_named() {
     let phases = "{name: root}, {name: second, handler: root}";
     check(
         |text| text.replace("{name: root}", phases) + "maxCallsPerInstant: 1",
-        expect![[""]],
+        expect![[
+            r#"FOLDER/small.yaml: NoProgress: small made 2 calls for default/web at one instant, the last to the handler "root" at second; let the handler wait, or raise maxCallsPerInstant"#
+        ]],
     );
 }

@@ -73,7 +73,7 @@ async fn insert(
     warnings: &mut Vec<String>,
 ) -> Result<bytes::Bytes> {
     let prepared = prepare(server, call, object, Recording::Update, warnings)?;
-    if quota::is_new_pod(server, call, name)? {
+    if quota::applies_to(server, call, name)? {
         quota::admit(server, call, name).await?;
     }
     let target = call.target(name);

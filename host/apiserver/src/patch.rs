@@ -325,7 +325,7 @@ async fn apply(server: &Arc<Inner>, call: &Call, name: &str, part: Part) -> Resu
                 .map(Next::Put),
         }
     };
-    if crate::quota::is_new_pod(server, call, name)? {
+    if crate::quota::applies_to(server, call, name)? {
         // An invalid Pod must not use up the quota.
         compute(None)?;
         crate::quota::admit(server, call, name).await?;

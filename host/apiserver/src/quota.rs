@@ -16,9 +16,11 @@ use crate::{object, read};
 /// The names under which a quota limits the number of Pods.
 const COUNTS: [&str; 2] = ["count/pods", "pods"];
 
-/// Returns whether a write would create a Pod.
-pub(crate) fn is_new_pod(server: &Inner, call: &Call, name: &str) -> Result<bool> {
-    Ok(call.resource.is("", "pods") && server.live(&call.target(name))?.is_none())
+/// Returns whether a write would create a Pod in a namespace that has quotas.
+pub(crate) fn applies_to(server: &Inner, call: &Call, name: &str) -> Result<bool> {
+    Ok(call.resource.is("", "pods")
+        && server.live(&call.target(name))?.is_none()
+        && !read::neighbors(server, call, "v1", "ResourceQuota")?.is_empty())
 }
 
 /// Charges a new Pod to the quotas of its namespace.
