@@ -93,12 +93,15 @@ pub struct Lease {
 /// What a host is to do.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum RingAction {
-    /// Write this host's name into a lease, unless it changed since `version`; `None`: it does not exist yet.
+    /// Write this host's name into a lease, unless it has changed.
+    ///
+    /// A renewal compares the version. The claim of a shard that this host does not hold must compare the whole lease,
+    /// because a restored server uses its versions again.
     Claim {
         /// Which.
         lease: LeaseId,
-        /// As it was seen.
-        version: Option<String>,
+        /// The last known state. `None` creates the lease.
+        seen: Option<Lease>,
         /// How often it will have changed hands.
         transitions: u32,
     },
@@ -238,7 +241,9 @@ impl Ring {
     /// backup: what it says counts, and a shard that was held under the lease is lost, since others may rely on what it says now.
     pub fn found(&mut self, id: LeaseId, lease: Lease, asked: Asked, now: Timestamp) {
         let is_rolled_back = self.known.get(&id).is_some_and(|known| {
-            known.learned <= asked.0 && is_older(&lease.version, &known.lease.version)
+            let reuses_version = lease.version == known.lease.version && lease != known.lease;
+            known.learned <= asked.0
+                && (reuses_version || is_older(&lease.version, &known.lease.version))
         });
         if !is_rolled_back {
             return self.observe(id, lease, now);
@@ -299,6 +304,8 @@ impl Ring {
             LeaseId::Shard(shard) if is_mine => {
                 if let Some(held) = self.held.get_mut(shard) {
                     held.renewed = sent;
+                } else if self.busy.contains(shard) {
+                    // The shard was lost during this renewal. It is claimed again when its runs have ended.
                 } else if now < sent.after(self.options.lease) && self.is_mine(id) {
                     let is_draining = false;
                     let renewed = sent;
@@ -449,17 +456,19 @@ impl Ring {
             let Some(known) = self.known.get(&id) else {
                 return;
             };
-            let version = known.lease.version.clone();
-            let transitions = known.lease.transitions;
+            let seen = known.lease.clone();
             if is_draining && !self.busy.contains(&shard) {
                 if self.may_write(&id, now) {
-                    actions.push(RingAction::Release { lease: id, version });
+                    actions.push(RingAction::Release {
+                        lease: id,
+                        version: seen.version,
+                    });
                 }
             } else if is_due && self.may_write(&id, now) {
                 actions.push(RingAction::Claim {
                     lease: id,
-                    version: Some(version),
-                    transitions,
+                    transitions: seen.transitions,
+                    seen: Some(seen),
                 });
             }
             return;
@@ -468,27 +477,22 @@ impl Ring {
         if self.is_leaving || self.busy.contains(&shard) || !(is_wanted || is_mine) {
             return;
         }
-        let (version, transitions) = match self.known.get(&id) {
+        let (seen, transitions) = match self.known.get(&id) {
             None => (None, 0),
             // The answer to an earlier claim was lost.
-            Some(Known { lease, .. }) if is_mine => {
-                (Some(lease.version.clone()), lease.transitions)
-            }
+            Some(Known { lease, .. }) if is_mine => (Some(lease.clone()), lease.transitions),
             Some(Known { lease, since, .. }) => {
                 let ends = since.after(lease.duration).after(self.options.patience);
                 if lease.holder.is_some() && now < ends {
                     return;
                 }
-                (
-                    Some(lease.version.clone()),
-                    lease.transitions.saturating_add(1),
-                )
+                (Some(lease.clone()), lease.transitions.saturating_add(1))
             }
         };
         if self.may_write(&id, now) {
             actions.push(RingAction::Claim {
                 lease: id,
-                version,
+                seen,
                 transitions,
             });
         }
@@ -517,13 +521,10 @@ impl Ring {
             .alive
             .is_none_or(|alive| now >= alive.after(self.options.lease / RENEWALS));
         if (is_due || !self.known.contains_key(&own)) && self.may_write(&own, now) {
-            let version = self
-                .known
-                .get(&own)
-                .map(|known| known.lease.version.clone());
+            let seen = self.known.get(&own).map(|known| known.lease.clone());
             actions.push(RingAction::Claim {
                 lease: own,
-                version,
+                seen,
                 transitions: 0,
             });
         }

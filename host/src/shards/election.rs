@@ -96,6 +96,18 @@ enum WriteError {
     /// A shard is not claimed without its fence.
     #[error("{0}")]
     Store(Fault),
+    #[error("the Lease has changed")]
+    Changed,
+}
+
+impl WriteError {
+    fn is_conflict(&self) -> bool {
+        match self {
+            Self::Api(kube::Error::Api(status)) => matches!(status.code, 404 | 409),
+            Self::Changed => true,
+            Self::Api(_) | Self::Store(_) => false,
+        }
+    }
 }
 
 impl Election {
@@ -242,9 +254,7 @@ impl Election {
                     );
                     self.ring.wrote(&lease, written, sent, now);
                 }
-                Err(WriteError::Api(kube::Error::Api(status)))
-                    if matches!(status.code, 404 | 409) =>
-                {
+                Err(error) if error.is_conflict() => {
                     let leases = self.leases.clone();
                     let name = self.name_of(&lease);
                     let asked = self.ring.asked();
@@ -348,10 +358,11 @@ impl Election {
         match action {
             RingAction::Claim {
                 lease,
-                version,
+                seen,
                 transitions,
             } => {
-                let body = self.claim(&lease, version.as_deref(), transitions);
+                let version = seen.as_ref().map(|seen| seen.version.as_str());
+                let body = self.claim(&lease, version, transitions);
                 let leases = self.leases.clone();
                 let name = self.name_of(&lease);
                 let store = self.store.clone();
@@ -370,7 +381,11 @@ impl Election {
                         }
                         None => None,
                     };
-                    let lease = if version.is_some() {
+                    let lease = if let Some(seen) = seen {
+                        let is_takeover = standing.is_some();
+                        if is_takeover && state_of(&leases.get(&name).await?) != seen {
+                            return Err(WriteError::Changed);
+                        }
                         let params = PatchParams::default();
                         leases.patch(&name, &params, &Patch::Merge(&body)).await?
                     } else {
@@ -537,16 +552,7 @@ impl Election {
 
     fn read(&self, lease: &api::Lease) -> Option<(LeaseId, Lease)> {
         let id = self.id_of(lease.metadata.name.as_deref()?)?;
-        let spec = lease.spec.clone().unwrap_or_default();
-        let seconds = spec.lease_duration_seconds.unwrap_or_default();
-        let lease = Lease {
-            holder: spec.holder_identity.filter(|holder| !holder.is_empty()),
-            version: lease.resource_version().unwrap_or_default(),
-            duration: Duration::from_secs(u64::try_from(seconds).unwrap_or_default()),
-            transitions: u32::try_from(spec.lease_transitions.unwrap_or_default())
-                .unwrap_or_default(),
-        };
-        Some((id, lease))
+        Some((id, state_of(lease)))
     }
 
     fn name_of(&self, lease: &LeaseId) -> String {
@@ -564,5 +570,16 @@ impl Election {
             return Some(LeaseId::Host(host.to_owned()));
         }
         leases::shard_of(group, name).map(LeaseId::Shard)
+    }
+}
+
+fn state_of(lease: &api::Lease) -> Lease {
+    let spec = lease.spec.clone().unwrap_or_default();
+    let seconds = spec.lease_duration_seconds.unwrap_or_default();
+    Lease {
+        holder: spec.holder_identity.filter(|holder| !holder.is_empty()),
+        version: lease.resource_version().unwrap_or_default(),
+        duration: Duration::from_secs(u64::try_from(seconds).unwrap_or_default()),
+        transitions: u32::try_from(spec.lease_transitions.unwrap_or_default()).unwrap_or_default(),
     }
 }

@@ -251,6 +251,7 @@ impl World {
     fn carry_out(&mut self, index: usize, action: RingAction) {
         let now = self.now;
         let me = self.hosts[index].name.clone();
+        let mut has_changed = false;
         let (id, expected, lease) = match action {
             RingAction::Begin { shard, transitions } => {
                 self.text += &format!("{now} {me} begins {shard}\n");
@@ -278,16 +279,18 @@ impl World {
             }
             RingAction::Claim {
                 lease,
-                version,
+                seen,
                 transitions,
             } => {
+                let is_takeover = matches!(lease, LeaseId::Shard(shard) if self.hosts[index].ring.ends(shard).is_none());
+                has_changed = is_takeover && self.server.leases.get(&lease) != seen.as_ref();
                 let claimed = Lease {
                     holder: Some(me),
                     version: String::new(),
                     duration: LEASE,
                     transitions,
                 };
-                (lease, version, Some(claimed))
+                (lease, seen.map(|seen| seen.version), Some(claimed))
             }
             RingAction::Release { lease, version } => {
                 let free = Lease {
@@ -312,7 +315,7 @@ impl World {
             .leases
             .get(&id)
             .map(|lease| lease.version.clone());
-        let is_right = there == expected;
+        let is_right = there == expected && !has_changed;
         let mut answer = Message::Failed(id.clone());
         if is_carried_out && is_right {
             self.server.version += 1;
@@ -544,19 +547,33 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
     #[test]
     fn a_shard_is_never_in_two_hands_though_the_server_is_restored(seed: u64, trouble in 0_u64..30) {
-        let mut world = World::new(&NAMES, 8, trouble, seed);
-        let mut backups = Vec::new();
-        for _ in 0..12 {
-            backups.push(world.server.clone());
-            world.stumble();
-            if world.chance(3) == 0 {
-                // Later backups belong to a history that no longer exists.
-                let kept = world.chance(u64::try_from(backups.len()).unwrap());
-                backups.truncate(usize::try_from(kept).unwrap() + 1);
-                let backup = backups.last().cloned().unwrap();
-                world.restore(backup);
-            }
-        }
-        prop_assert_eq!(world.owners_in_the_end(), assign(&NAMES.into(), 8));
+        check_restores(seed, trouble);
     }
+}
+
+#[test]
+fn a_version_that_a_restored_server_reuses_does_not_hand_over_a_shard() {
+    check_restores(9_435_460_573_682_396_139, 0);
+}
+
+#[test]
+fn a_late_renewal_does_not_begin_a_shard_whose_runs_are_still_ending() {
+    check_restores(3656, 26);
+}
+
+fn check_restores(seed: u64, trouble: u64) {
+    let mut world = World::new(&NAMES, 8, trouble, seed);
+    let mut backups = Vec::new();
+    for _ in 0..12 {
+        backups.push(world.server.clone());
+        world.stumble();
+        if world.chance(3) == 0 {
+            // Later backups belong to a history that no longer exists.
+            let kept = world.chance(u64::try_from(backups.len()).unwrap());
+            backups.truncate(usize::try_from(kept).unwrap() + 1);
+            let backup = backups.last().cloned().unwrap();
+            world.restore(backup);
+        }
+    }
+    assert_eq!(world.owners_in_the_end(), assign(&NAMES.into(), 8));
 }
