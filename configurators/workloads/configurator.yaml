@@ -46,6 +46,29 @@ spec:
 ---
 apiVersion: configurator.dev/v1alpha1
 kind: ClusterConfigurator
+metadata: {name: replication-controller.workloads.configurator.dev}
+spec:
+  watch:
+    apiVersion: v1
+    kind: ReplicationController
+    related:
+      - {apiVersion: v1, kind: Pod, relation: Adoptable, interval: 20ms}
+      - {apiVersion: v1, kind: ReplicationController, relation: SameName, interval: 1s}  # a new generation may have the same content
+  module: {file: workloads.wasm}
+  chain:
+    phases:
+      - {name: reconcile, pipeline: [{name: replica-set}]}
+      - {name: report, pipeline: [{name: replica-set-status}]}
+  limits: {deadline: 10s, memory: 256Mi, inputSize: 64Mi, outputSize: 32Mi, requests: 20000}
+  retry: {maxAttempts: 1000, initialDelay: 20ms, maxDelay: 10s}
+  capabilities:
+    kubernetes:
+      - {apiGroups: [""], resources: [replicationcontrollers], subresources: [status], namespaces: ["*"], verbs: [patch]}
+      - {apiGroups: [""], resources: [pods], namespaces: ["*"], verbs: [get, list, create, patch, delete, watch]}
+      - {apiGroups: [""], resources: [replicationcontrollers], namespaces: ["*"], verbs: [watch]}
+---
+apiVersion: configurator.dev/v1alpha1
+kind: ClusterConfigurator
 metadata: {name: stateful-set.workloads.configurator.dev}
 spec:
   watch:

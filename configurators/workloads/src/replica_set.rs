@@ -1,11 +1,11 @@
-//! Keeps the number of Pods of a ReplicaSet.
+//! Keeps the number of Pods of a ReplicaSet or a ReplicationController.
 
 use std::time::Duration;
 
-use configurator_sdk::kubernetes::{POD, REPLICA_SET};
+use configurator_sdk::kubernetes::{POD, REPLICA_SET, Resource};
 use configurator_sdk::{HandlerError, Input, Output};
 use serde::{Deserialize, Serialize};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::api::{Condition, Conditions, Object, Pod, Selector, Template, count, is_default};
 use crate::reconcile::{BURST, Reconcile, items, list, list_all, read};
@@ -16,6 +16,9 @@ pub const FAILURE: &str = "ReplicaFailure";
 const CREATIONS: &str = "creations";
 /// The wait after the API has refused a Pod.
 const RETRY: Duration = Duration::from_secs(5);
+
+const REPLICATION_CONTROLLER: Resource =
+    Resource::new("", "v1", "replicationcontrollers", "ReplicationController");
 
 pub type ReplicaSet = Object<Spec, Status>;
 
@@ -39,18 +42,42 @@ pub struct Status {
     pub ready_replicas: i64,
     #[serde(skip_serializing_if = "is_default")]
     pub available_replicas: i64,
-    pub terminating_replicas: i64,
+    /// A ReplicationController lacks this field.
+    #[serde(skip_serializing_if = "is_default")]
+    pub terminating_replicas: Option<i64>,
     #[serde(skip_serializing_if = "is_default")]
     pub conditions: Conditions,
 }
 
+/// Parses either kind as a ReplicaSet. They differ in the form of the selector.
+fn parse(input: &Input) -> Result<(Resource, ReplicaSet), HandlerError> {
+    #[derive(Deserialize)]
+    struct TypeMeta {
+        kind: String,
+    }
+    if input.object::<TypeMeta>()?.kind == REPLICA_SET.kind {
+        return Ok((REPLICA_SET, input.object()?));
+    }
+    let mut object: Value = input.object()?;
+    if let Some(selector) = object.pointer_mut("/spec/selector") {
+        *selector = json!({"matchLabels": selector});
+    }
+    Ok((
+        REPLICATION_CONTROLLER,
+        serde_json::from_str(&object.to_string())?,
+    ))
+}
+
 /// Creates and deletes Pods, and passes the status to [`report`].
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
-    let ReplicaSet {
-        metadata,
-        spec,
-        status,
-    } = input.object()?;
+    let (
+        resource,
+        ReplicaSet {
+            metadata,
+            spec,
+            status,
+        },
+    ) = parse(input)?;
     if let Some(reads) = read(input, [list(POD, &metadata.namespace, &spec.selector)]) {
         return Ok(reads);
     }
@@ -65,7 +92,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
             .data(json!(true))
             .read(list_all(POD, &metadata.namespace)));
     }
-    let mut reconcile = Reconcile::new(input, REPLICA_SET, &metadata)?;
+    let mut reconcile = Reconcile::new(input, resource, &metadata)?;
     let (mut pods, strays): (Vec<_>, Vec<_>) = pods
         .into_iter()
         .partition(|pod| spec.selector.matches(&pod.metadata.labels));
@@ -93,7 +120,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
         ),
         ready_replicas: count(pods.iter().filter(|pod| pod.is_ready())),
         available_replicas: reconcile.count_available(&pods, spec.min_ready_seconds),
-        terminating_replicas,
+        terminating_replicas: (resource.kind == REPLICA_SET.kind).then_some(terminating_replicas),
         ..status
     };
     if !metadata.is_deleting() {
@@ -123,9 +150,9 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
 
 /// Writes the status, with the condition `ReplicaFailure` if the API refused a Pod.
 pub fn report(input: &Input) -> Result<Output, HandlerError> {
-    let set: ReplicaSet = input.object()?;
+    let (resource, set) = parse(input)?;
     let mut status: Status = input.arg("status")?;
-    let mut reconcile = Reconcile::new(input, REPLICA_SET, &set.metadata)?;
+    let mut reconcile = Reconcile::new(input, resource, &set.metadata)?;
     let error = input
         .group_opt(CREATIONS)
         .iter()

@@ -108,7 +108,8 @@ impl Rollout<'_> {
 
 /// Returns whether a ReplicaSet has no Pods and will create none.
 pub(super) fn is_empty(set: &ReplicaSet) -> bool {
-    set.spec.replicas + set.status.replicas + set.status.terminating_replicas == 0
+    set.spec.replicas + set.status.replicas + set.status.terminating_replicas.unwrap_or_default()
+        == 0
         && set.status.observed_generation >= set.metadata.generation
 }
 

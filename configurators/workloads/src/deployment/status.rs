@@ -73,7 +73,8 @@ pub(super) fn of(reconcile: &mut Reconcile, deployment: &Deployment, rollout: &R
         ready_replicas: rollout.sum(|set| set.status.ready_replicas),
         available_replicas,
         unavailable_replicas: (rollout.sum(|set| set.spec.replicas) - available_replicas).max(0),
-        terminating_replicas: rollout.sum(|set| set.status.terminating_replicas),
+        terminating_replicas: rollout
+            .sum(|set| set.status.terminating_replicas.unwrap_or_default()),
         conditions: deployment.status.conditions.clone(),
     };
     let is_available = available_replicas >= deployment.spec.min_available();
