@@ -292,3 +292,24 @@ fn too_many_calls_at_one_instant_are_named() {
         ]],
     );
 }
+
+#[test]
+fn with_workloads_the_seed_decides_which_of_two_runs_writes_last() -> Result<()> {
+    let folder = tempfile::tempdir()?;
+    let file = folder.path().join("race.yaml");
+    let race = SMALL.replace(
+        r#""made-{name}", value: "1""#,
+        r#"last, value: "{namespace}""#,
+    ) + "  - {apiVersion: v1, kind: ConfigMap, metadata: {name: web, namespace: kube-public}}\nworkloads: true";
+    std::fs::write(&file, race)?;
+    let (simulator, mut scenario) = (simulator()?, read(&file)?);
+    let mut winners = std::collections::BTreeSet::new();
+    for seed in 0..6 {
+        scenario.seed = seed;
+        let config = simulator.play(&scenario)?.config;
+        assert_eq!(simulator.play(&scenario)?.config, config, "seed {seed}");
+        winners.insert(config);
+    }
+    assert_eq!(winners.len(), 2, "{winners:?}");
+    Ok(())
+}

@@ -209,17 +209,10 @@ impl Policies {
 
     /// Wraps the sinks, so that they check each request against the current policies when they send it.
     pub(crate) fn govern(&self, sinks: Sinks) -> Sinks {
-        let govern = |sink| -> Arc<dyn Sink> {
-            let policies = self.clone();
-            Arc::new(PolicyGuard { sink, policies })
-        };
-        Sinks {
-            kubernetes: govern(sinks.kubernetes),
-            configstore: govern(sinks.configstore),
-            secretstore: govern(sinks.secretstore),
-            http: govern(sinks.http),
-            extension: govern(sinks.extension),
-        }
+        sinks.wrap(|sink| PolicyGuard {
+            sink,
+            policies: self.clone(),
+        })
     }
 
     /// Subscribes to changes of any policy.

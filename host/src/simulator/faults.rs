@@ -151,19 +151,10 @@ impl FaultScript {
 
     /// Puts the script before every sink.
     pub(super) fn decorate(self: &Arc<Self>, sinks: Sinks) -> Sinks {
-        let wrap = |inner| -> Arc<dyn Sink> {
-            Arc::new(FaultySink {
-                inner,
-                script: self.clone(),
-            })
-        };
-        Sinks {
-            kubernetes: wrap(sinks.kubernetes),
-            configstore: wrap(sinks.configstore),
-            secretstore: wrap(sinks.secretstore),
-            http: wrap(sinks.http),
-            extension: wrap(sinks.extension),
-        }
+        sinks.wrap(|inner| FaultySink {
+            inner,
+            script: self.clone(),
+        })
     }
 
     fn next(&self, scope: &Scope) -> Option<Injection> {

@@ -26,6 +26,7 @@ pub mod outcome;
 mod play;
 mod record;
 pub mod scenario;
+mod ties;
 mod view;
 
 use configurator_guest::options::GuestOptions;

@@ -34,6 +34,7 @@ use super::observer::ScenarioObserver;
 use super::outcome::Outcome;
 use super::record::Recorder;
 use super::scenario::{ConfiguratorSource, InjectedFault, ObjectName, Scenario, Step};
+use super::ties::break_ties;
 use crate::clock::{Clock as _, VirtualClock};
 use crate::controller::call_mode::CallMode;
 use crate::host::{Host, Unselected};
@@ -346,6 +347,9 @@ impl<'a> World<'a> {
 
     fn start(&self) -> Result<Running, Failed> {
         let faults = self.faults.clone();
+        let Scenario {
+            workloads, seed, ..
+        } = *self.scenario;
         let mut builder = Host::builder();
         for answer in &self.scenario.extensions {
             builder = builder.extension(&answer.extension, self.extensions.clone());
@@ -358,13 +362,16 @@ impl<'a> World<'a> {
             .state_key(StateKey::new([0; 32]))
             .unselected(Unselected::Allowed)
             .http_sink(self.http.clone())
-            .decorate_sinks(move |sinks| faults.decorate(sinks))
+            .decorate_sinks(move |sinks| match workloads {
+                true => break_ties(faults.decorate(sinks), seed),
+                false => faults.decorate(sinks),
+            })
             .modules(self.modules.clone())
             .clock(self.clock)
             .guest(self.guest.clone())
             .call_mode(CallMode::Inline)
             .observer(self.observer.clone())
-            .seed(self.scenario.seed)
+            .seed(seed)
             .build()?;
         let report = host.report();
         let stop = CancellationToken::new();

@@ -88,6 +88,18 @@ pub struct Sinks {
 }
 
 impl Sinks {
+    /// Puts another sink in front of each one.
+    #[must_use]
+    pub fn wrap<S: Sink>(self, wrap: impl Fn(Arc<dyn Sink>) -> S) -> Self {
+        Self {
+            kubernetes: Arc::new(wrap(self.kubernetes)),
+            configstore: Arc::new(wrap(self.configstore)),
+            secretstore: Arc::new(wrap(self.secretstore)),
+            http: Arc::new(wrap(self.http)),
+            extension: Arc::new(wrap(self.extension)),
+        }
+    }
+
     /// The sink of this name.
     #[must_use]
     pub fn get(&self, name: SinkName) -> &Arc<dyn Sink> {
