@@ -179,14 +179,14 @@ pub fn build() -> Result<Servers> {
 }
 
 /// Builds what tests let loose on servers, unless it is there already: informers of client-go with a manager of
-/// controller-runtime, Helm, and a registry.
+/// controller-runtime, Helm, a registry, and the conformance tests of Kubernetes.
 ///
 /// # Errors
 /// As [`build`].
 pub fn clients() -> Result<()> {
     let sources = cargo::workspace().join(SOURCES);
     let folder = folder()?;
-    for name in ["clients", "helm", "registry"] {
+    for name in ["clients", "helm", "registry", "controlplane/conformance"] {
         program(&sources.join(name), &folder, "-s -w")?;
     }
     Ok(())
@@ -273,6 +273,9 @@ fn digest(source: &Path, flags: &str) -> Result<String> {
         .with_context(|| format!("cannot read {}", source.display()))?
         .map(|entry| Ok(entry?.path()))
         .collect::<Result<_>>()?;
+    if !source.join("go.mod").is_file() {
+        files.push(source.join("../go.mod"));
+    }
     files.sort();
     let mut hasher = Sha256::new();
     hasher.update(flags);

@@ -55,7 +55,8 @@ impl Cluster {
         self.tool(Path::new("kubectl"), arguments)
     }
 
-    fn tool(&self, program: &Path, arguments: &str) -> Command {
+    /// Returns a command for any client of this cluster.
+    pub fn tool(&self, program: &Path, arguments: &str) -> Command {
         let mut command = Command::new(program);
         command
             .args(arguments.split_whitespace())
@@ -473,5 +474,28 @@ fn the_example_for_a_shell_works() -> Result<()> {
     ensure!(output.status.success(), "{output:?}");
     assert!(printed.contains("deployment.apps/web created"), "{printed}");
     assert!(printed.contains("0/1"), "{printed}");
+    Ok(())
+}
+
+#[test]
+fn the_example_for_go_works() -> Result<()> {
+    let folder = guests::workspace().join("tests/servers/clients/example");
+    let page = std::fs::read_to_string(guests::workspace().join("docs/embedded.md"))?;
+    let example = page
+        .split("```")
+        .find_map(|block| block.strip_prefix("go\n"));
+    let words = |text: &str| String::from_iter(text.split_whitespace());
+    let source = std::fs::read_to_string(folder.join("example_test.go"))?;
+    assert!(words(&source).contains(&words(example.context("the page has an example")?)));
+    let cluster = Cluster::start("--namespace-defaults")?;
+    // These settings share the compiled packages of the other Go clients.
+    let output = Command::new("go")
+        .args(["test", "-trimpath", "-vet=off", "-count=1"])
+        .env("CGO_ENABLED", "0")
+        .env("GOCACHE", guests::cache()?.join("go-build"))
+        .env("KUBECONFIG", cluster.place.path("kubeconfig"))
+        .current_dir(folder)
+        .output()?;
+    ensure!(output.status.success(), "{output:?}");
     Ok(())
 }

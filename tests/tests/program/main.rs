@@ -9,6 +9,7 @@
 )]
 
 mod cache;
+mod conformance;
 mod demo;
 mod disk;
 mod embedding;

@@ -1,0 +1,54 @@
+//! Kubernetes' own conformance tests, run against `configurator run --workloads`.
+
+use std::sync::Mutex;
+
+use anyhow::{Result, ensure};
+use configurator_tests::guests;
+use configurator_tests::world::read;
+
+use crate::kubectl::Cluster;
+use crate::place::Place;
+
+/// The number of clusters at a time. Most tests spend their time between two polls.
+const CLUSTERS: usize = 8;
+
+#[test]
+fn the_conformance_tests_of_kubernetes_pass() -> Result<()> {
+    let list = read(&guests::workspace().join("tests/workloads/conformance.txt"))?;
+    let names = list.lines().filter(|line| line.starts_with('['));
+    ensure!(names.clone().count() >= 60, "tests are missing");
+    let names = Mutex::new(names);
+    let failures: String = std::thread::scope(|scope| {
+        let work = || {
+            let names = std::iter::from_fn(|| names.lock().unwrap().next());
+            String::from_iter(
+                names.filter_map(|name| Some(format!("{name}: {:#}\n", check(name).err()?))),
+            )
+        };
+        let workers = [work; CLUSTERS].map(|work| scope.spawn(work));
+        workers.map(|worker| worker.join().unwrap()).concat()
+    });
+    ensure!(failures.is_empty(), failures);
+    Ok(())
+}
+
+/// Runs one test on a cluster of its own, because some of them change Nodes or count cluster-scoped objects.
+fn check(name: &str) -> Result<()> {
+    let cluster = Cluster::at(Place::new()?, "--workloads")?;
+    cluster.kubectl("wait --for=create node/node-2")?;
+    cluster.kubectl("wait --for=condition=Ready nodes --all --timeout=60s")?;
+    let program = guests::cache()?.join("controlplane/conformance");
+    let output = cluster
+        .tool(
+            &program,
+            "-ginkgo.no-color -ginkgo.fail-on-empty -ginkgo.timeout 4m -ginkgo.focus",
+        )
+        .arg(regex::escape(name))
+        .output()?;
+    ensure!(
+        output.status.success(),
+        "{}",
+        String::from_utf8_lossy(&[output.stdout, output.stderr].concat())
+    );
+    Ok(())
+}
