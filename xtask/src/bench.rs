@@ -111,7 +111,7 @@ impl Bench {
             What::Workloads => {
                 controlplane::build()?;
                 guests::build(&["workloads"])?;
-                vec!["workloads".to_owned()]
+                vec!["workloads".to_owned(), "applications".to_owned()]
             }
             What::Objects => {
                 controlplane::build()?;

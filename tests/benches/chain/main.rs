@@ -172,6 +172,9 @@ fn main() -> Result<()> {
     if is_named("workloads") {
         runtime.block_on(workloads::measure(&mut figures))?;
     }
+    if is_named("applications") {
+        workloads::in_virtual_time(&mut figures)?;
+    }
     if is_named("objects") {
         runtime.block_on(objects::measure(&mut figures))?;
     }

@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
 use configurator_host::workloads::install;
+use configurator_tests::applications::{KUBE_PROMETHEUS, ONLINE_BOUTIQUE, exercise};
 use configurator_tests::workloads;
 use configurator_tests::world::World;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
@@ -13,12 +14,13 @@ use kube::Api;
 use kube::runtime::{WatchStreamExt as _, watcher};
 use serde_json::json;
 
-use crate::measure::peak_resident_bytes;
+use crate::measure::{median, peak_resident_bytes};
 use crate::row;
 
 const NODES: usize = 500;
 const DEPLOYMENTS: usize = 50;
 const REPLICAS: i32 = 100;
+const ROUNDS: usize = 5;
 const PATIENCE: Duration = Duration::from_secs(600);
 
 /// The time of the simulation includes its start. That of the real control plane does not.
@@ -47,6 +49,31 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
     figures.push(("workloads peak memory, MiB".into(), memory));
     figures.push(("workloads speed ratio to kwok".into(), real / simulated));
     world.kill().await
+}
+
+/// Measures the start, three rollouts and a drain of real applications.
+pub fn in_virtual_time(figures: &mut Vec<(String, f64)>) -> Result<()> {
+    for application in [ONLINE_BOUTIQUE, KUBE_PROMETHEUS] {
+        let mut times = Vec::new();
+        for _ in 0..ROUNDS {
+            let runtime = tokio::runtime::Builder::new_current_thread()
+                .enable_all()
+                .start_paused(true)
+                .build()?;
+            times.extend(
+                runtime
+                    .block_on(exercise(&application))?
+                    .map(|time| time.as_secs_f64()),
+            );
+        }
+        if !times.is_empty() {
+            figures.push((
+                format!("{} in virtual time, s", application.name),
+                median(times),
+            ));
+        }
+    }
+    Ok(())
 }
 
 /// Creates the Nodes and Deployments, and waits until all Pods are ready.

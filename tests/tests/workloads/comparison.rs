@@ -1,7 +1,8 @@
 //! Plays each case on both clusters. Both must reach the states in `tests/workloads/states.json`, and keep the declared orders.
 //!
 //! `UPDATE_EXPECT=1` writes the states of the simulation. They are right only if the real cluster then reaches them too.
-//! `WORKLOAD_ROUNDS=20` repeats the cases with orders on the real cluster: do that before you declare a new order.
+//! The simulation must also keep the precedences in `tests/workloads/precedences.json`. `RECORD_PRECEDENCES=1` plays each case 20 times on the
+//! real cluster, and writes those that all runs show.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -16,11 +17,15 @@ use serde_json::json;
 
 use crate::case::Step;
 use crate::mirror::{self, Mirror, Namespace};
+use crate::precedence::{self, Precedences};
 
 /// The time for one step. The slowest steps wait for the next minute, or for a sync of the real volume controller.
 const STEP: Duration = Duration::from_secs(100);
 /// The cases that run at the same time on the real cluster.
 const CONCURRENCY: usize = 16;
+/// The runs of each case when precedences are recorded.
+const ROUNDS: usize = 20;
+const PRECEDENCES: &str = "tests/workloads/precedences.json";
 
 /// The summaries after each step, by case.
 type States = BTreeMap<String, Vec<Vec<String>>>;
@@ -49,12 +54,16 @@ fn keeps_order(step: &Step, changes: &[String]) -> bool {
         .all(|wanted| changes.any(|change| change == wanted))
 }
 
-async fn simulate(steps: &[Step]) -> Result<Vec<Vec<String>>> {
+async fn simulate(steps: &[Step], precedences: &[Precedences]) -> Result<Vec<Vec<String>>> {
     let world = workloads::simulated().await?;
     let mirror = mirror::start(&world.client).await?;
     create_namespace(&world, "case").await?;
     let mut states = Vec::new();
-    for step in steps {
+    ensure!(
+        steps.len() == precedences.len(),
+        "the precedences are out of date"
+    );
+    for (step, precedences) in steps.iter().zip(precedences) {
         let before = inspect(&mirror, "case", |found| found.changes.len());
         step.perform(&world.client, "case")
             .await
@@ -62,6 +71,12 @@ async fn simulate(steps: &[Step]) -> Result<Vec<Vec<String>>> {
         tokio::time::sleep(STEP).await;
         let changes = inspect(&mirror, "case", |found| found.changes[before..].to_vec());
         ensure!(keeps_order(step, &changes), "{}: {changes:?}", step.action);
+        let violated = precedence::violated(precedences, &precedence::of(&changes));
+        ensure!(
+            violated.is_empty(),
+            "{}: {violated:?} do not hold in {changes:?}",
+            step.action
+        );
         states.push(inspect(&mirror, "case", Namespace::summary));
     }
     let configurators = world
@@ -76,18 +91,27 @@ async fn simulate(steps: &[Step]) -> Result<Vec<Vec<String>>> {
 
 #[test]
 fn the_simulation_reaches_the_states() -> Result<()> {
-    let mut states = States::new();
+    let recorded: BTreeMap<String, Vec<Precedences>> =
+        serde_json::from_str(&read(&workspace().join(PRECEDENCES))?)?;
+    let (mut states, mut failures) = (States::new(), String::new());
     for (name, steps) in cases()? {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
             .start_paused(true)
             .build()?;
-        states.insert(
-            name.clone(),
-            runtime.block_on(simulate(&steps)).context(name)?,
-        );
+        // A new case has no precedences until the real cluster has reached its states.
+        let unrecorded = vec![Precedences::new(); steps.len()];
+        match runtime.block_on(simulate(&steps, recorded.get(&name).unwrap_or(&unrecorded))) {
+            Ok(reached) => drop(states.insert(name, reached)),
+            Err(error) => failures += &format!("{name}: {error:#}\n"),
+        }
     }
+    ensure!(failures.is_empty(), failures);
     expect_file!["../../workloads/states.json"].assert_eq(&format!("{:#}\n", json!(states)));
+    ensure!(
+        recorded.keys().eq(states.keys()),
+        "record the precedences of the new cases"
+    );
     Ok(())
 }
 
@@ -97,7 +121,7 @@ async fn play(
     namespace: &str,
     steps: &[Step],
     states: &[Vec<String>],
-) -> Result<()> {
+) -> Result<Vec<Precedences>> {
     create_namespace(world, namespace).await?;
     let accounts = world.objects("v1", "ServiceAccount", namespace).await?;
     until("the default ServiceAccount", || async {
@@ -105,6 +129,7 @@ async fn play(
     })
     .await?;
     ensure!(steps.len() == states.len(), "the states are out of date");
+    let mut precedences = Vec::new();
     for (step, state) in steps.iter().zip(states) {
         let before = inspect(mirror, namespace, |found| found.changes.len());
         step.perform(&world.client, namespace)
@@ -132,38 +157,60 @@ async fn play(
                     step.action
                 )
             })??;
+        precedences.push(precedence::of(&current().1));
     }
-    Ok(())
+    Ok(precedences)
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_real_controllers_reach_the_states() -> Result<()> {
     let states: States =
         serde_json::from_str(&read(&workspace().join("tests/workloads/states.json"))?)?;
-    let rounds = std::env::var("WORKLOAD_ROUNDS").map_or(Ok(1), |text| text.parse())?;
+    let records = std::env::var_os("RECORD_PRECEDENCES").is_some();
     let (_plane, world) = workloads::real().await?;
     let (cases, mirror) = (cases()?, mirror::start(&world.client).await?);
-    let ordered = cases
-        .iter()
-        .filter(|(_, steps)| steps.iter().any(|step| !step.order.is_empty()));
-    let all = cases
-        .iter()
-        .chain((1..rounds).flat_map(|_| ordered.clone()));
+    let all = (0..if records { ROUNDS } else { 1 }).flat_map(|_| &cases);
     let plays = stream::iter(all.enumerate()).map(async |(number, (name, steps))| {
-        let played = play(
-            &world,
-            &mirror,
-            &format!("case-{number}"),
-            steps,
-            &states[name],
+        (
+            name,
+            play(
+                &world,
+                &mirror,
+                &format!("case-{number}"),
+                steps,
+                &states[name],
+            )
+            .await,
         )
-        .await;
-        played
-            .err()
-            .map(|error| format!("{name}: {error:#}\n"))
-            .unwrap_or_default()
     });
-    let failures: String = plays.buffer_unordered(CONCURRENCY).collect().await;
+    let (mut runs, mut failures) = (BTreeMap::<_, Vec<_>>::new(), String::new());
+    for (name, played) in plays
+        .buffer_unordered(CONCURRENCY)
+        .collect::<Vec<_>>()
+        .await
+    {
+        match played {
+            Ok(steps) => runs.entry(name).or_default().push(steps),
+            Err(error) => failures += &format!("{name}: {error:#}\n"),
+        }
+    }
+    if records {
+        record(&runs)?;
+    }
     ensure!(failures.is_empty(), failures);
     world.kill().await
+}
+
+/// Writes one line for each case.
+fn record(runs: &BTreeMap<&String, Vec<Vec<Precedences>>>) -> Result<()> {
+    let lines = runs.iter().map(|(name, runs)| {
+        let steps = (0..runs[0].len()).map(|step| {
+            precedence::common(&Vec::from_iter(runs.iter().map(|run| run[step].clone())))
+        });
+        format!("  {}: {}", json!(name), json!(Vec::from_iter(steps)))
+    });
+    Ok(std::fs::write(
+        workspace().join(PRECEDENCES),
+        format!("{{\n{}\n}}\n", Vec::from_iter(lines).join(",\n")),
+    )?)
 }

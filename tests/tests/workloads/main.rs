@@ -13,6 +13,7 @@ mod case;
 mod comparison;
 mod kubelet;
 mod mirror;
+mod precedence;
 mod related;
 mod stages;
 mod summary;
