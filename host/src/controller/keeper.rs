@@ -3,6 +3,7 @@
 mod account;
 mod check;
 mod claim;
+mod handlers;
 mod load;
 mod policy;
 mod quotas;

@@ -6,8 +6,9 @@ use configurator_core::graph::deletion::TerminationPolicy;
 use configurator_core::run::Member;
 use serde_json::Value;
 
-use super::reconcile::{Goal, SetRun};
+use super::reconcile::SetRun;
 use super::registry::Taken;
+use super::turn::Goal;
 use crate::events::HostEvent;
 use crate::shards::Permit;
 

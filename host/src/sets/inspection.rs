@@ -11,8 +11,9 @@ use configurator_core::plan::Failure;
 
 use super::live::LiveSet;
 use super::policy::policy_of;
-use super::reconcile::{Goal, Hold, SetRun, change_of};
+use super::reconcile::{SetRun, change_of};
 use super::registry::Taken;
+use super::turn::{Goal, Hold};
 use crate::events::HostEvent;
 
 impl SetRun<'_> {

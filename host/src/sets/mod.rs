@@ -7,6 +7,8 @@
 mod abandonment;
 mod actions;
 mod corrections;
+mod deletion;
+mod digests;
 mod idle;
 mod inspection;
 mod inventory;
@@ -22,6 +24,7 @@ mod rights;
 mod seen;
 mod status;
 mod stores;
+mod turn;
 mod watches;
 
 use configurator_core::desired::DesiredEntry;

@@ -8,7 +8,8 @@ use configurator_guest::module::Module;
 use kube::ResourceExt as _;
 
 use super::Keeper;
-use super::load::{Loaded, check_handlers, without_before};
+use super::handlers::check_handlers;
+use super::load::{Loaded, without_before};
 use crate::controller::canary::{self, Canary, CanaryEnd};
 use crate::controller::status::Refusal;
 use crate::events::{HostEvent, Subject};

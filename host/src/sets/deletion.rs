@@ -1,0 +1,100 @@
+//! Deletes the members of a deleted owner.
+
+use configurator_core::fault::{Fault, Reaction};
+use configurator_core::graph::deletion::TerminationPolicy;
+use configurator_core::run::{Member, SetOutcome};
+
+use super::abandonment;
+use super::policy::policy_of;
+use super::pre_terminate::{POLL, Preparation};
+use super::reconcile::{SetRun, failed};
+use super::registry::Taken;
+use super::rest::Rest;
+use super::turn::{Goal, Hold};
+use crate::events::HostEvent;
+use crate::kubernetes_faults::fault_of;
+use crate::objects;
+use crate::shards::Permit;
+
+impl SetRun<'_> {
+    /// Deletes the members of a deleted owner until nothing more can be done at the moment. The members of an owner that lives are left alone.
+    pub(crate) async fn dismantle(self) -> SetOutcome {
+        let Some(owner) = self.run.members().first() else {
+            return SetOutcome::Ready(Vec::new());
+        };
+        self.outcome(self.try_dismantle(owner).await)
+    }
+
+    async fn try_dismantle(self, member: &Member) -> Result<SetOutcome, Fault> {
+        let api = objects::of(self.client.clone(), self.resource, &member.key.namespace);
+        let live = api.get_opt(&member.key.name).await;
+        let what = format!("the owner {}", member.key);
+        let live = live.map_err(|error| fault_of(&what, false, &error))?;
+        let live = live.filter(|live| live.metadata.uid.as_deref() == Some(&member.uid));
+        let ending = self.run.configurator().ending();
+        let lives = live
+            .as_ref()
+            .is_some_and(|live| live.metadata.deletion_timestamp.is_none());
+        if lives && ending.is_none() {
+            // It is not selected any more.
+            self.sets.forget(&member.uid);
+            return Ok(SetOutcome::Ready(Vec::new()));
+        }
+        // Without an owner, what it said last counts.
+        let object = live.and_then(|live| serde_json::to_value(live).ok());
+        let object = object.unwrap_or_else(|| member.object.to_value());
+        if let Some(reason) = abandonment::reason_of(&object) {
+            self.abandon(member, &reason).await?;
+            return Ok(SetOutcome::Ready(Vec::new()));
+        }
+        if lives && ending.is_some_and(|ending| ending.keeps_members) {
+            self.abandon(member, "its Configurator is being deleted")
+                .await?;
+            return Ok(SetOutcome::Ready(Vec::new()));
+        }
+        let owner = self.owner_of(member);
+        let Taken { live, inbox, .. } = self.sets.take(&member.key, &member.uid);
+        let mut set = match live {
+            Some(live) => live,
+            None => self.load(&owner).await?,
+        };
+        let policy = policy_of(&set.stored.termination_policy, &object);
+        let hold = Hold::of(&object);
+        let preparation = match hold.is_some() || policy == TerminationPolicy::DoNotTerminate {
+            true => Preparation::Done,
+            false => self.pre_terminate(&mut set, &object).await?,
+        };
+        let goal = Goal::None(policy, preparation.reason());
+        let mut rest = self.turn(&mut set, &inbox, goal, hold).await?;
+        match preparation {
+            Preparation::Done => {}
+            Preparation::Waiting(_) => rest = Rest::Waiting(Some(self.clock.now().after(POLL))),
+            Preparation::Failed(failure, _) => {
+                self.put(set, &inbox, rest);
+                return Ok(SetOutcome::Failed(failure));
+            }
+        }
+        if policy == TerminationPolicy::DoNotTerminate && !set.members.is_empty() {
+            self.publisher.publish(HostEvent::warning(
+                self.subject(member),
+                "SetKept",
+                "the object is being deleted, but its termination policy is DoNotTerminate: nothing of its set is deleted, and the object stays; change the policy to delete it".to_owned(),
+            ));
+        }
+        if let Rest::Complete = rest {
+            self.write_ready().await;
+            let fences = Permit::fences_of(self.permit);
+            self.sets
+                .inventories
+                .delete(&mut set.stored, fences)
+                .await?;
+            self.sets.forget(&member.uid);
+            return Ok(SetOutcome::Ready(Vec::new()));
+        }
+        Ok(match self.put(set, &inbox, rest) {
+            Rest::Complete => SetOutcome::Ready(Vec::new()),
+            Rest::Waiting(wake_at) => SetOutcome::Waiting { wake_at },
+            Rest::Failed(fault) => failed(fault, Reaction::Restart),
+        })
+    }
+}

@@ -1,0 +1,37 @@
+//! The digests by which the host recognizes an unchanged set or entry.
+
+use configurator_core::desired::DesiredEntry;
+use configurator_core::run::SetRequest;
+
+use crate::seal::StateKey;
+
+/// The digests of a set. They have a key, because entries may hold secrets.
+pub(super) struct Digests {
+    /// Covers everything that the check of the set depends on.
+    pub(super) all: String,
+    pub(super) entries: Vec<String>,
+}
+
+impl Digests {
+    pub(super) fn of(key: &StateKey, request: &SetRequest) -> Self {
+        let set = &request.set;
+        let digest = |entry: &DesiredEntry| {
+            let text = serde_json::to_string(entry).unwrap_or_default();
+            key.seal(&[b"entry", text.as_bytes()])
+        };
+        let entries: Vec<String> = set.entries.iter().map(digest).collect();
+        let others = (
+            &set.orders,
+            &set.pre_terminate,
+            set.allow_empty,
+            &request.taken,
+        );
+        let others = serde_json::to_string(&others).unwrap_or_default();
+        let parts = [b"set".as_slice(), others.as_bytes()].into_iter();
+        let parts: Vec<&[u8]> = parts.chain(entries.iter().map(String::as_bytes)).collect();
+        Self {
+            all: key.seal(&parts),
+            entries,
+        }
+    }
+}

@@ -1,0 +1,385 @@
+//! Plans and executes the actions of a set until it has to wait.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use configurator_core::backoff::mix;
+use configurator_core::desired::check::CheckedSet;
+use configurator_core::desired::marks;
+use configurator_core::fault::{Fault, FaultKind, Reaction};
+use configurator_core::graph::deletion::{DeletionInput, TerminationPolicy, delete};
+use configurator_core::graph::member::MemberKey;
+use configurator_core::graph::observation::{Rejection, RejectionKind};
+use configurator_core::graph::plan::{Action, PlanInput, Pruning, plan};
+use configurator_core::plan::Failure;
+use configurator_core::retry::{self, Decision};
+use configurator_core::time::Timestamp;
+use futures::StreamExt as _;
+use futures::future::FutureExt as _;
+use futures::stream::FuturesUnordered;
+use serde_json::Value;
+
+use super::actions::{Done, FIELDS_OF_OTHERS, Prepared};
+use super::kinds::KindName;
+use super::live::{LiveSet, Wanted};
+use super::reconcile::{SetRun, generation_of};
+use super::registry::{Inbox, WatchedKind};
+use super::rest::{PlannedState, Rest, at_rest, counts};
+use super::seen::ReadFor;
+use super::status;
+use crate::clock::until;
+use crate::events::HostEvent;
+use crate::metrics::{MemberCounts, SetCounts};
+use crate::resource::object_set::ObjectSetStatus;
+use crate::seal::random;
+
+/// How often an attempt that takes long publishes the status of its set.
+const PROGRESS: Duration = Duration::from_secs(5);
+
+/// The next actions for a set.
+struct Planned<'a> {
+    actions: Vec<Action>,
+    wake_at: Option<Timestamp>,
+    state: PlannedState<'a>,
+}
+
+/// The goal of an attempt.
+#[derive(Clone, Copy)]
+pub(super) enum Goal<'a> {
+    /// Each entry has its member, and no other member is left. The text names the change that this makes.
+    Wanted(TerminationPolicy, Pruning, &'a CheckedSet, &'a str),
+    /// No member is left. The text says why none may be deleted yet.
+    None(TerminationPolicy, Option<&'a str>),
+}
+
+/// Why a set is only read.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Hold {
+    /// The owner suspends it.
+    Suspended,
+    /// No handler keeps it at the moment.
+    Unattended,
+}
+
+impl Hold {
+    /// What the owner says.
+    pub(super) fn of(owner: &Value) -> Option<Self> {
+        marks::is_true(owner, marks::SUSPEND).then_some(Self::Suspended)
+    }
+}
+
+impl SetRun<'_> {
+    /// Carries out actions until nothing more can be done at the moment. For a set that is on hold, that is only to read its members.
+    pub(super) async fn turn(
+        self,
+        set: &mut LiveSet,
+        inbox: &Inbox,
+        goal: Goal<'_>,
+        hold: Option<Hold>,
+    ) -> Result<Rest, Fault> {
+        let actions = self.actions();
+        let parallel = self.run.configurator().concurrency;
+        let mut under_way = FuturesUnordered::new();
+        let mut is_dirty = false;
+        let mut published = self.clock.now();
+        loop {
+            inbox.take_in(set, self.clock.now());
+            let mut planned = self.plan(set, goal);
+            let mut held = Vec::new();
+            if hold.is_some() {
+                let is_held = |action: &mut Action| !matches!(action, Action::Observe(_));
+                held.extend(planned.actions.extract_if(.., is_held));
+                planned.wake_at = None;
+            }
+            let (records, to_perform): (Vec<Action>, Vec<Action>) = planned
+                .actions
+                .into_iter()
+                .partition(Action::is_inventory_write);
+            let has_records = !records.is_empty();
+            let mut is_new = false;
+            for record in records {
+                is_new |= matches!(&record, Action::Record(key, _)
+                    if set.members.get(key).is_none_or(|known| known.member.is_none()));
+                let nonce = match is_new {
+                    true => URL_SAFE_NO_PAD.encode(random::<12>()?),
+                    false => String::new(),
+                };
+                set.members.record(record, || nonce);
+            }
+            is_dirty |= has_records;
+            set.is_watched &= !has_records;
+            // A member is in the inventory before it exists. All else is written at the end of the turn.
+            if is_new {
+                self.save(set).await?;
+                is_dirty = false;
+            }
+            if has_records {
+                continue;
+            }
+            for action in &to_perform {
+                if let Some(prepared) = Prepared::new(action, set) {
+                    set.members.get_mut(&prepared.key).observation.is_busy = true;
+                    under_way.push(actions.perform(prepared));
+                }
+            }
+            // A plan takes time. When all actions are under way that may be, a quarter of them ends before the next plan.
+            let plan_from = match under_way.len() < parallel {
+                true => parallel,
+                false => parallel.saturating_sub((parallel / 4).max(1)),
+            };
+            if under_way.is_empty() {
+                if is_dirty {
+                    self.save(set).await?;
+                }
+                self.watch(set).await?;
+                let (mut rest, mut status) = at_rest(&planned.state, &set.members);
+                match (hold, goal) {
+                    (Some(Hold::Suspended), _) => status::suspend(&mut status),
+                    (Some(Hold::Unattended), Goal::Wanted(_, _, checked, _)) => {
+                        if self.tell_of_drift(set, checked, &held) {
+                            status::drift(&mut status);
+                        }
+                    }
+                    (Some(Hold::Unattended), Goal::None(..)) | (None, _) => {}
+                }
+                if hold.is_some() && !matches!(rest, Rest::Complete) {
+                    rest = Rest::Waiting(None);
+                }
+                self.publish(set, status, counts(&planned.state)).await?;
+                return Ok(rest);
+            }
+            let now = self.clock.now();
+            if hold.is_none() && now >= published.after(PROGRESS) {
+                published = now;
+                self.publish_progress(set, &planned.state).await;
+            }
+            loop {
+                tokio::select! {
+                    Some(done) = under_way.next() => {
+                        let (key, done) = done?;
+                        self.on_done(set, &key, done);
+                        // A plan takes in all that is there.
+                        while let Some(Some(done)) = under_way.next().now_or_never() {
+                            let (key, done) = done?;
+                            self.on_done(set, &key, done);
+                        }
+                        if under_way.len() <= plan_from {
+                            break;
+                        }
+                    }
+                    () = inbox.told() => {
+                        // Most events are the echoes of the actions.
+                        if inbox.take_in(set, self.clock.now()) {
+                            break;
+                        }
+                    }
+                    () = until(self.clock.clone(), planned.wake_at) => break,
+                }
+            }
+        }
+    }
+
+    /// Shows how far an attempt is. It goes on if that cannot be written.
+    async fn publish_progress(self, set: &mut LiveSet, state: &PlannedState<'_>) {
+        let (_, status) = at_rest(state, &set.members);
+        if let Err(fault) = self.publish(set, status, counts(state)).await {
+            tracing::debug!(object_set = %set.stored.object_set, %fault, "the progress of the set could not be published");
+        }
+    }
+
+    fn plan<'g>(self, set: &mut LiveSet, goal: Goal<'g>) -> Planned<'g> {
+        let parallel = self.run.configurator().concurrency;
+        let now = self.clock.now();
+        match goal {
+            Goal::Wanted(policy, pruning, checked, change) => {
+                let input = PlanInput {
+                    graph: &checked.graph,
+                    version: set.stored.version,
+                    policy,
+                    parallel,
+                    pruning,
+                    now,
+                };
+                let mut plan = plan(&input, &mut set.members);
+                Planned {
+                    actions: std::mem::take(&mut plan.actions),
+                    wake_at: plan.wake_at,
+                    state: PlannedState::Wanted(plan, checked, change),
+                }
+            }
+            Goal::None(policy, unprepared) => {
+                let mut deletion = delete(&DeletionInput {
+                    members: &set.members,
+                    policy,
+                    is_prepared: unprepared.is_none(),
+                    parallel,
+                    now,
+                });
+                Planned {
+                    actions: std::mem::take(&mut deletion.actions),
+                    wake_at: deletion.wake_at,
+                    state: PlannedState::Deletion(deletion, unprepared),
+                }
+            }
+        }
+    }
+
+    fn on_done(self, set: &mut LiveSet, key: &MemberKey, done: Done) {
+        let now = self.clock.now();
+        let rejection = match done {
+            Done::Seen(object, read_for) => {
+                set.observe(key, object.as_deref(), read_for, now);
+                None
+            }
+            Done::Repaired(object, message) => {
+                set.observe(key, Some(&object), ReadFor::Write, now);
+                let is_fight = set.corrected(key, now);
+                self.tell_of_repair(key, message.as_deref(), is_fight);
+                None
+            }
+            Done::NoKind => {
+                set.lose_kind(key);
+                None
+            }
+            Done::Rejected(fault) => Some(fault),
+        };
+        let is_rejected = rejection.is_some();
+        let rejection = rejection.map(|fault| self.rejection(set, key, fault, now));
+        if !is_rejected {
+            set.tries.remove(key);
+        }
+        set.end_action(key, rejection);
+    }
+
+    /// Decides whether an action that the server rejected is tried again.
+    fn rejection(
+        self,
+        set: &mut LiveSet,
+        key: &MemberKey,
+        fault: Fault,
+        now: Timestamp,
+    ) -> Rejection {
+        let tries = set.tries.entry(key.clone()).or_default();
+        let is_immutable = fault.status == Some(422) && fault.message.contains("immutable");
+        // Fields that others have do not become free by waiting.
+        let is_conflict = fault.kind == FaultKind::ResourceConflict;
+        let mut failure = Failure::of_request(key.to_string(), fault);
+        if is_conflict {
+            failure.reaction = Reaction::Fail;
+        }
+        let jitter = mix(u64::from(tries.failures) ^ now.as_millis().unsigned_abs());
+        let policy = &self.run.configurator().retry;
+        let verdict = retry::decide(failure, *tries, policy, jitter);
+        *tries = verdict.tries;
+        Rejection {
+            kind: match verdict.decision {
+                _ if is_immutable => RejectionKind::Immutable,
+                Decision::Resend { after }
+                | Decision::Restart { after }
+                | Decision::Park { after } => RejectionKind::RetryAt(now.after(after)),
+                Decision::Fail => RejectionKind::Permanent,
+            },
+            message: self.redactor.redact(&verdict.failure.fault.message),
+        }
+    }
+
+    /// Says that a member was corrected, and whose fields were taken back.
+    fn tell_of_repair(self, key: &MemberKey, conflict: Option<&str>, is_fight: bool) {
+        let Some(owner) = self.run.members().first() else {
+            return;
+        };
+        self.sets.metrics.repaired();
+        let conflicts = match conflict {
+            None if key.partition().is_some() => " the store does not say by whom",
+            None => " no field manager has the fields that differed",
+            Some(conflict) => conflict.split(FIELDS_OF_OTHERS).nth(1).unwrap_or(conflict),
+        };
+        tracing::info!(configurator = %self.run.configurator().key, object = %owner.key, member = %key, "a member had drifted and was corrected");
+        let tell = |reason: &'static str, message: String| {
+            self.publisher.publish(HostEvent {
+                action: key.to_string(),
+                ..HostEvent::warning(self.subject(owner), reason, self.redactor.redact(&message))
+            });
+        };
+        tell(
+            "DriftRepaired",
+            format!("{key} was changed by others and is corrected:{conflicts}"),
+        );
+        if is_fight {
+            self.sets.metrics.fight_began();
+            let advice = match key.partition() {
+                None => {
+                    "list the fields in `ignored-paths` of the entry, or have the others leave them alone"
+                }
+                Some(_) => "have the others leave it alone, or remove the entry",
+            };
+            tell(
+                "DriftContested",
+                format!(
+                    "{key} is changed by others again and again, and is corrected less and less often from now on; {advice}:{conflicts}"
+                ),
+            );
+        }
+    }
+
+    async fn publish(
+        self,
+        set: &mut LiveSet,
+        mut said: ObjectSetStatus,
+        members: MemberCounts,
+    ) -> Result<(), Fault> {
+        self.write_ready().await;
+        let generation = self
+            .run
+            .members()
+            .first()
+            .and_then(generation_of)
+            .unwrap_or_default();
+        let stored = &mut set.stored;
+        status::complete(
+            &mut said,
+            &stored.owner,
+            generation,
+            stored.status(),
+            self.clock.now(),
+        );
+        let counts = SetCounts {
+            state: said.state.clone(),
+            members,
+        };
+        self.sets.count(&stored.owner.uid, counts);
+        self.sets.inventories.publish(stored, said).await
+    }
+
+    /// Watches the kinds of all members, unless they are watched. First looks up the kinds that the API did not serve before, because the set
+    /// may have defined them since.
+    async fn watch(self, set: &mut LiveSet) -> Result<(), Fault> {
+        if set.is_watched {
+            return Ok(());
+        }
+        let unserved = set.wanted.iter_mut().flat_map(Wanted::unserved);
+        for (entry, wanted) in unserved {
+            if let Some(name) = KindName::of(entry) {
+                wanted.kind = self.sets.kinds.find(&name).await?;
+            }
+        }
+        let wanted = set.wanted.as_ref();
+        let members = wanted.into_iter().flat_map(Wanted::members);
+        let mut watched: BTreeSet<WatchedKind> = members
+            .filter_map(|(_, key, kind)| WatchedKind::of(kind?, key))
+            .collect();
+        for (key, _) in set.members.inventory() {
+            if wanted.is_none_or(|wanted| wanted.entry_of(key).is_none())
+                && let Some(kind) = self.sets.kinds.preferred(key).await?
+            {
+                watched.extend(WatchedKind::of(&kind, key));
+            }
+        }
+        self.sets.watch(set, watched);
+        let mut wanted = set.wanted.iter_mut().flat_map(Wanted::unserved);
+        set.is_watched = wanted.next().is_none();
+        Ok(())
+    }
+}
