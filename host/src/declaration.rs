@@ -5,10 +5,12 @@ mod chain;
 mod flows;
 mod handler;
 mod machine;
+mod modules;
 mod namespace;
 pub mod policy;
 mod watch;
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use configurator_core::backoff::RetryPolicy;
@@ -85,7 +87,7 @@ pub fn check(
             &format!("must have at most {MAX_NAME} characters: finalizers carry it"),
         ));
     }
-    check_source(&spec.module)?;
+    modules::check_sources(spec)?;
     check_parameters(&spec.parameters_from)?;
     let (phases, batch, machine) = match (&spec.chain, &spec.machine) {
         (Some(chain), None) => {
@@ -132,7 +134,9 @@ pub fn check(
     } else {
         // The uid of the namespace is yet to be looked up. No namespace has an empty one, so nothing is in this partition.
         partition = Partition::of_namespace(&key.namespace, "");
-        namespace::check_module(&spec.module, &key.namespace)?;
+        for module in spec.all_modules() {
+            namespace::check_module(module, &key.namespace)?;
+        }
         namespace::check_parameters(&spec.parameters_from, &key.namespace)?;
         namespace::confine_watch(&mut watch, &key.namespace)?;
         namespace::confine_rules(&mut rules, &key.namespace)?;
@@ -187,7 +191,7 @@ pub fn check(
     let limits = limits(&spec.limits, spec.instance_policy)?;
     let limits = limits.owned_by(uid).shared_in(&key.namespace);
     let parameters = serde_json::Value::Object(spec.parameters.clone().into_iter().collect());
-    Ok(Configurator {
+    let configurator = Configurator {
         key,
         partition,
         service_account: service_account(resource)?,
@@ -201,6 +205,7 @@ pub fn check(
         parameters: Document::of(&parameters)
             .map_err(|error| wrong("spec.parameters", &error.to_string()))?,
         phases,
+        modules: BTreeMap::new(),
         machine,
         deletion,
         sets: sets.map(Box::new),
@@ -214,7 +219,9 @@ pub fn check(
             max_delay: span("spec.retry.maxDelay", spec.retry.max_delay)?,
             ..RetryPolicy::default()
         },
-    })
+    };
+    modules::check_uses(spec, &configurator)?;
+    Ok(configurator)
 }
 
 fn wrong(path: &str, message: &str) -> DeclarationError {
@@ -222,37 +229,6 @@ fn wrong(path: &str, message: &str) -> DeclarationError {
         path: path.to_owned(),
         message: message.to_owned(),
     }
-}
-
-/// A module has one source, and what is pinned elsewhere than in its source is pinned by digest.
-fn check_source(spec: &resource::ModuleSpec) -> Result<(), DeclarationError> {
-    let file = spec.file.as_ref().map(|file| ("file", file.is_empty()));
-    let oci = spec
-        .oci
-        .as_ref()
-        .map(|oci| ("oci", oci.reference.is_empty()));
-    let map = spec.config_map.as_ref();
-    let map = map.map(|map| ("configMap", map.namespace.is_empty() || map.name.is_empty()));
-    let mut named = [file, oci, map].into_iter().flatten();
-    match (named.next(), named.next()) {
-        (Some((_, false)), None) => {}
-        (Some((name, true)), None) => {
-            return Err(wrong(&format!("spec.module.{name}"), "must not be empty"));
-        }
-        _ => {
-            return Err(wrong(
-                "spec.module",
-                "a module needs one source: file, configMap or oci",
-            ));
-        }
-    }
-    if map.is_some() && spec.digest.is_none() {
-        return Err(wrong(
-            "spec.module.digest",
-            "a module in a ConfigMap needs a digest",
-        ));
-    }
-    Ok(())
 }
 
 /// Checks that each source of parameters is one object with a place.

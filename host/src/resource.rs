@@ -36,8 +36,8 @@ pub use self::deletion::{DeletionBySpec, DeletionSpec, SetsDeletionSpec};
 pub use self::limits::{LimitsSpec, RetrySpec};
 use self::machine::{MachineSpec, any_object};
 pub use self::module::{
-    CanarySpec, ConfigMapSpec, InstancePolicySpec, ModuleSpec, OciSpec, RolloutSpec,
-    SecretReference,
+    CanarySpec, ConfigMapSpec, DeclaredModule, InstancePolicySpec, ModuleSpec, OciSpec,
+    RolloutSpec, SecretReference,
 };
 pub use self::parameters::{ParametersReference, ParametersSourceSpec};
 pub use self::pipeline::PipelineStepSpec;
@@ -93,6 +93,10 @@ pub struct ConfiguratorSpec {
     pub watch: WatchSpec,
     /// The WebAssembly component with the handlers.
     pub module: ModuleSpec,
+    /// Further modules by name, for steps of pipelines. At most 16. They share the capabilities and limits, and have no canary.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(extend("maxProperties" = 16))]
+    pub modules: BTreeMap<String, ModuleSpec>,
     /// How long an instance of the module is used: for one call (`Fresh`), or for `limits.instanceCalls` of them (`Reuse`).
     #[serde(default)]
     pub instance_policy: InstancePolicySpec,
@@ -138,6 +142,26 @@ pub struct ConfiguratorSpec {
     /// How failed runs are retried.
     #[serde(default)]
     pub retry: RetrySpec,
+}
+
+impl ConfiguratorSpec {
+    /// Returns the sources of all modules, the main one first.
+    pub fn all_modules(&self) -> impl Iterator<Item = DeclaredModule<'_>> {
+        let further = self.modules.iter().map(|(key, spec)| DeclaredModule {
+            key: Some(key),
+            spec,
+        });
+        std::iter::once(self.main_module()).chain(further)
+    }
+
+    /// Returns the source of the main module.
+    #[must_use]
+    pub const fn main_module(&self) -> DeclaredModule<'_> {
+        DeclaredModule {
+            key: None,
+            spec: &self.module,
+        }
+    }
 }
 
 fn default_concurrency() -> u32 {

@@ -291,9 +291,12 @@ impl Rights {
         }
     }
 
-    /// What is read where its module comes from.
-    pub fn module(&mut self, module: &resource::ModuleSpec) {
-        for (_, plural, ObjectRef { namespace, name }) in module.references() {
+    /// Grants reading the sources of its modules.
+    pub fn modules(&mut self, spec: &resource::ConfiguratorSpec) {
+        for (_, plural, ObjectRef { namespace, name }) in spec
+            .all_modules()
+            .flat_map(|module| module.spec.references())
+        {
             let scope = Scope::Namespace(namespace);
             self.grant(&scope, "", plural, &[&name], &["get"]);
         }

@@ -1,5 +1,6 @@
 //! A Configurator whose declaration has been checked: what the decisions of this crate are made from.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -9,8 +10,9 @@ use crate::document::Document;
 use crate::glob;
 use crate::handler::{CallLimits, WatchEvent};
 use crate::machine::phase::Machine;
+use crate::module::RunModule;
 use crate::partition::Partition;
-use crate::pipeline::HandlerRef;
+use crate::pipeline::{HandlerName, HandlerRef};
 use crate::projection::Projection;
 use crate::related::RelatedKind;
 use crate::request::ObjectRef;
@@ -44,6 +46,8 @@ pub struct Configurator {
     pub secrets: Vec<Document>,
     /// The chain of phases; the first is the root phase. Empty if it has a machine, and only then.
     pub phases: Vec<Phase>,
+    /// The modules of `spec.modules`. Empty until the host has loaded them.
+    pub modules: BTreeMap<String, RunModule>,
     /// The machine. `None` if it has a chain.
     pub machine: Option<MachineMode>,
     /// What happens when an object goes.
@@ -187,6 +191,16 @@ pub enum StatePlace {
 }
 
 impl Configurator {
+    /// Returns every handler that the Configurator names, each with its place for messages.
+    pub fn handlers(&self) -> impl Iterator<Item = (String, HandlerName<'_>)> {
+        let phases = self.phases.iter().chain(&self.deletion.phases);
+        let phases = phases.flat_map(|phase| {
+            let names = phase.handler.names();
+            names.map(|name| (format!("phase {:?}", phase.name), name))
+        });
+        phases.chain(self.machine.iter().flat_map(|mode| mode.machine.handlers()))
+    }
+
     /// Whether the deletion of an object starts a run: for the phases of `deletion`, or for the object's set.
     #[must_use]
     pub fn handles_deletion(&self) -> bool {

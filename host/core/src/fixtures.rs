@@ -67,6 +67,7 @@ pub(crate) fn configurator() -> Configurator {
         capabilities: Capabilities::everything(),
         limits: CallLimits::default(),
         max_requests: 1000,
+        modules: Default::default(),
         concurrency: 2,
         retry: RetryPolicy::default(),
     }

@@ -48,3 +48,9 @@ impl fmt::Debug for RunModule {
         f.write_str(&self.digest)
     }
 }
+
+impl PartialEq for RunModule {
+    fn eq(&self, other: &Self) -> bool {
+        self.digest == other.digest
+    }
+}

@@ -37,19 +37,42 @@ pub struct PipelineStep {
     pub name: String,
     /// The name of the handler in the module.
     pub handler: String,
+    /// The key of its module in `spec.modules`. `None`: the main module.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub module: Option<String>,
     /// Overrides the parameters of the phase or the leaf.
     #[serde(deserialize_with = "buffered_document")]
     pub parameters: Option<Document>,
 }
 
+/// Names a handler in one of the modules of a Configurator.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct HandlerName<'a> {
+    /// The key of its module in `spec.modules`. `None`: the main module.
+    pub module: Option<&'a str>,
+    /// The name that the module exports.
+    pub name: &'a str,
+}
+
+impl<'a> HandlerName<'a> {
+    /// Names a handler of the main module.
+    #[must_use]
+    pub const fn main(name: &'a str) -> Self {
+        Self { module: None, name }
+    }
+}
+
 impl HandlerRef {
-    /// Returns the names of the handlers that the module must have, in the order of their calls.
-    pub fn names(&self) -> impl Iterator<Item = &str> {
+    /// Returns the names of the handlers that the modules must have, in the order of their calls.
+    pub fn names(&self) -> impl Iterator<Item = HandlerName<'_>> {
         let named = match self {
-            Self::Named(name) => Some(name.as_str()),
+            Self::Named(name) => Some(HandlerName::main(name)),
             Self::Pipeline(_) => None,
         };
-        let steps = self.steps().iter().map(|step| step.handler.as_str());
+        let steps = self.steps().iter().map(|step| HandlerName {
+            module: step.module.as_deref(),
+            name: &step.handler,
+        });
         named.into_iter().chain(steps)
     }
 

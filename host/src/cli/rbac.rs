@@ -97,12 +97,12 @@ async fn rights(args: &RbacArgs) -> anyhow::Result<AllRights> {
             .await
             .with_context(|| named.clone())?;
         all.host.configurator(&configurator, &watched);
-        all.host.module(&read.spec.module);
+        all.host.modules(&read.spec);
         let rights = match &configurator.service_account {
             Some(account) => all.accounts.entry(account.clone()).or_default(),
             None => &mut all.host,
         };
-        rights.module(&read.spec.module);
+        rights.modules(&read.spec);
         rights.parameters(&read.spec.parameters_from);
         rights.watch(&configurator, &watched, !args.no_statuses);
         for (index, rule) in configurator.capabilities.kubernetes.iter().enumerate() {

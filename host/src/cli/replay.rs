@@ -15,7 +15,7 @@ use similar::TextDiff;
 
 use super::settings::user_folder;
 use super::terminal::{BAD, FAINT, GOOD, WAITING};
-use crate::recording::{Difference, Exactness, Recording, module_path};
+use crate::recording::{Difference, Exactness, Recording, Replayed, module_path};
 use crate::resource::segment_of;
 
 /// What is made again, and with which module.
@@ -61,19 +61,15 @@ pub fn replay(args: &ReplayArgs) -> anyhow::Result<ExitCode> {
                 continue;
             }
         };
-        let (module, exactness) = match &other {
-            Some(module) => (Ok(module.clone()), Exactness::Values),
-            None => {
-                let file = module_path(&folder_of(path, &recording), &recording.module);
-                let known = modules
-                    .entry(file.clone())
-                    .or_insert_with(|| recorded(&guest, &file, &recording.module));
-                (known.clone(), Exactness::Bytes)
-            }
+        let recorded = |digest: &str| {
+            let file = module_path(&folder_of(path, &recording), digest);
+            let known = modules
+                .entry(file)
+                .or_insert_with_key(|file| recorded(&guest, file, digest));
+            known.clone()
         };
-        match module {
-            Ok(module) => {
-                let replayed = recording.replay(&guest, &module, exactness);
+        match replay_run(&guest, &recording, other.as_ref(), recorded) {
+            Ok(replayed) => {
                 made.runs += 1;
                 made.calls += recording.calls.len();
                 made.not_compared += replayed.not_compared;
@@ -97,6 +93,26 @@ pub fn replay(args: &ReplayArgs) -> anyhow::Result<ExitCode> {
         true => ExitCode::SUCCESS,
         false => ExitCode::FAILURE,
     })
+}
+
+/// Repeats the calls of all modules of a run. `other` replaces the main module.
+fn replay_run(
+    guest: &GuestRuntime,
+    recording: &Recording,
+    other: Option<&Arc<Module>>,
+    mut recorded: impl FnMut(&str) -> Result<Arc<Module>, String>,
+) -> Result<Replayed, String> {
+    let mut all = match other {
+        Some(module) => recording.replay(guest, module, Exactness::Values),
+        None => recording.replay(guest, &recorded(&recording.module)?, Exactness::Bytes),
+    };
+    for digest in recording.step_modules() {
+        let replayed =
+            recording.replay_calls_of(Some(digest), guest, &recorded(digest)?, Exactness::Bytes);
+        all.differences.extend(replayed.differences);
+        all.not_compared += replayed.not_compared;
+    }
+    Ok(all)
 }
 
 /// What has come of it so far.

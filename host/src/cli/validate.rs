@@ -155,24 +155,25 @@ async fn mistakes(
     if let Err(refused) = check_memory(&configurator, guest.memory().limit()) {
         return vec![refused.message];
     }
-    // What a registry or a cluster has is looked at by the host.
-    if resource.spec.module.file.is_none() {
-        return Vec::new();
-    }
-    let bytes = match ModuleDirectory::of(folders)
-        .fetch(&resource.spec.module, &ModulePolicies::default())
-        .await
+    let directory = ModuleDirectory::of(folders);
+    // Only a host can fetch from a registry or a cluster.
+    for declared in resource
+        .spec
+        .all_modules()
+        .filter(|module| module.spec.file.is_some())
     {
-        Ok(fetched) => fetched.bytes,
-        Err(error) => return vec![format!("spec.module: {error}")],
-    };
-    let name = resource.spec.module.place();
-    let module = match guest.load(bytes, &name).await {
-        Ok(module) => module,
-        Err(error) => return vec![format!("spec.module: {error}")],
-    };
-    match check_module(&resource, &configurator, &module) {
-        Ok(()) => Vec::new(),
-        Err(refused) => vec![refused.message],
+        let loading = async {
+            let fetched = directory
+                .fetch(declared.spec, &ModulePolicies::default())
+                .await?;
+            anyhow::Ok(guest.load(fetched.bytes, &declared.spec.place()).await?)
+        };
+        mistakes.extend(match loading.await {
+            Ok(module) => check_module(declared, &configurator, &module)
+                .err()
+                .map(|refusal| refusal.message),
+            Err(error) => Some(format!("{}: {error}", declared.path())),
+        });
     }
+    mistakes
 }

@@ -299,7 +299,7 @@ impl Drive {
             outcome = tracing::field::Empty,
         );
         let log = self.log_sink(call, span.clone());
-        let module = context.rollout.chosen(self.run.module());
+        let module = context.rollout.chosen(self.run.called_module());
         context.observer.calling(&self.run, call, &module);
         let calling = async {
             if let CallMode::Charged(calls) = &context.call_mode {
@@ -324,7 +324,8 @@ impl Drive {
             );
         }
         if let Some(taking) = &mut self.taking {
-            taking.call(&call.handler, &module, &call.input, &result);
+            let digest = self.run.step_module().map(|module| module.digest());
+            taking.call(&call.handler, &module, digest, &call.input, &result);
         }
         let result = self.redact(result);
         span.record("outcome", outcome_of(&result));

@@ -5,6 +5,7 @@ mod check;
 mod claim;
 mod handlers;
 mod load;
+mod modules;
 mod policy;
 mod quotas;
 mod release;
@@ -28,8 +29,9 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use self::check::check;
+pub(crate) use self::load::check_memory;
 use self::load::{Loaded, load};
-pub(crate) use self::load::{check_memory, check_module};
+pub(crate) use self::modules::check_module;
 use self::quotas::QUOTA_EXCEEDED;
 use super::canary::{Canary, ROLLBACK_ANNOTATION};
 use super::namespace_changes::NamespaceReceiver;
@@ -604,7 +606,7 @@ impl Keeper {
                 }
             };
             let modules = &checked.policy.modules;
-            let version = shared.modules.version(&resource.spec.module, modules).await;
+            let version = source::version(&*shared.modules, &resource.spec, modules).await;
             let loaded = load(&shared, checked, &resource, before).await;
             Arrived {
                 resource,

@@ -43,6 +43,7 @@ fn steps(path: &str, specs: &[PipelineStepSpec]) -> Result<Vec<PipelineStep>, De
         steps.push(PipelineStep {
             name: name.clone(),
             handler: spec.handler.as_ref().unwrap_or(name).clone(),
+            module: spec.module.clone(),
             parameters: parameters(&path, &spec.parameters)?,
         });
     }
@@ -70,7 +71,12 @@ mod tests {
     fn check(handler: Option<&str>, yaml: &str, expected: Expect) {
         let specs: Vec<PipelineStepSpec> = serde_saphyr::from_str(yaml).unwrap();
         expected.assert_eq(&match handler_ref("pipeline", handler, Some(&specs)) {
-            Ok(checked) => checked.unwrap().names().collect::<Vec<_>>().join(" "),
+            Ok(checked) => checked
+                .unwrap()
+                .names()
+                .map(|handler| handler.name)
+                .collect::<Vec<_>>()
+                .join(" "),
             Err(error) => error.to_string(),
         });
     }

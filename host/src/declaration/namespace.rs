@@ -6,7 +6,7 @@ use configurator_core::partition::is_namespace;
 use configurator_core::service_account::ServiceAccount;
 
 use super::{DeclarationError, wrong};
-use crate::resource::{ConfiguratorSpec, ModuleSpec, ParametersSourceSpec};
+use crate::resource::{ConfiguratorSpec, DeclaredModule, ParametersSourceSpec};
 
 /// The field with the name of the ServiceAccount.
 const ACCOUNT: &str = "spec.serviceAccountName";
@@ -124,13 +124,21 @@ fn partitions(rules: &mut Capabilities) -> impl Iterator<Item = (String, &mut Ve
 }
 
 /// Checks that the module is not read from another namespace.
-pub(super) fn check_module(module: &ModuleSpec, namespace: &str) -> Result<(), DeclarationError> {
+pub(super) fn check_module(
+    declared: DeclaredModule<'_>,
+    namespace: &str,
+) -> Result<(), DeclarationError> {
+    let (path, module) = (declared.path(), declared.spec);
     let map = module.config_map.as_ref().map(|map| &map.namespace);
-    check("spec.module.configMap.namespace", map, namespace)?;
+    check(&format!("{path}.configMap.namespace"), map, namespace)?;
     let oci = module.oci.as_ref();
     let secret = oci.and_then(|oci| oci.pull_secret.as_ref());
     let secret = secret.map(|secret| &secret.namespace);
-    check("spec.module.oci.pullSecret.namespace", secret, namespace)
+    check(
+        &format!("{path}.oci.pullSecret.namespace"),
+        secret,
+        namespace,
+    )
 }
 
 /// Checks that no parameters are read from another namespace.

@@ -58,6 +58,9 @@ pub struct Recording {
 pub struct RecordedCall {
     /// The handler.
     pub handler: String,
+    /// The digest of its module, if that is one of `spec.modules`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub module: Option<String>,
     /// All that it was given.
     pub input: HandlerInput,
     /// What it has returned.

@@ -1,5 +1,6 @@
 //! Makes the calls of recordings again.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -101,7 +102,7 @@ impl Recording {
         Ok(recording)
     }
 
-    /// Makes its calls again, each with what it was given then and in an instance of its own, and returns those that give something else.
+    /// Repeats the calls of the main module, each with its recorded input and in a fresh instance, and returns those whose output differs.
     ///
     /// A limit of time, memory or stack that was exceeded depends on the machine, and such a call is not compared. Where another module exceeds one that
     /// the recorded one did not, that is a difference.
@@ -112,12 +113,38 @@ impl Recording {
         module: &Arc<Module>,
         exactness: Exactness,
     ) -> Replayed {
+        self.replay_calls_of(None, guest, module, exactness)
+    }
+
+    /// Returns the digests of the modules of `spec.modules` that the run called.
+    #[must_use]
+    pub fn step_modules(&self) -> BTreeSet<&str> {
+        self.calls
+            .iter()
+            .filter_map(|call| call.module.as_deref())
+            .collect()
+    }
+
+    /// Like [`replay`](Self::replay), for the calls whose [module](RecordedCall::module) is `digest`.
+    #[must_use]
+    pub fn replay_calls_of(
+        &self,
+        digest: Option<&str>,
+        guest: &GuestRuntime,
+        module: &Arc<Module>,
+        exactness: Exactness,
+    ) -> Replayed {
         let mut replayed = Replayed::default();
         let limits = CallLimits {
             instance_calls: 1,
             ..self.limits
         };
-        for (number, recorded) in self.calls.iter().enumerate() {
+        for (number, recorded) in self
+            .calls
+            .iter()
+            .enumerate()
+            .filter(|(_, call)| call.module.as_deref() == digest)
+        {
             let RecordedCall {
                 handler,
                 input,

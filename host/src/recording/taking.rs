@@ -28,6 +28,7 @@ pub(crate) struct Taking<M> {
 struct MadeCall<M> {
     handler: String,
     module: M,
+    digest: Option<String>,
     input: Arc<HandlerInput>,
     result: Result<HandlerOutput, CallFault>,
     results: Vec<RequestResult>,
@@ -53,17 +54,19 @@ impl<M: Clone + Send + 'static> Taking<M> {
         self.calls.len() >= MAX_CALLS
     }
 
-    /// A call that was made.
+    /// Adds a call. `digest` is set if its module is one of `spec.modules`.
     pub(crate) fn call(
         &mut self,
         handler: &str,
         module: &M,
+        digest: Option<&str>,
         input: &Arc<HandlerInput>,
         result: &Result<HandlerOutput, CallFault>,
     ) {
         self.calls.push(MadeCall {
             handler: handler.to_owned(),
             module: module.clone(),
+            digest: digest.map(str::to_owned),
             input: input.clone(),
             result: result.clone(),
             results: Vec::new(),
@@ -137,6 +140,7 @@ impl<M: Clone + Send + 'static> Taking<M> {
             };
             recording.calls.push(RecordedCall {
                 handler: call.handler,
+                module: call.digest,
                 input,
                 result,
                 results: call.results,
@@ -362,7 +366,7 @@ mod tests {
         results: &[RequestResult],
     ) {
         let output = Ok(handler(input));
-        taking.call("root", &handler, &Arc::new(input.clone()), &output);
+        taking.call("root", &handler, None, &Arc::new(input.clone()), &output);
         taking.results(results);
     }
 

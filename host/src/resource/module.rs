@@ -68,6 +68,26 @@ impl ModuleSpec {
     }
 }
 
+/// One of the modules of a Configurator.
+#[derive(Clone, Copy, Debug)]
+pub struct DeclaredModule<'a> {
+    /// Its key in `spec.modules`. `None`: the main module.
+    pub key: Option<&'a str>,
+    /// Its source.
+    pub spec: &'a ModuleSpec,
+}
+
+impl DeclaredModule<'_> {
+    /// Returns the path of its field, for messages.
+    #[must_use]
+    pub fn path(&self) -> String {
+        self.key.map_or_else(
+            || "spec.module".to_owned(),
+            |key| format!("spec.modules.{key}"),
+        )
+    }
+}
+
 /// A module in a ConfigMap.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq)]
 #[serde(rename_all = "camelCase")]

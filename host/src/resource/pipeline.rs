@@ -19,6 +19,9 @@ pub struct PipelineStepSpec {
     /// The handler of the step. Defaults to the name of the step.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub handler: Option<String>,
+    /// The key of the handler's module in `spec.modules`. Defaults to `spec.module`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub module: Option<String>,
     /// Parameters for this step. They override all other parameters.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(schema_with = "any_object")]

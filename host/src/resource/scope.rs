@@ -13,18 +13,27 @@ impl Configurator {
     #[must_use]
     pub(crate) fn resolved(mut self) -> Self {
         if let Some(own) = self.namespace() {
-            let ModuleSpec {
-                config_map, oci, ..
-            } = &mut self.spec.module;
-            let map = config_map.as_mut().map(|map| &mut map.namespace);
-            let secret = oci.as_mut().and_then(|oci| oci.pull_secret.as_mut());
-            let secret = secret.map(|secret| &mut secret.namespace);
+            let modules = self
+                .spec
+                .modules
+                .values_mut()
+                .chain([&mut self.spec.module]);
+            let of_modules = modules.flat_map(
+                |ModuleSpec {
+                     config_map, oci, ..
+                 }| {
+                    let map = config_map.as_mut().map(|map| &mut map.namespace);
+                    let secret = oci.as_mut().and_then(|oci| oci.pull_secret.as_mut());
+                    map.into_iter()
+                        .chain(secret.map(|secret| &mut secret.namespace))
+                },
+            );
             let sources = self.spec.parameters_from.iter_mut();
             let sources = sources
                 .flat_map(|source| [&mut source.config_map, &mut source.secret])
                 .flatten()
                 .map(|reference| &mut reference.namespace);
-            for namespace in map.into_iter().chain(secret).chain(sources) {
+            for namespace in of_modules.chain(sources) {
                 if namespace.is_empty() {
                     namespace.clone_from(&own);
                 }

@@ -12,6 +12,7 @@ use std::time::Duration;
 use configurator_core::backoff::mix;
 use configurator_core::fault::FaultKind;
 use configurator_core::handler::{CallFault, CallLimits, HandlerInput};
+use configurator_core::module::RunModule;
 use configurator_core::request::SinkName;
 use configurator_guest::digest::Digest;
 use configurator_guest::log::no_log;
@@ -181,7 +182,7 @@ pub(super) fn explore(
         scenario,
         chance: exploration.seed,
         max_calls: exploration.max_calls,
-        module: None,
+        modules: BTreeMap::new(),
         checked: BTreeSet::new(),
         found: BTreeMap::new(),
         entropy: BTreeMap::new(),
@@ -204,7 +205,8 @@ struct Explorer<'a> {
     scenario: &'a Scenario,
     chance: u64,
     max_calls: usize,
-    module: Option<Arc<Module>>,
+    /// Keeps the modules compiled between two plays, by digest.
+    modules: BTreeMap<String, RunModule>,
     /// Calls that were made again already, but for their time, chance and run.
     checked: BTreeSet<Digest>,
     /// By kind, and who does what.
@@ -414,12 +416,9 @@ impl Explorer<'_> {
         let calls = recorder.take_calls();
         self.explored.calls += calls.len();
         let played = played?;
-        if self.module.is_none()
-            && let Some(bytes) = &played.module
-        {
-            self.module = self.guest.load_blocking(bytes.clone(), "the module").ok();
-        }
         for call in &calls {
+            self.modules
+                .insert(call.module.digest().to_owned(), call.module.clone());
             self.judge_call(call, faults);
         }
         let is_cut = left < max_calls && matches!(played.end, Err(Unsettled::Calls(_)));
@@ -455,7 +454,7 @@ impl Explorer<'_> {
                 return;
             }
         }
-        let Some(module) = self.module.clone() else {
+        let Some(module) = call.module.get::<Module>() else {
             return;
         };
         if self.calls_left() < REPEATS || !self.checked.insert(fingerprint(handler, &call.input)) {

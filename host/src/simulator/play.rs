@@ -14,7 +14,6 @@ use configurator_core::partition::NAMESPACES;
 use configurator_core::request::{ObjectRef, api_version};
 use configurator_core::run::LONGEST_WAIT;
 use configurator_core::time::Timestamp;
-use configurator_guest::bytes::ModuleBytes;
 use configurator_guest::runtime::GuestRuntime;
 use configurator_store::Store;
 use k8s_openapi::api::events::v1::Event;
@@ -70,8 +69,6 @@ pub(super) fn play(guest: &GuestRuntime, scenario: &Scenario) -> Result<Outcome,
 
 /// What was played.
 pub(super) struct Played {
-    /// The module, if it could be read.
-    pub(super) module: Option<ModuleBytes>,
     /// Whether it is of a machine.
     pub(super) is_machine: bool,
     /// The requests that came to the sinks.
@@ -127,7 +124,6 @@ pub(super) fn play_and_look(
             found = world.observer.found_loop() => Err(Unsettled::NoProgress(found)),
         };
         Ok::<_, Failed>(Played {
-            module: world.modules.bytes(),
             is_machine: world.is_machine(),
             requests: world.faults.requests(),
             end: match end {
@@ -255,7 +251,8 @@ impl<'a> World<'a> {
                 (file, manifest)
             }
         };
-        let modules = PreparedModules::fetch(scenario, &configurator, &file).await?;
+        let declared = resource::read(configurator.clone())?;
+        let modules = PreparedModules::fetch(scenario, &declared.spec, &file).await?;
         Ok(Self {
             scenario,
             guest,
@@ -272,7 +269,7 @@ impl<'a> World<'a> {
             recorder,
             http: ScriptedHttp::new(&scenario.http),
             extensions: ScriptedExtensions::new(&scenario.extensions),
-            key: resource::read(configurator.clone())?.key(),
+            key: declared.key(),
             configurator,
             modules,
         })

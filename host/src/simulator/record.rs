@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use configurator_core::handler::{CallFault, CallLimits, HandlerInput, HandlerOutput};
+use configurator_core::module::RunModule;
 use configurator_core::request::{ObjectKey, ObjectRef, Operation};
 use configurator_core::run::{Call, Chain, Finish, Pause, Run};
 use serde_json::{Map, Value, json};
@@ -33,6 +34,7 @@ struct Calls {
 /// A call.
 pub(super) struct MadeCall {
     pub(super) handler: String,
+    pub(super) module: RunModule,
     pub(super) input: Arc<HandlerInput>,
     pub(super) limits: CallLimits,
     pub(super) result: Result<HandlerOutput, CallFault>,
@@ -151,6 +153,7 @@ impl RunObserver for Arc<Recorder> {
             let mut made = calls.made.lock().unwrap_or_else(PoisonError::into_inner);
             made.push(MadeCall {
                 handler: call.handler.clone(),
+                module: run.called_module().clone(),
                 input: call.input.clone(),
                 limits: run.configurator().limits,
                 result: result.clone(),
@@ -166,6 +169,9 @@ impl RunObserver for Arc<Recorder> {
         }
         if let Some(step) = run.pipeline_step() {
             view.insert("step".into(), step.name.as_str().into());
+            if let Some(module) = &step.module {
+                view.insert("module".into(), module.as_str().into());
+            }
         }
         view.insert("attempt".into(), context.attempt.into());
         match result {

@@ -7,7 +7,7 @@ use std::time::Duration;
 use super::state::NodeState;
 use super::tree::{Node, NodeKind};
 use crate::document::Document;
-use crate::pipeline::HandlerRef;
+use crate::pipeline::{HandlerName, HandlerRef};
 
 /// A checked declaration: the phases that it names exist.
 ///
@@ -170,7 +170,7 @@ impl Machine {
 
     /// Every handler that is named, with where it is, for a message: of trees, checks, upkeep and remedies.
     #[must_use]
-    pub fn handlers(&self) -> Vec<(String, &str)> {
+    pub fn handlers(&self) -> Vec<(String, HandlerName<'_>)> {
         let mut handlers = Vec::new();
         for phase in &self.phases {
             if let Some(upkeep) = &phase.upkeep {
@@ -186,7 +186,7 @@ impl Machine {
                 PhaseKind::Stable(checks) => {
                     let place = format!("an event of phase {:?}", phase.name);
                     handlers.extend(checks.iter().filter_map(|check| match &check.when {
-                        When::Handler(handler) => Some((place.clone(), handler.as_str())),
+                        When::Handler(handler) => Some((place.clone(), HandlerName::main(handler))),
                         When::Expression(_) => None,
                     }));
                 }
@@ -195,7 +195,10 @@ impl Machine {
         }
         for (code, rule) in &self.error_codes {
             if let Remedy::Handler { handler, .. } = &rule.remedy {
-                handlers.push((format!("the remedy for {code:?}"), handler));
+                handlers.push((
+                    format!("the remedy for {code:?}"),
+                    HandlerName::main(handler),
+                ));
             }
         }
         handlers
@@ -222,7 +225,7 @@ impl Machine {
     }
 }
 
-fn leaves<'m>(node: &'m Node, path: &str, handlers: &mut Vec<(String, &'m str)>) {
+fn leaves<'m>(node: &'m Node, path: &str, handlers: &mut Vec<(String, HandlerName<'m>)>) {
     if let NodeKind::Leaf { handler, .. } = &node.kind {
         handlers.extend(
             handler

@@ -60,7 +60,9 @@ impl Run {
         };
         self.adapt_to_step(&mut input);
         let step = self.pipeline_step().map(|step| step.handler.as_str());
-        let handler = step.or(phase.handler.names().next()).unwrap_or_default();
+        let handler = step
+            .or(phase.handler.names().next().map(|handler| handler.name))
+            .unwrap_or_default();
         Step::Call(Box::new(Call {
             handler: handler.to_owned(),
             input: Arc::new(input),

@@ -7,6 +7,7 @@ use super::input::overlaid;
 use super::{Chain, Run, Step};
 use crate::fault::Fault;
 use crate::handler::{Cause, HandlerInput, HandlerOutput, HandlerState, Outcome};
+use crate::module::RunModule;
 use crate::output::{self, invalid, unsupported};
 use crate::pipeline::draft::Draft;
 use crate::pipeline::{HandlerRef, MAX_READ_ROUNDS, MIN_REQUEUE, PipelineStep};
@@ -33,6 +34,20 @@ impl Run {
     #[must_use]
     pub fn pipeline_step(&self) -> Option<&PipelineStep> {
         self.steps().get(self.pipeline.as_ref()?.step)
+    }
+
+    /// Returns the module of the current step, if the step names one in `spec.modules`.
+    #[must_use]
+    pub fn step_module(&self) -> Option<&RunModule> {
+        self.configurator
+            .modules
+            .get(self.pipeline_step()?.module.as_ref()?)
+    }
+
+    /// Returns the module for the current call.
+    #[must_use]
+    pub fn called_module(&self) -> &RunModule {
+        self.step_module().unwrap_or(&self.module)
     }
 
     /// Returns the time at which a pipeline wants the objects to run again. Always `None` in a machine, which schedules its leaves itself.

@@ -30,7 +30,7 @@ pub(super) async fn check_account(
         },
     )?;
     let mut rights = Rights::default();
-    rights.module(&spec.module);
+    rights.modules(spec);
     rights.parameters(&spec.parameters_from);
     check_rights(shared, configurator, &rights).await
 }

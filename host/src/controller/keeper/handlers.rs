@@ -3,28 +3,24 @@
 use configurator_core::ceiling::Ceiling;
 use configurator_core::configurator::Configurator;
 use configurator_core::handler::{Accepts, HandlerDescription};
+use configurator_core::pipeline::HandlerName;
 use configurator_guest::module::Module;
 
 use crate::controller::status::Refusal;
 use crate::declaration;
 
 /// Checks that the module has the handlers that the Configurator names, and that the capabilities which they declare are granted.
+/// `key` is that of the module in `spec.modules`.
 pub(super) fn check_handlers(
     configurator: &Configurator,
     ceiling: Option<&Ceiling>,
+    key: Option<&str>,
     module: &Module,
 ) -> Result<(), Refusal> {
-    let phases = configurator
-        .phases
-        .iter()
-        .chain(&configurator.deletion.phases);
-    let phases = phases.flat_map(|phase| {
-        let names = phase.handler.names();
-        names.map(|name| (format!("phase {:?}", phase.name), name))
-    });
-    let machine = configurator.machine.as_ref();
-    let nodes = machine.into_iter().flat_map(|mode| mode.machine.handlers());
-    for (place, handler) in phases.chain(nodes) {
+    let own = configurator
+        .handlers()
+        .filter(|(_, handler)| handler.module == key);
+    for (place, HandlerName { name: handler, .. }) in own {
         let Some(found) = module.description().handler(handler) else {
             let message = format!(
                 "{place} names the handler {handler:?}, which the module lacks; it has: {}",

@@ -6,9 +6,7 @@ use configurator_core::authorization::held_by;
 use configurator_core::ceiling::Ceiling;
 use configurator_core::configurator::{Configurator, StatePlace};
 use configurator_core::request::api_version;
-use configurator_guest::digest::Digest;
 use configurator_guest::module::Module;
-use configurator_guest::owner::owner_of;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::api::ApiResource;
 use kube::core::{GroupVersionKind, Selector};
@@ -16,9 +14,8 @@ use kube::{Client, discovery};
 
 use super::account::check_watching;
 use super::check::Checked;
-use super::handlers::check_handlers;
+use super::modules::{LoadedModules, ModuleLoader};
 use super::quotas::check_objects;
-use crate::controller::call_mode::CallMode;
 use crate::controller::canary;
 use crate::controller::earlier::Earlier;
 use crate::controller::namespaces::SelectedNamespaces;
@@ -28,7 +25,6 @@ use crate::controller::state_schema;
 use crate::controller::status::Refusal;
 use crate::declaration::{self, format_bytes};
 use crate::host::Shared;
-use crate::module_source::{Fetched, PolicyOwner, SourceError};
 use crate::objects;
 use crate::observer::Notice;
 use crate::recording::Recorder;
@@ -60,45 +56,38 @@ pub(super) async fn load(
     before: Option<String>,
 ) -> Result<Loaded, Refusal> {
     let Checked {
-        configurator,
+        mut configurator,
         policy,
         client,
         parameters,
     } = checked;
     let key = resource.key();
     let selector = declaration::namespace_selector(resource);
-    let source = resource.spec.module.place();
     shared.observer.noticed(
         &key,
         &Notice::Loading {
-            module: source.clone(),
+            module: resource.spec.module.place(),
         },
     );
-    let Fetched { bytes, copied } = shared
-        .modules
-        .fetch(&resource.spec.module, &policy.modules)
-        .await
-        .map_err(|error| not_fetched(&error))?;
-    // Nothing of a module runs before it is the one that is pinned, not even what describes it.
-    check_digest(resource, bytes.digest())?;
     let recorder = recorder(shared, &configurator);
-    if let Some(recorder) = &recorder {
-        recorder.keep_module(bytes.clone()).await;
-    } else if configurator.record == Some(true) {
+    if recorder.is_none() && configurator.record == Some(true) {
         tracing::warn!(
             configurator = %key,
             "its runs are not recorded: this host has no folder for recordings"
         );
     }
-    let loaded = match &shared.call_mode {
-        CallMode::Parallel => {
-            let owner = owner_of(&configurator.limits);
-            shared.guest.load_for(owner, bytes, &source).await
-        }
-        CallMode::Inline | CallMode::Charged(_) => shared.guest.load_blocking(bytes, &source),
+    let loader = ModuleLoader {
+        shared,
+        policy: &policy,
+        configurator: &configurator,
+        recorder: recorder.as_ref(),
     };
-    let module = loaded.map_err(|error| Refusal::new("ModuleInvalid", error.to_string()))?;
-    check_handlers(&configurator, Some(&policy.ceiling), &module)?;
+    let LoadedModules {
+        main: module,
+        further,
+        copied,
+    } = loader.load_all(&resource.spec, None).await?;
+    configurator.modules = further;
     let before = before.filter(|digest| *digest != module.digest().to_string());
     let stable = match (canary::policy(resource), before) {
         (Some(_), Some(before)) => {
@@ -199,17 +188,6 @@ async fn related(
         });
     }
     Ok(related)
-}
-
-/// What a policy of the namespace does not allow also ends an earlier generation.
-fn not_fetched(error: &SourceError) -> Refusal {
-    let message = error.to_string();
-    match error {
-        SourceError::Policy(error) if *error.owner() != PolicyOwner::Host => {
-            Refusal::denied("PolicyDenied", message)
-        }
-        _ => Refusal::for_now("ModuleNotFound", message),
-    }
 }
 
 /// Evaluates `spec.watch.namespaceSelector`.
@@ -331,26 +309,4 @@ pub(crate) fn check_memory(configurator: &Configurator, memory: u64) -> Result<(
         format_bytes(memory)
     );
     Err(Refusal::new("MemoryLimitTooHigh", message))
-}
-
-/// Checks that the module is the pinned one and has the handlers that the Configurator names.
-pub(crate) fn check_module(
-    resource: &resource::Configurator,
-    configurator: &Configurator,
-    module: &Module,
-) -> Result<(), Refusal> {
-    check_digest(resource, module.digest())?;
-    check_handlers(configurator, None, module)
-}
-
-/// Checks that the module is the pinned one, if the Configurator pins one.
-fn check_digest(resource: &resource::Configurator, digest: &Digest) -> Result<(), Refusal> {
-    let digest = digest.to_string();
-    if let Some(wanted) = &resource.spec.module.digest
-        && *wanted != digest
-    {
-        let message = format!("spec.module.digest is {wanted}, but the module has {digest}");
-        return Err(Refusal::for_now("DigestMismatch", message));
-    }
-    Ok(())
 }

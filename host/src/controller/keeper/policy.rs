@@ -29,11 +29,13 @@ pub(super) fn check_policy(
     configurator.limits.weight = policy.weight;
     let limits = policy.limits.check(configurator);
     limits.map_err(|error| denied(error.to_string()))?;
-    for (_, plural, object) in resource.spec.module.references() {
-        policy
-            .ceiling
-            .check(|rules| rules.check_reference(plural, &object))
-            .map_err(|fault| denied(format!("spec.module: {}", fault.message)))?;
+    for module in resource.spec.all_modules() {
+        for (_, plural, object) in module.spec.references() {
+            policy
+                .ceiling
+                .check(|rules| rules.check_reference(plural, &object))
+                .map_err(|fault| denied(format!("{}: {}", module.path(), fault.message)))?;
+        }
     }
     Ok(())
 }

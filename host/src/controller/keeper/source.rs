@@ -5,7 +5,21 @@ use kube::ResourceExt as _;
 
 use super::Keeper;
 use crate::events::{HostEvent, Subject};
-use crate::module_source::SourceError;
+use crate::module_source::{ModulePolicies, ModuleSource, SourceError};
+use crate::resource::ConfiguratorSpec;
+
+/// Returns a text that changes when any module of a Configurator does. `None`: no source has versions.
+pub(super) async fn version(
+    source: &dyn ModuleSource,
+    spec: &ConfiguratorSpec,
+    policies: &ModulePolicies,
+) -> Result<Option<String>, SourceError> {
+    let mut versions = Vec::new();
+    for module in spec.all_modules() {
+        versions.extend(source.version(module.spec, policies).await?);
+    }
+    Ok((!versions.is_empty()).then(|| versions.join("\n")))
+}
 
 impl Keeper {
     /// Has the source asked whether it has another module than it had when one was last fetched.
@@ -17,11 +31,7 @@ impl Keeper {
         }
         let modules = self.shared.modules.clone();
         let policy = self.policy.clone();
-        let asked = async move {
-            modules
-                .version(&resource.spec.module, &policy.modules)
-                .await
-        };
+        let asked = async move { version(&*modules, &resource.spec, &policy.modules).await };
         self.asking = Some(asked.boxed());
     }
 
@@ -41,8 +51,13 @@ impl Keeper {
     }
 
     pub(super) fn ask_again(&mut self) {
-        let module = &self.desired.borrow().spec.module;
-        let interval = self.shared.modules.interval(module);
+        let resource = self.desired.borrow().clone();
+        // A file beside an artifact must not make the host poll the registry every second.
+        let intervals = resource
+            .spec
+            .all_modules()
+            .map(|module| self.shared.modules.interval(module.spec));
+        let interval = intervals.max().unwrap_or_default();
         self.ask_source = Some(self.shared.clock.now().after(interval));
     }
 

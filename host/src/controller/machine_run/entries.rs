@@ -9,8 +9,9 @@ use configurator_core::machine::phase::{PhaseKind, When};
 use configurator_core::machine::state::{NodeError, State};
 use configurator_core::machine::tree::{Node, NodeKind};
 use configurator_core::module::RunModule;
-use configurator_core::pipeline::HandlerRef;
+use configurator_core::pipeline::{HandlerName, HandlerRef};
 use configurator_core::run::{Member, Pause, Run, RunEnd, RunOutcome, RunStart, Step};
+use configurator_guest::module::Module;
 use futures::FutureExt as _;
 use futures::future::abortable;
 
@@ -78,14 +79,7 @@ impl MachineRun {
 
     pub(super) fn enter(&mut self, mut entry: Entry, module: RunModule) -> Result<(), TurnEnd> {
         let start = self.leaf_start(module)?;
-        let module = self.context.rollout.chosen(&start.module);
-        let is_missing = |name: &&str| module.description().handler(name).is_none();
-        if let Some(name) = entry.handler.names().find(is_missing) {
-            // Its tree was declared for another module.
-            let message = format!(
-                "the module does not have the handler {name:?} any more; it has: {}",
-                module.handler_names()
-            );
+        if let Some(message) = missing_handler(&start, &entry.handler) {
             self.not_entered(&entry, message, true);
             return Ok(());
         }
@@ -358,4 +352,24 @@ impl MachineRun {
         standing.from_before = results.flatten().cloned().collect();
         standing.results.clear();
     }
+}
+
+/// Describes the first handler that the modules lack. A stored tree may have been declared for other modules.
+pub(crate) fn missing_handler(start: &RunStart, handlers: &HandlerRef) -> Option<String> {
+    handlers.names().find_map(|HandlerName { module, name }| {
+        let module = match module {
+            None => &start.module,
+            Some(key) => match start.configurator.modules.get(key) {
+                Some(module) => module,
+                None => return Some(format!("spec.modules does not have {key:?} any more")),
+            },
+        };
+        let module = module.get::<Module>()?;
+        module.description().handler(name).is_none().then(|| {
+            format!(
+                "the module does not have the handler {name:?} any more; it has: {}",
+                module.handler_names()
+            )
+        })
+    })
 }

@@ -50,7 +50,7 @@ fn check(change: impl FnOnce(&mut Value), expected: Expect) {
             let handlers: Vec<String> = machine
                 .handlers()
                 .into_iter()
-                .map(|(place, handler)| format!("{place}: {handler}"))
+                .map(|(place, handler)| format!("{place}: {}", handler.name))
                 .collect();
             handlers.join("\n")
         }

@@ -125,7 +125,7 @@ fn a_serial_composite_succeeds() {
 fn a_serial_composite_fails_when_one_of_its_components_does() {
     let machine = resource(Some(prechecks()), Some(migrations()));
     let play = reconcile(machine, |entry| {
-        match entry.handler.names().next().unwrap() {
+        match entry.handler.names().next().unwrap().name {
             // An error that is none of the network is fatal there.
             "存储迁移" => failed("failed to migrate storage", true),
             _ => said(Outcome::Done),
@@ -150,11 +150,11 @@ fn a_handler_is_told_of_its_last_state() {
     let migrate = serial(MIGRATE, children.into_iter().map(leaf).collect());
     let mut entered = Vec::new();
     let play = reconcile(resource(Some(prechecks()), Some(migrate)), |entry| {
-        if children.contains(&entry.handler.names().next().unwrap()) {
-            entered.extend(entry.handler.names().map(str::to_owned));
+        if children.contains(&entry.handler.names().next().unwrap().name) {
+            entered.extend(entry.handler.names().map(|handler| handler.name.to_owned()));
         }
         let last = entry.last.clone().unwrap_or_default();
-        match entry.handler.names().next().unwrap() {
+        match entry.handler.names().next().unwrap().name {
             "容器迁移" => {
                 assert!(!last.done);
                 said(Outcome::Done)

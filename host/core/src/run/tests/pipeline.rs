@@ -12,6 +12,7 @@ use crate::pipeline::{MAX_READ_ROUNDS, PipelineStep};
 /// A pipeline of the steps `a`, `b` and `c`.
 fn pipeline() -> HandlerRef {
     let step = |name: &str| PipelineStep {
+        module: None,
         name: name.into(),
         handler: name.into(),
         parameters: Some(document(&format!(r#"{{"step":"{name}"}}"#))),

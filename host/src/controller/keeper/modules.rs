@@ -1,0 +1,150 @@
+//! Fetches, compiles and checks the modules of a Configurator.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use configurator_core::configurator::Configurator;
+use configurator_core::module::RunModule;
+use configurator_guest::bytes::ModuleBytes;
+use configurator_guest::digest::Digest;
+use configurator_guest::module::Module;
+use configurator_guest::owner::owner_of;
+
+use super::handlers::check_handlers;
+use crate::controller::call_mode::CallMode;
+use crate::controller::policies::NamespacePolicy;
+use crate::controller::status::Refusal;
+use crate::host::Shared;
+use crate::module_source::{Fetched, PolicyOwner, SourceError};
+use crate::recording::Recorder;
+use crate::resource::{ConfiguratorSpec, DeclaredModule};
+
+/// Loads modules in the name of one Configurator.
+pub(super) struct ModuleLoader<'a> {
+    pub(super) shared: &'a Shared,
+    pub(super) policy: &'a NamespacePolicy,
+    pub(super) configurator: &'a Configurator,
+    pub(super) recorder: Option<&'a Arc<Recorder>>,
+}
+
+/// The modules of a Configurator.
+pub(super) struct LoadedModules {
+    pub(super) main: Arc<Module>,
+    pub(super) further: BTreeMap<String, RunModule>,
+    /// Why one of them is a copy of an earlier version of its source.
+    pub(super) copied: Option<String>,
+}
+
+impl ModuleLoader<'_> {
+    /// Loads all modules. `main` replaces the source of the main module.
+    pub(super) async fn load_all(
+        &self,
+        spec: &ConfiguratorSpec,
+        main: Option<ModuleBytes>,
+    ) -> Result<LoadedModules, Refusal> {
+        let Fetched { bytes, mut copied } = match main {
+            Some(bytes) => bytes.into(),
+            None => self.fetch(spec.main_module()).await?,
+        };
+        let main = self.compile(spec.main_module(), bytes).await?;
+        let mut further = BTreeMap::new();
+        for (key, spec) in &spec.modules {
+            let declared = DeclaredModule {
+                key: Some(key),
+                spec,
+            };
+            let located = |refusal: Refusal| Refusal {
+                message: format!("the module {key:?}: {}", refusal.message),
+                ..refusal
+            };
+            let fetched = self.fetch(declared).await.map_err(located)?;
+            copied = copied.or(fetched.copied);
+            let module = self
+                .compile(declared, fetched.bytes)
+                .await
+                .map_err(located)?;
+            further.insert(
+                key.clone(),
+                RunModule::new(&module.digest().to_string(), module),
+            );
+        }
+        Ok(LoadedModules {
+            main,
+            further,
+            copied,
+        })
+    }
+
+    async fn fetch(&self, declared: DeclaredModule<'_>) -> Result<Fetched, Refusal> {
+        let fetched = self
+            .shared
+            .modules
+            .fetch(declared.spec, &self.policy.modules)
+            .await;
+        let fetched = fetched.map_err(|error| not_fetched(&error))?;
+        // Compiling a module also calls it, so the digest is checked first.
+        check_digest(declared, fetched.bytes.digest())?;
+        Ok(fetched)
+    }
+
+    async fn compile(
+        &self,
+        declared: DeclaredModule<'_>,
+        bytes: ModuleBytes,
+    ) -> Result<Arc<Module>, Refusal> {
+        if let Some(recorder) = self.recorder {
+            recorder.keep_module(bytes.clone()).await;
+        }
+        let (guest, source) = (&self.shared.guest, declared.spec.place());
+        let loaded = match &self.shared.call_mode {
+            CallMode::Parallel => {
+                guest
+                    .load_for(owner_of(&self.configurator.limits), bytes, &source)
+                    .await
+            }
+            CallMode::Inline | CallMode::Charged(_) => guest.load_blocking(bytes, &source),
+        };
+        let module = loaded.map_err(|error| Refusal::new("ModuleInvalid", error.to_string()))?;
+        check_handlers(
+            self.configurator,
+            Some(&self.policy.ceiling),
+            declared.key,
+            &module,
+        )?;
+        Ok(module)
+    }
+}
+
+/// Checks that the module is the pinned one and has the handlers that the Configurator names.
+pub(crate) fn check_module(
+    declared: DeclaredModule<'_>,
+    configurator: &Configurator,
+    module: &Module,
+) -> Result<(), Refusal> {
+    check_digest(declared, module.digest())?;
+    check_handlers(configurator, None, declared.key, module)
+}
+
+fn check_digest(declared: DeclaredModule<'_>, digest: &Digest) -> Result<(), Refusal> {
+    match &declared.spec.digest {
+        Some(wanted) if *wanted != digest.to_string() => {
+            let message = format!(
+                "{}.digest is {wanted}, but the module has {digest}",
+                declared.path()
+            );
+            Err(Refusal::for_now("DigestMismatch", message))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// A denial by a policy of the namespace also ends an earlier generation.
+fn not_fetched(error: &SourceError) -> Refusal {
+    let message = error.to_string();
+    match error {
+        SourceError::Policy(error) if *error.owner() != PolicyOwner::Host => {
+            Refusal::denied("PolicyDenied", message)
+        }
+        _ => Refusal::for_now("ModuleNotFound", message),
+    }
+}
