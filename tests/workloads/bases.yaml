@@ -5,6 +5,8 @@ Pod: &pod
     containers: &containers [{name: main, image: v1}]
 ReplicaSet: &workload
   spec: {replicas: 3, selector: &selector {matchLabels: {app: web}}, template: *pod}
+ReplicationController:
+  spec: {replicas: 3, template: *pod}
 Deployment: *workload
 StatefulSet: *workload
 # Cases share the real cluster. A Node of a case takes only the Pods of that case's DaemonSet.

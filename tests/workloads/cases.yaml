@@ -7,6 +7,13 @@ ReplicaSet scales up and down:
   - {do: patch ReplicaSet, spec: {replicas: 1}}
   - {do: patch ReplicaSet, spec: {replicas: 0}}
 
+ReplicationController adopts, scales and orphans:
+  - {do: create Pod}
+  - {do: create ReplicationController, spec: {selector: {app: other}}, refused: does not match template}
+  - {do: create ReplicationController}
+  - {do: patch ReplicationController, spec: {replicas: 4}}
+  - {do: orphan ReplicationController}
+
 ReplicaSet replaces a deleted Pod:
   - {do: create ReplicaSet}
   - {do: delete Pod *, order: ["* deleted"]}

@@ -7,7 +7,7 @@ pub const TEMPLATE_IMAGE: &str = "/spec/template/spec/containers/0/image";
 const REVISION: &str = "/metadata/annotations/deployment.kubernetes.io~1revision";
 
 /// The kinds, with the fields that their lines show besides the conditions and the numbers of the status.
-pub const KINDS: [(&str, &str, &[&str]); 16] = [
+pub const KINDS: [(&str, &str, &[&str]); 17] = [
     (
         "v1",
         "Pod",
@@ -18,6 +18,7 @@ pub const KINDS: [(&str, &str, &[&str]); 16] = [
         ],
     ),
     ("v1", "Node", &[]),
+    ("v1", "ReplicationController", &[]),
     ("v1", "Service", &[]),
     ("v1", "Endpoints", &[]),
     ("v1", "ResourceQuota", &["/status/hard", "/status/used"]),

@@ -56,6 +56,7 @@ pub fn builtin_validate(
         ("apps", "Deployment" | "ReplicaSet" | "StatefulSet" | "DaemonSet") => {
             report.workload(kind, spec, old_spec)
         }
+        ("", "ReplicationController") => report.replication_controller(spec),
         ("batch", "Job") => report.job(spec, old_spec, "spec"),
         ("batch", "CronJob") => report.cron_job(spec),
         ("rbac.authorization.k8s.io", _) => report.rbac(kind, object, old),

@@ -95,6 +95,15 @@ impl Report {
         }
     }
 
+    /// Its selector is a plain map, and may change.
+    pub(super) fn replication_controller(&mut self, spec: &Value) {
+        let mut spec = spec.clone();
+        if let Some(selector) = spec.get_mut("selector") {
+            *selector = serde_json::json!({"matchLabels": selector});
+        }
+        self.workload("ReplicationController", &spec, None);
+    }
+
     fn matching_selector(&mut self, kind: &str, spec: &Value) {
         let Some(selector) = spec.get("selector") else {
             if kind != "DaemonSet" {
