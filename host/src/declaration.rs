@@ -15,6 +15,7 @@ use std::time::Duration;
 
 use configurator_core::backoff::RetryPolicy;
 use configurator_core::configurator::{Configurator, Deletion, DeletionBy, Ending, SetOptions};
+use configurator_core::desired::history::UndoOptions;
 use configurator_core::document::Document;
 use configurator_core::handler::CallLimits;
 use configurator_core::partition::Partition;
@@ -310,6 +311,10 @@ fn set_options(spec: &SetsSpec, ending: Option<Ending>) -> Result<SetOptions, De
         idle_after: interval("spec.sets.idleAfter", spec.idle_after)?,
         adopted_managers: spec.adopted_managers.clone().into(),
         rerun_on_member_change: spec.rerun_on_member_change,
+        undo: spec.undo.as_ref().map(|undo| UndoOptions {
+            keep: undo.keep as usize,
+            max_bytes: undo.max_bytes as usize,
+        }),
         ending,
         max_prune_percent: percent
             .ok_or_else(|| wrong("spec.sets.maxPrunePercent", "must be at most 100"))?,

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use crate::backoff::RetryPolicy;
 use crate::capability::Capabilities;
+use crate::desired::history::UndoOptions;
 use crate::document::Document;
 use crate::glob;
 use crate::handler::{CallLimits, WatchEvent};
@@ -139,6 +140,8 @@ pub struct SetOptions {
     pub adopted_managers: Arc<[String]>,
     /// Starts a new run on every change of a member. The new run replaces a run that waits for members.
     pub rerun_on_member_change: bool,
+    /// The limits of the history of each set. `None`: the host keeps no history.
+    pub undo: Option<UndoOptions>,
     /// `Some`: the Configurator is being deleted, and its sets end although their owners stay.
     pub ending: Option<Ending>,
 }
@@ -213,6 +216,12 @@ impl Configurator {
         self.sets
             .as_ref()
             .is_some_and(|sets| sets.rerun_on_member_change)
+    }
+
+    /// Returns [`SetOptions::undo`], or `None` without sets.
+    #[must_use]
+    pub fn undo(&self) -> Option<UndoOptions> {
+        self.sets.as_ref()?.undo
     }
 
     /// How the sets end, because the Configurator is being deleted. `None`: they do not.

@@ -2,6 +2,7 @@
 
 pub mod check;
 pub mod difference;
+pub mod history;
 pub mod managed_fields;
 pub mod marks;
 pub mod store_mark;

@@ -210,6 +210,7 @@ pub(crate) fn answered(request: &Request) -> RequestResult {
 
 pub(crate) fn set_options() -> SetOptions {
     SetOptions {
+        undo: None,
         poll_interval: Duration::from_mins(1),
         max_watches: 500,
         ending: None,

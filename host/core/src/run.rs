@@ -42,6 +42,7 @@ mod leaf;
 mod outcome;
 mod pipeline;
 mod unready;
+mod writes;
 
 /// One object of a run.
 #[derive(Debug, Clone, PartialEq)]
@@ -171,6 +172,7 @@ pub struct Run {
     /// `Some` from the first call of a pipeline until it has produced its plan.
     pipeline: Option<Box<PipelineRun>>,
     requeue_at: Option<Timestamp>,
+    writes: BTreeSet<String>,
 }
 
 /// How far a run has come with the object's set.
@@ -239,6 +241,7 @@ impl Run {
             set: SetProgress::default(),
             pipeline: None,
             requeue_at: None,
+            writes: BTreeSet::new(),
         }
     }
 
@@ -479,7 +482,10 @@ impl Run {
         match refused {
             Some(results) => self.on_results(results, now),
             None if is_empty => self.on_results(Vec::new(), now),
-            None => Step::Execute(plan),
+            None => {
+                self.note_writes(&plan);
+                Step::Execute(plan)
+            }
         }
     }
 

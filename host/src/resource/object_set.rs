@@ -51,6 +51,9 @@ pub struct ObjectSetSpec {
     /// Those of these requests that have succeeded.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub sent: Vec<SentRequest>,
+    /// True if the secret store has earlier revisions of the set.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub has_history: bool,
     /// The number of times that the inventory was written.
     pub sequence: u64,
     /// Proves that a host wrote the inventory.
@@ -213,6 +216,9 @@ pub struct ObjectSetStatus {
     /// The generation of the owner that the set was made for.
     #[serde(default)]
     pub observed_generation: i64,
+    /// The latest revision of the set. Only set with `spec.sets.undo`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub revision: Option<u64>,
     /// The number of members.
     #[serde(default)]
     pub objects: u32,
@@ -225,7 +231,7 @@ pub struct ObjectSetStatus {
     /// Entries that are not ready, and members that are to be deleted: at most 100, the failed ones first.
     #[serde(default)]
     pub members: Vec<MemberStatus>,
-    /// `Ready`, with the reason and a message.
+    /// `Ready`, and `Held` while an undo is in effect.
     #[serde(default)]
     pub conditions: Vec<SetCondition>,
 }
@@ -252,7 +258,7 @@ pub struct MemberStatus {
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq)]
 #[serde(rename_all = "camelCase")]
 pub struct SetCondition {
-    /// `Ready`.
+    /// `Ready` or `Held`.
     #[serde(rename = "type")]
     pub type_: String,
     /// `True` or `False`.

@@ -43,6 +43,31 @@ pub struct SetsSpec {
     /// of the owner from its members. By default, progress of a member calls no handler. Requires `spec.chain`.
     #[serde(default)]
     pub rerun_on_member_change: bool,
+    /// Keeps earlier revisions of each set in the secret store, so that `configurator undo` can restore them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub undo: Option<UndoSpec>,
+}
+
+/// Limits of the history of each set.
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq)]
+#[serde(rename_all = "camelCase")]
+pub struct UndoSpec {
+    /// The most earlier revisions.
+    #[serde(default = "default_keep")]
+    #[schemars(range(min = 1, max = 100))]
+    pub keep: u32,
+    /// The most bytes of all revisions of one set. A revision of more than half this size cannot be restored.
+    #[serde(default = "default_max_bytes")]
+    #[schemars(range(min = 1024, max = 524_288))]
+    pub max_bytes: u32,
+}
+
+fn default_keep() -> u32 {
+    5
+}
+
+fn default_max_bytes() -> u32 {
+    256 << 10
 }
 
 fn default_max_prune() -> u32 {
@@ -94,6 +119,7 @@ impl Default for SetsSpec {
             idle_after: default_idle_after(),
             adopted_managers: default_adopted_managers(),
             rerun_on_member_change: false,
+            undo: None,
         }
     }
 }

@@ -32,6 +32,11 @@ impl SetRun<'_> {
             Some(known) => Ok(known),
             None => self.load(&owner).await,
         };
+        let has_history = loaded
+            .as_ref()
+            .map_or(self.run.configurator().undo().is_some(), |set| {
+                set.stored.has_history
+            });
         let left = match loaded {
             Ok(set) if !set.stored.exists() => {
                 self.sets.forget(&member.uid);
@@ -51,6 +56,9 @@ impl SetRun<'_> {
             }
             Err(fault) => return Err(fault),
         };
+        if has_history {
+            self.delete_history(&member.uid).await?;
+        }
         self.write_ready().await;
         let fences = Permit::fences_of(self.permit);
         self.sets.inventories.discard(&owner, fences).await?;

@@ -82,6 +82,9 @@ impl SetRun<'_> {
             ));
         }
         if let Rest::Complete = rest {
+            if set.stored.has_history {
+                self.delete_history(&member.uid).await?;
+            }
             self.write_ready().await;
             let fences = Permit::fences_of(self.permit);
             self.sets

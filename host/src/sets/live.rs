@@ -23,6 +23,7 @@ use super::idle::Completed;
 use super::inventory::Stored;
 use super::kinds::ServedKind;
 use super::seen::{ReadFor, Seen, content_hash, is_known};
+use super::status::Revisions;
 use crate::objects::text;
 use crate::readiness::ReadyWhen;
 
@@ -47,6 +48,8 @@ pub(crate) struct LiveSet {
     pub(super) completed: Option<Completed>,
     /// When a member was seen last.
     pub(super) touched: Timestamp,
+    /// `None`: it has no history.
+    pub(super) revisions: Option<Revisions>,
 }
 
 /// The entries that a handler returned.
@@ -176,6 +179,7 @@ impl LiveSet {
             drifted: BTreeSet::new(),
             completed: None,
             touched: Timestamp::default(),
+            revisions: None,
         }
     }
 

@@ -25,6 +25,7 @@ mod seen;
 mod status;
 mod stores;
 mod turn;
+mod undo;
 mod watches;
 
 use configurator_core::desired::DesiredEntry;

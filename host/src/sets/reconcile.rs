@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use configurator_core::configurator::SetOptions;
 use configurator_core::desired::check::{Owner, SetRules};
+use configurator_core::desired::history::History;
 use configurator_core::desired::{DesiredSet, marks};
 use configurator_core::digest::digest_of;
 use configurator_core::document::Document;
@@ -122,7 +123,8 @@ impl<'a> SetRun<'a> {
         }
         let owner = self.owner_of(member);
         check_size(&request.set, options.max_entries)?;
-        let digests = Digests::of(self.sets.key.get().await?, request);
+        let key = self.sets.key.get().await?;
+        let digests = Digests::of(key, request);
         let termination = policy_text(request.set.termination_policy.as_ref());
         let policy = policy_of(&termination, &object);
         let hold = Hold::of(&object);
@@ -133,6 +135,7 @@ impl<'a> SetRun<'a> {
             generation: generation_of(member),
         };
         if hold.is_none()
+            && marks::annotation(&object, marks::UNDO).is_none()
             && !request.is_partial
             && !request.needs_results
             && self.sets.is_complete(&member.uid, &completed)
@@ -143,6 +146,14 @@ impl<'a> SetRun<'a> {
         let mut set = match live {
             Some(live) => live,
             None => self.load(&owner).await?,
+        };
+        let mut history = self.advance_history(&mut set, &object, request).await?;
+        let restored = history
+            .as_ref()
+            .and_then(|history| history.restored(request));
+        let (request, digests) = match &restored {
+            Some(restored) => (restored, Digests::of(key, restored)),
+            None => (request, digests),
         };
         if set.wanted.as_ref().map(|wanted| &wanted.digest) != Some(&digests.all) {
             let wanted = self.wanted(&owner, request, digests).await?;
@@ -182,13 +193,16 @@ impl<'a> SetRun<'a> {
         if let (Rest::Complete, false) = (&rest, request.is_partial) {
             self.keep_pre_terminate(&mut set, &request.set.pre_terminate)
                 .await?;
+            if let Some(history) = &mut history {
+                self.update_history(history, History::mark_ready).await?;
+            }
         }
         let results = match (&rest, request.needs_results) {
             (Rest::Complete, true) => self.results(&set).await?,
             _ => Vec::new(),
         };
         // Members without an entry may be left, which a later run must prune.
-        if let (Rest::Complete, None, false) = (&rest, hold, keeps_members) {
+        if let (Rest::Complete, None, false, None) = (&rest, hold, keeps_members, &restored) {
             set.completed = Some(completed);
         }
         Ok(match self.put(set, &inbox, rest) {

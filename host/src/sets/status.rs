@@ -22,6 +22,14 @@ pub(crate) const MAX_LISTED: usize = 100;
 /// The most characters of a reason.
 const MAX_REASON: usize = 1024;
 
+/// The revisions that a status shows.
+#[derive(Clone, Copy)]
+pub(super) struct Revisions {
+    pub(super) latest: u64,
+    /// The revision that an undo has restored.
+    pub(super) held: Option<u64>,
+}
+
 /// Returns the status of the set of an owner that lives. `change` names the change that the set makes.
 pub(super) fn of_plan(
     plan: &Plan,
@@ -191,6 +199,7 @@ pub(super) fn complete(
     status: &mut ObjectSetStatus,
     owner: &SetOwner,
     generation: i64,
+    revisions: Option<Revisions>,
     before: Option<&ObjectSetStatus>,
     now: Timestamp,
 ) {
@@ -201,18 +210,36 @@ pub(super) fn complete(
         state => state == "Ready",
     };
     let value = if is_ready { "True" } else { "False" };
-    let before = before.and_then(|before| before.conditions.first());
-    let since = before.filter(|before| before.status == value).map_or_else(
-        || now.to_string(),
-        |before| before.last_transition_time.clone(),
-    );
-    status.conditions = vec![SetCondition {
-        type_: "Ready".to_owned(),
-        status: value.to_owned(),
-        reason: status.state.clone(),
-        message: status.waiting_for.clone(),
-        last_transition_time: since,
-    }];
+    let condition = |type_: &str, value: &str, reason: &str, message: String| {
+        let mut before = before.iter().flat_map(|before| &before.conditions);
+        let unchanged = before.find(|before| before.type_ == type_ && before.status == value);
+        SetCondition {
+            type_: type_.to_owned(),
+            status: value.to_owned(),
+            reason: reason.to_owned(),
+            message,
+            last_transition_time: unchanged.map_or_else(
+                || now.to_string(),
+                |before| before.last_transition_time.clone(),
+            ),
+        }
+    };
+    status.conditions = vec![condition(
+        "Ready",
+        value,
+        &status.state,
+        status.waiting_for.clone(),
+    )];
+    status.revision = revisions.map(|revisions| revisions.latest);
+    if let Some(held) = revisions.and_then(|revisions| revisions.held) {
+        let message = format!(
+            "the set stays at revision {held} until the owner, the parameters or a module changes, or you remove the annotation {}",
+            marks::UNDO
+        );
+        status
+            .conditions
+            .push(condition("Held", "True", "Undone", message));
+    }
 }
 
 fn name_of(graph: &Graph, index: usize) -> String {

@@ -342,6 +342,7 @@ impl SetRun<'_> {
             &mut said,
             &stored.owner,
             generation,
+            set.revisions,
             stored.status(),
             self.clock.now(),
         );

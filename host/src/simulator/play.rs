@@ -44,7 +44,7 @@ use crate::resource::{self, definitions};
 use crate::seal::StateKey;
 use crate::sinks::configstore::{ConfigStore as _, EmbeddedConfigStore, is_host_key};
 use crate::sinks::secretstore::{
-    EmbeddedSecretStore, SealingKey, SecretGenerator, SecretStore as _,
+    EmbeddedSecretStore, SealingKey, SecretGenerator, SecretStore as _, is_host_secret,
 };
 use crate::workloads;
 
@@ -619,6 +619,7 @@ impl<'a> World<'a> {
                 .names()
                 .await?
                 .into_iter()
+                .filter(|name| !is_host_secret(name))
                 .map(without_uid)
                 .collect(),
             events,

@@ -36,6 +36,9 @@ pub const CONFIRM_PRUNE: &str = "configurator.dev/confirm-prune";
 /// The annotation of an owner that gives up its set: the host deletes the inventory, and leaves the members alone. Its value is the reason.
 pub const ABANDON: &str = "configurator.dev/abandon-set";
 
+/// The annotation of an owner that restores an earlier revision of its set. Its value is an [`Undo`](super::history::Undo).
+pub const UNDO: &str = "configurator.dev/undo";
+
 /// Labels and annotations that entries may not have.
 pub const RESERVED: [&str; 6] = [PART_OF, CONFIGURATOR, OBJECT_SET, NONCE, DIGEST, PRUNING];
 

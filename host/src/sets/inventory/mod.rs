@@ -73,6 +73,8 @@ pub(crate) struct Stored {
     /// The version of the set.
     pub(crate) version: u64,
     pub(crate) pre_terminate: PreTerminate,
+    /// See [`ObjectSetSpec::has_history`].
+    pub(crate) has_history: bool,
     /// At least one.
     pages: Vec<Page>,
     distribution: Pages,
@@ -162,6 +164,7 @@ impl InventoryStore {
             termination_policy: String::new(),
             version: 0,
             pre_terminate: PreTerminate::default(),
+            has_history: false,
             pages: Vec::new(),
             distribution: Pages::default(),
             status: None,
@@ -185,6 +188,7 @@ impl InventoryStore {
         }
         stored.termination_policy = spec.termination_policy;
         stored.version = spec.version;
+        stored.has_history = spec.has_history;
         let key = self.key.get().await?;
         let pre_terminate = PreTerminate::open(key, &owner.uid, spec.pre_terminate, spec.sent);
         stored.pre_terminate = pre_terminate.ok_or_else(|| head.damaged("cannot be read"))?;
@@ -272,6 +276,7 @@ impl InventoryStore {
                 members,
                 pre_terminate,
                 sent,
+                has_history: is_first && stored.has_history,
                 sequence: 0,
                 seal: String::new(),
             };

@@ -36,6 +36,11 @@ const MAX_NAME: usize = 512;
 /// The longest value, in bytes.
 const MAX_VALUE: usize = 1 << 20;
 
+/// Returns whether a secret belongs to the host itself. No request can reach it.
+pub(crate) fn is_host_secret(name: &str) -> bool {
+    configurator_core::partition::within(name).starts_with("configurator.dev/")
+}
+
 /// A secret as it is stored.
 #[derive(Clone, PartialEq)]
 pub struct Secret {

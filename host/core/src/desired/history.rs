@@ -1,0 +1,315 @@
+//! The earlier sets of an owner, which an undo restores.
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::DesiredSet;
+use crate::digest::digest_of;
+use crate::graph::entry::OnExisting;
+
+/// The most requests that a revision names.
+pub const MAX_REQUESTS: usize = 20;
+
+/// The limits of a history.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct UndoOptions {
+    /// The most revisions before the latest one.
+    pub keep: usize,
+    /// The most bytes of all revisions together, as JSON.
+    pub max_bytes: usize,
+}
+
+/// A request to undo, written as `FROM` or `FROM:TO`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Undo {
+    /// The revision to undo. The request is void unless this is the latest one.
+    pub from: u64,
+    /// The revision to restore. `None`: the newest earlier one.
+    pub to: Option<u64>,
+}
+
+impl Undo {
+    /// Parses the value of the annotation. Returns `None` if it is malformed.
+    #[must_use]
+    pub fn parse(text: &str) -> Option<Self> {
+        let (from, to) = match text.split_once(':') {
+            Some((from, to)) => (from, Some(to.parse().ok()?)),
+            None => (text, None),
+        };
+        Some(Self {
+            from: from.parse().ok()?,
+            to,
+        })
+    }
+}
+
+impl fmt::Display for Undo {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}", self.from)?;
+        self.to.map_or(Ok(()), |to| write!(f, ":{to}"))
+    }
+}
+
+/// A set that a handler returned, with its circumstances.
+#[derive(Debug, Clone, Copy)]
+pub struct Returned<'a> {
+    /// `None`: a pipeline stopped early, so the set is incomplete.
+    pub set: Option<&'a DesiredSet>,
+    /// The requests that the run has sent to change something.
+    pub requests: &'a BTreeSet<String>,
+    /// A digest of the owner's content, the parameters and the modules. A hold ends when it changes.
+    pub inputs: &'a str,
+    /// The request of the owner's annotation.
+    pub undo: Option<Undo>,
+}
+
+/// The revisions of one set. They count from 1. A revision that never became ready is dropped when the next one arrives.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct History {
+    earlier: Vec<Revision>,
+    latest: Revision,
+    hold: Option<Hold>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+struct Revision {
+    number: u64,
+    digest: String,
+    /// `None`: it exceeded the limit.
+    set: Option<DesiredSet>,
+    was_ready: bool,
+    /// The requests since the revision before it in the history.
+    requests: BTreeSet<String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+struct Hold {
+    revision: u64,
+    inputs: String,
+}
+
+impl History {
+    /// Returns the number of the latest revision, or 0 if there is none.
+    #[must_use]
+    pub const fn latest(&self) -> u64 {
+        self.latest.number
+    }
+
+    /// Returns the numbers of the revisions that can be restored, oldest first.
+    #[must_use]
+    pub fn restorable(&self) -> Vec<u64> {
+        self.earlier
+            .iter()
+            .map(|revision| revision.number)
+            .collect()
+    }
+
+    /// Returns the revision that replaces the handler's set. Only its entries and orders are stored.
+    #[must_use]
+    pub fn held(&self) -> Option<(u64, &DesiredSet)> {
+        let revision = self.find(Some(self.hold.as_ref()?.revision))?;
+        Some((revision.number, revision.set.as_ref()?))
+    }
+
+    /// Starts, continues or ends a hold. Without a hold, adds a revision if the set has changed.
+    pub fn advance(&mut self, returned: Returned<'_>, options: UndoOptions) {
+        let next = returned
+            .set
+            .map(|set| Revision::of(set, returned.requests, options));
+        let is_unchanged = match &self.hold {
+            Some(hold) => hold.inputs == returned.inputs,
+            None => next
+                .as_ref()
+                .is_none_or(|next| next.digest == self.latest.digest),
+        };
+        let undo = returned
+            .undo
+            .filter(|undo| is_unchanged && undo.from == self.latest.number);
+        if let Some(target) = undo.and_then(|undo| self.find(undo.to)) {
+            self.hold = Some(Hold {
+                revision: target.number,
+                inputs: returned.inputs.to_owned(),
+            });
+            return;
+        }
+        // The restored set becomes a revision of its own. That also voids the annotation for good.
+        if let Some(restored) = self
+            .hold
+            .take()
+            .and_then(|hold| self.find(Some(hold.revision)))
+        {
+            self.push(Revision {
+                requests: BTreeSet::new(),
+                ..restored.clone()
+            });
+        }
+        if let Some(next) = next.filter(|next| next.digest != self.latest.digest) {
+            self.push(next);
+        }
+        while !self.earlier.is_empty()
+            && (self.earlier.len() > options.keep || json(self).len() > options.max_bytes)
+        {
+            self.earlier.remove(0);
+        }
+    }
+
+    /// Records that all members are ready.
+    pub fn mark_ready(&mut self) {
+        self.latest.was_ready |= self.hold.is_none();
+    }
+
+    /// Describes the effects of the revisions after the held one that restoring it does not reverse.
+    #[must_use]
+    pub fn irreversible(&self) -> BTreeSet<String> {
+        let Some((number, held)) = self.held() else {
+            return BTreeSet::new();
+        };
+        let undone = self
+            .earlier
+            .iter()
+            .chain([&self.latest])
+            .filter(|revision| revision.number > number);
+        let requests = undone
+            .flat_map(|revision| &revision.requests)
+            .map(|request| format!("{request} was sent and is not reversed"));
+        let kept: BTreeSet<&str> = held
+            .entries
+            .iter()
+            .map(|entry| entry.name.as_str())
+            .collect();
+        let adopted = self
+            .latest
+            .set
+            .iter()
+            .flat_map(|set| &set.entries)
+            .filter(|entry| {
+                entry.on_existing == OnExisting::Adopt && !kept.contains(entry.name.as_str())
+            })
+            .map(|entry| {
+                format!(
+                    "the entry {:?} may have adopted an object, whose earlier state is unknown",
+                    entry.name
+                )
+            });
+        requests.chain(adopted).collect()
+    }
+
+    fn find(&self, number: Option<u64>) -> Option<&Revision> {
+        self.earlier
+            .iter()
+            .rfind(|revision| number.is_none_or(|number| number == revision.number))
+    }
+
+    fn push(&mut self, mut next: Revision) {
+        next.number = self.latest.number.saturating_add(1);
+        let before = std::mem::replace(&mut self.latest, next);
+        if before.was_ready && before.set.is_some() {
+            self.earlier.push(before);
+        } else {
+            let room = MAX_REQUESTS.saturating_sub(self.latest.requests.len());
+            self.latest
+                .requests
+                .extend(before.requests.into_iter().take(room));
+        }
+    }
+}
+
+impl Revision {
+    fn of(set: &DesiredSet, requests: &BTreeSet<String>, options: UndoOptions) -> Self {
+        let set = DesiredSet {
+            termination_policy: None,
+            pre_terminate: Vec::new(),
+            ..set.clone()
+        };
+        let text = json(&set);
+        Self {
+            digest: digest_of([text.as_slice()]),
+            // A larger set would push out the revision that undoes it.
+            set: (text.len() <= options.max_bytes / 2).then_some(set),
+            requests: requests.clone(),
+            ..Self::default()
+        }
+    }
+}
+
+fn json(value: &impl Serialize) -> Vec<u8> {
+    serde_json::to_vec(value).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use expect_test::{Expect, expect};
+
+    use super::*;
+    use crate::desired::{Content, DesiredEntry};
+    use crate::document::Document;
+
+    /// A run is `SET` or `SET@UNDO`. The first letter of the set stands for the inputs. A set with a `!` never becomes ready.
+    fn check(runs: &str, expected: Expect) {
+        let mut history = History::default();
+        for run in runs.split(' ') {
+            let (name, undo) = run.split_once('@').unwrap_or((run, ""));
+            let entries = vec![DesiredEntry::new(
+                name,
+                Content::Kubernetes(Document::empty_object()),
+            )];
+            let set = DesiredSet {
+                entries,
+                ..DesiredSet::default()
+            };
+            let returned = Returned {
+                set: Some(&set),
+                requests: &BTreeSet::new(),
+                inputs: &name[..1],
+                undo: Undo::parse(undo),
+            };
+            history.advance(
+                returned,
+                UndoOptions {
+                    keep: 3,
+                    max_bytes: 4000,
+                },
+            );
+            if !name.contains('!') {
+                history.mark_ready();
+            }
+            history = serde_json::from_slice(&json(&history)).unwrap();
+        }
+        let held = history.held().map_or("-", |(_, set)| &set.entries[0].name);
+        expected.assert_eq(&format!(
+            "{:?} {} {held}",
+            history.restorable(),
+            history.latest()
+        ));
+    }
+
+    #[test]
+    fn an_undo_restores_the_newest_revision_that_was_ready() {
+        check("a a b b@2", expect!["[1] 2 a"]);
+        check("a b! c! c!@3", expect!["[1] 3 a"]);
+        check("a b c c@3 c@3:1", expect!["[1, 2] 3 a"]);
+    }
+
+    #[test]
+    fn a_stale_or_malformed_undo_is_ignored() {
+        check("a b c@2", expect!["[1, 2] 3 -"]);
+        check("a b b@2:7 b@2:x b@yes", expect!["[1] 2 -"]);
+    }
+
+    #[test]
+    fn a_hold_ends_for_good_when_the_inputs_change() {
+        check("a b b@2 b2@2", expect!["[1] 2 a"]);
+        check("a b b@2 c@2 b@2", expect!["[2, 3, 4] 5 -"]);
+        check("a b b@2 c@2 c@4", expect!["[1, 2, 3] 4 a"]);
+    }
+
+    #[test]
+    fn the_limit_of_bytes_drops_old_and_oversized_revisions() {
+        let (large, huge) = ("l".repeat(1200), "h".repeat(3000));
+        check(&format!("a{large} b{large} c{large}"), expect!["[2] 3 -"]);
+        check(&format!("a {huge} {huge}@2"), expect!["[1] 2 a"]);
+        check(&format!("a {huge} b"), expect!["[1] 3 -"]);
+    }
+}

@@ -1,0 +1,33 @@
+//! The requests of a run that an undo of its set does not reverse.
+
+use std::collections::BTreeSet;
+
+use super::Run;
+use crate::desired::history::MAX_REQUESTS;
+use crate::plan::Plan;
+
+impl Run {
+    /// Describes the first requests of the run that change something. Empty without `spec.sets.undo`.
+    #[must_use]
+    pub const fn writes(&self) -> &BTreeSet<String> {
+        &self.writes
+    }
+
+    pub(super) fn note_writes(&mut self, plan: &Plan) {
+        if self.configurator.undo().is_none() {
+            return;
+        }
+        let requests = plan
+            .steps
+            .iter()
+            .filter(|step| step.is_effect())
+            .map(|step| &step.request);
+        for request in requests.take(MAX_REQUESTS.saturating_sub(self.writes.len())) {
+            self.writes.insert(format!(
+                "the {} request \"{:.253}\"",
+                request.operation.sink(),
+                request.name
+            ));
+        }
+    }
+}

@@ -1,0 +1,187 @@
+//! Keeps the history of each set in the secret store, because its entries may contain secrets.
+
+use configurator_core::configurator::Configurator;
+use configurator_core::desired::history::{History, Returned, Undo};
+use configurator_core::desired::{DesiredSet, marks};
+use configurator_core::digest::digest_of;
+use configurator_core::document::Document;
+use configurator_core::fault::Fault;
+use configurator_core::run::{Run, SetRequest};
+use serde_json::{Value, json};
+
+use super::live::LiveSet;
+use super::reconcile::{SetRun, invalid};
+use super::registry::Sets;
+use super::status::Revisions;
+use crate::cipher::Cipher;
+
+/// A history, with its place in the secret store.
+pub(crate) struct StoredHistory {
+    pub(crate) history: History,
+    name: String,
+    /// 0: the secret does not exist.
+    version: u64,
+}
+
+impl StoredHistory {
+    /// Returns the request with the entries of the held revision. The termination policy stays, so that an undo cannot lift a protection.
+    pub(super) fn restored(&self, request: &SetRequest) -> Option<SetRequest> {
+        let (_, held) = self.history.held()?;
+        let set = DesiredSet {
+            termination_policy: request.set.termination_policy.clone(),
+            pre_terminate: request.set.pre_terminate.clone(),
+            ..held.clone()
+        };
+        Some(SetRequest {
+            set,
+            taken: request.taken.clone(),
+            ..*request
+        })
+    }
+}
+
+impl Sets {
+    /// Reads the history of the owner with this uid. A history that was tampered with counts as empty.
+    pub(crate) async fn history(
+        &self,
+        configurator: &Configurator,
+        owner: &str,
+    ) -> Result<StoredHistory, Fault> {
+        let name = secret_name(configurator, owner);
+        let Some(secret) = self.stores.secrets.get(&name).await? else {
+            return Ok(StoredHistory {
+                history: History::default(),
+                name,
+                version: 0,
+            });
+        };
+        let sealed: String = secret.value.read().unwrap_or_default();
+        let opened = self.history_cipher().await?.open(&name, &sealed);
+        let history = opened.and_then(|bytes| serde_json::from_slice(&bytes).ok());
+        if history.is_none() {
+            tracing::warn!(
+                secret = name,
+                "the history of a set is damaged; the host starts a new one"
+            );
+        }
+        Ok(StoredHistory {
+            history: history.unwrap_or_default(),
+            name,
+            version: secret.version,
+        })
+    }
+
+    async fn history_cipher(&self) -> Result<Cipher, Fault> {
+        Ok(Cipher::new(&self.key.get().await?.derive(b"undo").into()))
+    }
+}
+
+impl SetRun<'_> {
+    /// Updates the history before any member changes. Deletes it if undo has been switched off.
+    pub(super) async fn advance_history(
+        self,
+        set: &mut LiveSet,
+        owner: &Value,
+        request: &SetRequest,
+    ) -> Result<Option<StoredHistory>, Fault> {
+        let configurator = self.run.configurator();
+        let options = configurator.undo();
+        // The flag is set before the history exists and cleared after it is gone, so that a deletion never misses it.
+        if set.stored.has_history != options.is_some() {
+            if options.is_none() {
+                self.delete_history(&set.stored.owner.uid).await?;
+            }
+            set.stored.has_history = options.is_some();
+            self.save(set).await?;
+        }
+        let Some(options) = options else {
+            return Ok(None);
+        };
+        let mut stored = self
+            .sets
+            .history(configurator, &set.stored.owner.uid)
+            .await?;
+        let requests = self
+            .run
+            .writes()
+            .iter()
+            .map(|request| self.redactor.redact(request))
+            .collect();
+        let returned = Returned {
+            set: (!request.is_partial).then_some(&request.set),
+            requests: &requests,
+            inputs: &inputs_digest(self.run, owner),
+            undo: marks::annotation(owner, marks::UNDO).and_then(Undo::parse),
+        };
+        self.update_history(&mut stored, |history| history.advance(returned, options))
+            .await?;
+        set.revisions = Some(Revisions {
+            latest: stored.history.latest(),
+            held: stored.history.held().map(|(number, _)| number),
+        });
+        Ok(Some(stored))
+    }
+
+    /// Edits the history, and writes it if it has changed.
+    pub(super) async fn update_history(
+        self,
+        stored: &mut StoredHistory,
+        edit: impl FnOnce(&mut History),
+    ) -> Result<(), Fault> {
+        let before = stored.history.clone();
+        edit(&mut stored.history);
+        if stored.history == before {
+            return Ok(());
+        }
+        let bytes =
+            serde_json::to_vec(&stored.history).map_err(|error| invalid(error.to_string()))?;
+        let sealed = self
+            .sets
+            .history_cipher()
+            .await?
+            .seal(&stored.name, &bytes)
+            .map_err(invalid)?;
+        let value = Document::of(&sealed).map_err(|error| invalid(error.to_string()))?;
+        self.write_ready().await;
+        let (secret, _) = self
+            .sets
+            .stores
+            .secrets
+            .update(&stored.name, stored.version, value)
+            .await?;
+        stored.version = secret.version;
+        Ok(())
+    }
+
+    pub(super) async fn delete_history(self, owner: &str) -> Result<(), Fault> {
+        self.write_ready().await;
+        let name = secret_name(self.run.configurator(), owner);
+        self.sets.stores.secrets.delete(&name).await.map(drop)
+    }
+}
+
+/// The prefix is reserved, so no handler can reach the secret.
+fn secret_name(configurator: &Configurator, owner: &str) -> String {
+    configurator.partition.secret(&format!(
+        "configurator.dev/undo/{}/{owner}",
+        configurator.uid
+    ))
+}
+
+/// Uses the content of the owner instead of its generation. Some kinds have no generation, and others raise it for an annotation.
+fn inputs_digest(run: &Run, owner: &Value) -> String {
+    let mut content = owner.clone();
+    if let Some(fields) = content.as_object_mut() {
+        fields.retain(|name, _| name != "metadata" && name != "status");
+    }
+    let configurator = run.configurator();
+    let modules: Vec<&str> = configurator
+        .modules
+        .values()
+        .chain([run.module()])
+        .map(|module| module.digest())
+        .collect();
+    let mut inputs = json!([content, configurator.parameters.to_value(), modules]);
+    inputs.sort_all_objects();
+    digest_of([inputs.to_string().as_bytes()])
+}
