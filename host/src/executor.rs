@@ -27,6 +27,7 @@ use crate::suspect_requests::{self, SuspectRequests};
 pub(crate) use self::graph::{GraphPlan, ReadyConditions};
 
 mod graph;
+mod preview;
 
 /// The `Idempotency-Key` of each HTTP request that gets one, by the request's name.
 pub(crate) type IdempotencyKeys = BTreeMap<String, String>;

@@ -8,6 +8,7 @@ use configurator_background::work::Background;
 use configurator_core::backoff::DEFAULT_MAX_RETRY_AFTER;
 use configurator_core::capability::Capabilities;
 use configurator_core::ceiling::Ceiling;
+use configurator_core::configurator::Configurator;
 use configurator_core::handler::DEFAULT_MAX_STATUS_SIZE;
 #[cfg(not(feature = "http"))]
 use configurator_core::request::SinkName;
@@ -43,9 +44,11 @@ use crate::executor::Executor;
 use crate::metrics::Metrics;
 use crate::module_source::{Guarded, ModuleDirectory, ModuleSource, Permitted};
 use crate::observer::{NoObserver, RunObserver, SharedObserver};
+use crate::preview::Previewer;
 use crate::recording::Recorder;
 use crate::scope::HostScope;
 use crate::seal::{HostKey, StateKey};
+use crate::sets::Stores;
 use crate::shards::{ClaimClient, Election, Sharding, ShardingError, Shards};
 #[cfg(not(feature = "http"))]
 use crate::sinks::AbsentSink;
@@ -109,6 +112,21 @@ pub(crate) struct Shared {
     pub(crate) state_key: Arc<HostKey>,
     /// The flows that are resources of their own; `None` as long as they are not known.
     pub(crate) flows: watch::Sender<Option<Arc<FlowSet>>>,
+}
+
+impl Shared {
+    /// Returns the stores as the sets of a Configurator use them.
+    pub(crate) fn stores_of(&self, configurator: &Configurator) -> Stores {
+        Stores {
+            config: self.config_store.clone(),
+            secrets: self.secret_store.clone(),
+            generator: self.secret_generator.clone(),
+            partitions: self.partitions.clone(),
+            key: self.state_key.clone(),
+            namespace: configurator.key.namespace.clone(),
+            partition: configurator.partition.clone(),
+        }
+    }
 }
 
 /// A host that has not been started.
@@ -579,6 +597,12 @@ impl Host {
     #[must_use]
     pub fn report(&self) -> watch::Receiver<HostReport> {
         self.reports.subscribe()
+    }
+
+    /// Returns a handle that shows changes before the host makes them. It works while the host runs.
+    #[must_use]
+    pub fn previewer(&self) -> Previewer {
+        Previewer::new(&self.shared)
     }
 
     /// Numbers about the host.

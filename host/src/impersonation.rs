@@ -13,6 +13,7 @@ use tower::BoxError;
 use crate::objects;
 
 const USER: HeaderName = HeaderName::from_static("impersonate-user");
+const GROUP: HeaderName = HeaderName::from_static("impersonate-group");
 
 /// Adds the header that impersonates this ServiceAccount.
 pub(crate) fn impersonate(
@@ -25,13 +26,25 @@ pub(crate) fn impersonate(
 
 /// Returns a client that sends each request as this ServiceAccount. `None`: as the host.
 pub(crate) fn acting_as(client: &Client, account: Option<&ServiceAccount>) -> Client {
-    let Some(account) = account.cloned() else {
-        return client.clone();
-    };
+    match account {
+        Some(account) => acting_as_user(client, account.user(), Vec::new()),
+        None => client.clone(),
+    }
+}
+
+/// Returns a client that sends each request as this user, even if the request names a ServiceAccount.
+pub(crate) fn acting_as_user(client: &Client, user: String, groups: Vec<String>) -> Client {
     let namespace = client.default_namespace().to_owned();
     let client = client.clone();
+    let add_headers = move |headers: &mut HeaderMap| {
+        headers.insert(USER, HeaderValue::from_str(&user)?);
+        for group in &groups {
+            headers.append(GROUP, HeaderValue::from_str(group)?);
+        }
+        Ok::<(), InvalidHeaderValue>(())
+    };
     let send = tower::service_fn(move |mut request: http::Request<Body>| {
-        let impersonated = impersonate(request.headers_mut(), &account);
+        let impersonated = add_headers(request.headers_mut());
         let client = client.clone();
         async move {
             impersonated?;

@@ -1,5 +1,6 @@
 //! The program `configurator`.
 
+mod admin;
 mod build;
 mod cache;
 mod dev;
@@ -9,6 +10,8 @@ mod flow;
 mod inspect;
 mod kubeconfig;
 mod manifests;
+mod plan;
+pub mod plan_text;
 mod policy;
 mod probes;
 mod rbac;
@@ -94,6 +97,10 @@ enum Command {
     },
     /// Inspect desired sets: members, their states, and what they wait for.
     Sets(sets::SetsArgs),
+    /// Show the changes that a running host would make. Exits with 0 for no changes, 2 for changes, 1 for an error.
+    Plan(plan::PlanArgs),
+    /// Restore an earlier revision of a set, and hold the set there.
+    Undo(plan::UndoArgs),
     /// Compile the module on standard input to machine code, as a host has it done. Not for people.
     #[command(hide = true)]
     CompileModule {
@@ -117,7 +124,20 @@ enum Command {
 
 /// Reads the command line and does what it says.
 pub fn main() -> ExitCode {
-    let cli = Cli::parse();
+    let cli = match Cli::try_parse() {
+        Ok(cli) => cli,
+        // For these commands, the usual exit code 2 of a usage error would mean that there are changes.
+        Err(error)
+            if error.use_stderr()
+                && std::env::args_os()
+                    .nth(1)
+                    .is_some_and(|name| name == "plan" || name == "undo") =>
+        {
+            anstream::eprint!("{}", error.render().ansi());
+            return ExitCode::FAILURE;
+        }
+        Err(error) => error.exit(),
+    };
     silence_caught_panics();
     let done = match cli.command {
         Command::New(args) => build::new(&args),
@@ -141,6 +161,8 @@ pub fn main() -> ExitCode {
         } => flow::approve(kubeconfig, object, giver),
         Command::Show { kubeconfig, object } => flow::show(kubeconfig, object),
         Command::Sets(args) => sets::sets(&args),
+        Command::Plan(args) => plan::plan(args),
+        Command::Undo(args) => plan::undo(args),
         Command::CompileModule { numbers } => {
             compile(&numbers).map(ExitCode::from).map_err(Into::into)
         }

@@ -21,7 +21,7 @@ use tokio_util::sync::CancellationToken;
 use super::servers::RegistrySettings;
 use super::settings::{LogFormat, Settings, user_folder};
 use super::terminal::{BAD, FAINT, GOOD, NAME, Terminal};
-use super::{embedded, manifests, policy, probes, servers, telemetry};
+use super::{admin, embedded, manifests, policy, probes, servers, telemetry};
 use crate::cluster::{self, Cluster};
 use crate::host::{Host, HostBuilder, Unselected};
 use crate::module_source::oci::{Authority, Registries, RegistryOptions};
@@ -78,6 +78,10 @@ pub struct RunArgs {
     #[arg(long, value_name = "ADDR")]
     #[serde(skip_serializing_if = "Option::is_none")]
     metrics_listen: Option<SocketAddr>,
+    /// Unix socket for `configurator plan` and `configurator undo`. Default: admin.sock in the data folder.
+    #[arg(long, value_name = "FILE")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    admin_socket: Option<PathBuf>,
     /// Folders with modules, searched before the folders of the manifests. Repeatable.
     #[arg(long, value_name = "DIR")]
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -351,6 +355,7 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
     if settings.workloads {
         declared.extend(workloads::install(&client).await?);
     }
+    let _admin_socket = admin::serve(settings, host.previewer()).await;
     let tasks = host.tasks();
     let running = tokio::spawn(host.run(stop.clone().cancelled_owned()));
     if !objects.is_empty() {

@@ -39,6 +39,8 @@ pub struct Settings {
     pub workloads: bool,
     /// Where metrics and health are served.
     pub metrics_listen: Option<SocketAddr>,
+    /// The Unix socket for `configurator plan` and `configurator undo`. Defaults to `admin.sock` in the data folder.
+    pub admin_socket: Option<PathBuf>,
     /// Folders with modules: a list, or one text in which colons part them.
     #[serde(deserialize_with = "folders")]
     pub modules: Vec<PathBuf>,
@@ -182,6 +184,7 @@ impl Default for Settings {
             namespace_defaults: false,
             workloads: false,
             metrics_listen: None,
+            admin_socket: None,
             modules: Vec::new(),
             kubeconfig: None,
             in_cluster: false,

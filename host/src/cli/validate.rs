@@ -129,18 +129,7 @@ async fn mistakes(
     folders: Vec<PathBuf>,
 ) -> Vec<String> {
     let mut object = manifest.object.clone();
-    let mut mistakes: Vec<String> = schema
-        .prune(&mut object)
-        .into_iter()
-        .map(|path| format!("{path}: unknown field"))
-        .collect();
-    schema.default(&mut object);
-    mistakes.extend(
-        schema
-            .validate(&object, None)
-            .iter()
-            .map(ToString::to_string),
-    );
+    let mut mistakes = schema_mistakes(schema, &mut object);
     if !mistakes.is_empty() {
         return mistakes;
     }
@@ -175,5 +164,37 @@ async fn mistakes(
             Err(error) => Some(format!("{}: {error}", declared.path())),
         });
     }
+    mistakes
+}
+
+/// Checks the manifest of a Configurator as an API server would.
+///
+/// # Errors
+/// Names every unknown or invalid field.
+pub fn check_schema(manifest: &Manifest) -> anyhow::Result<()> {
+    let mistakes = schema_mistakes(&manifests::schema()?, &mut manifest.object.clone());
+    anyhow::ensure!(
+        mistakes.is_empty(),
+        "{}: {}",
+        manifest.file.display(),
+        mistakes.join("; ")
+    );
+    Ok(())
+}
+
+/// Fills in the defaults, and returns the unknown and invalid fields.
+fn schema_mistakes(schema: &Schema, object: &mut serde_json::Value) -> Vec<String> {
+    let mut mistakes: Vec<String> = schema
+        .prune(object)
+        .into_iter()
+        .map(|path| format!("{path}: unknown field"))
+        .collect();
+    schema.default(object);
+    mistakes.extend(
+        schema
+            .validate(object, None)
+            .iter()
+            .map(ToString::to_string),
+    );
     mistakes
 }

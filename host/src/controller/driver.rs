@@ -116,6 +116,7 @@ impl RunContext {
             resource: &self.resource,
             is_canary: self.rollout.is_canary(run.module()),
             is_new: false,
+            journal: None,
         })
     }
 }

@@ -7,6 +7,7 @@ mod handlers;
 mod load;
 mod modules;
 mod policy;
+pub(crate) mod preview;
 mod quotas;
 mod release;
 mod remaining_sets;

@@ -34,6 +34,7 @@ use futures::stream::FuturesUnordered;
 use tokio::sync::{mpsc, oneshot};
 use tokio_util::sync::CancellationToken;
 
+pub(crate) use self::entries::missing_handler;
 pub(crate) use self::set_claims::SetClaim;
 pub(crate) use self::standing::Standing;
 use self::standing::{Parked, Rest};

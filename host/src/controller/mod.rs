@@ -45,3 +45,5 @@ pub mod supervisor;
 mod sweep;
 pub mod voice;
 pub mod worker;
+
+pub(crate) use self::machine_run::missing_handler;

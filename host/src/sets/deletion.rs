@@ -35,7 +35,8 @@ impl SetRun<'_> {
         let lives = live
             .as_ref()
             .is_some_and(|live| live.metadata.deletion_timestamp.is_none());
-        if lives && ending.is_none() {
+        // A preview may assume the deletion of an owner that still exists.
+        if lives && ending.is_none() && self.journal.is_none() {
             // It is not selected any more.
             self.sets.forget(&member.uid);
             return Ok(SetOutcome::Ready(Vec::new()));

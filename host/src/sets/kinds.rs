@@ -10,6 +10,7 @@ use kube::Client;
 use kube::api::ApiResource;
 use kube::core::{GroupVersionKind, TypeMeta};
 use kube::discovery::{self, ApiCapabilities, Scope};
+use serde_json::Value;
 
 use super::live::object_of;
 use crate::kubernetes_faults::fault_of;
@@ -98,6 +99,33 @@ impl ServedKinds {
             version: None,
         };
         self.find(&name).await
+    }
+
+    /// Treats the kind of a CustomResourceDefinition as served. A preview never creates the definition.
+    pub(super) fn assume(&self, definition: &Value) {
+        let field = |pointer| objects::text(definition, pointer).to_owned();
+        let versions = definition
+            .pointer("/spec/versions")
+            .and_then(Value::as_array);
+        for version in versions
+            .into_iter()
+            .flatten()
+            .filter(|version| version["served"] == true)
+        {
+            let served = ServedKind {
+                group: field("/spec/group"),
+                version: objects::text(version, "/name").to_owned(),
+                kind: field("/spec/names/kind"),
+                plural: field("/spec/names/plural"),
+                is_namespaced: field("/spec/scope") == "Namespaced",
+            };
+            let name = KindName {
+                group: served.group.clone(),
+                kind: served.kind.clone(),
+                version: Some(served.version.clone()),
+            };
+            self.known().insert(name, served);
+        }
     }
 
     /// Forgets a kind: the API answered that it does not serve it any more.

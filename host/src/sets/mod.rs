@@ -16,6 +16,7 @@ mod kinds;
 mod live;
 mod policy;
 mod pre_terminate;
+mod preview;
 mod reconcile;
 mod registry;
 mod requests;

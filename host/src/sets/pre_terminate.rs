@@ -259,7 +259,14 @@ impl SetRun<'_> {
                     Some(fault) => is_dropped && !fault.kind.is_outage(),
                 };
                 if has_succeeded {
-                    let sent = sent(&step.request, result);
+                    let mut sent = sent(&step.request, result);
+                    if let (Some(journal), false) = (self.journal, sent.is_ready) {
+                        journal.wait(
+                            format!("request {:?}", step.request.name),
+                            "its object must be ready".to_owned(),
+                        );
+                        sent.is_ready = true;
+                    }
                     let name = step.request.name.clone();
                     set.stored.pre_terminate.sent.insert(name, sent);
                 }

@@ -35,6 +35,7 @@ use super::turn::{Goal, Hold};
 use super::{abandonment, pre_terminate, rights};
 use crate::answers::RunAnswers;
 use crate::clock::SharedClock;
+use crate::dry_run::Journal;
 use crate::events::{Publisher, Subject};
 use crate::executor::Executor;
 use crate::metrics::Metrics;
@@ -70,6 +71,8 @@ pub(crate) struct SetRun<'a> {
     pub(crate) is_canary: bool,
     /// Whether the owner did not have the finalizer before this run. Then it most likely has no inventory.
     pub(crate) is_new: bool,
+    /// `Some` in a preview, whose sinks and stores write to this journal.
+    pub(crate) journal: Option<&'a Journal>,
 }
 
 impl<'a> SetRun<'a> {
@@ -302,6 +305,9 @@ impl<'a> SetRun<'a> {
     }
 
     pub(super) async fn save(self, set: &mut LiveSet) -> Result<(), Fault> {
+        if self.journal.is_some() {
+            return Ok(());
+        }
         self.write_ready().await;
         let fences = Permit::fences_of(self.permit);
         let LiveSet {

@@ -39,10 +39,10 @@ use crate::seal::random;
 const PROGRESS: Duration = Duration::from_secs(5);
 
 /// The next actions for a set.
-struct Planned<'a> {
-    actions: Vec<Action>,
+pub(super) struct Planned<'a> {
+    pub(super) actions: Vec<Action>,
     wake_at: Option<Timestamp>,
-    state: PlannedState<'a>,
+    pub(super) state: PlannedState<'a>,
 }
 
 /// The goal of an attempt.
@@ -79,6 +79,9 @@ impl SetRun<'_> {
         goal: Goal<'_>,
         hold: Option<Hold>,
     ) -> Result<Rest, Fault> {
+        if let Some(journal) = self.journal {
+            return Box::pin(self.preview_turn(set, goal, hold, journal)).await;
+        }
         let actions = self.actions();
         let parallel = self.run.configurator().concurrency;
         let mut under_way = FuturesUnordered::new();
@@ -86,7 +89,7 @@ impl SetRun<'_> {
         let mut published = self.clock.now();
         loop {
             inbox.take_in(set, self.clock.now());
-            let mut planned = self.plan(set, goal);
+            let mut planned = self.plan(set, goal, parallel);
             let mut held = Vec::new();
             if hold.is_some() {
                 let is_held = |action: &mut Action| !matches!(action, Action::Observe(_));
@@ -189,8 +192,12 @@ impl SetRun<'_> {
         }
     }
 
-    fn plan<'g>(self, set: &mut LiveSet, goal: Goal<'g>) -> Planned<'g> {
-        let parallel = self.run.configurator().concurrency;
+    pub(super) fn plan<'g>(
+        self,
+        set: &mut LiveSet,
+        goal: Goal<'g>,
+        parallel: usize,
+    ) -> Planned<'g> {
         let now = self.clock.now();
         match goal {
             Goal::Wanted(policy, pruning, checked, change) => {
@@ -226,7 +233,7 @@ impl SetRun<'_> {
         }
     }
 
-    fn on_done(self, set: &mut LiveSet, key: &MemberKey, done: Done) {
+    pub(super) fn on_done(self, set: &mut LiveSet, key: &MemberKey, done: Done) {
         let now = self.clock.now();
         let rejection = match done {
             Done::Seen(object, read_for) => {
@@ -287,7 +294,7 @@ impl SetRun<'_> {
 
     /// Says that a member was corrected, and whose fields were taken back.
     fn tell_of_repair(self, key: &MemberKey, conflict: Option<&str>, is_fight: bool) {
-        let Some(owner) = self.run.members().first() else {
+        let (Some(owner), None) = (self.run.members().first(), self.journal) else {
             return;
         };
         self.sets.metrics.repaired();

@@ -38,6 +38,7 @@ podAnnotations: {team: shop}
         }
     }
     expect![[r#"
+        admin_socket = "/cache/admin.sock"
         answer_memory = "128Mi"
         compile_memory = "640Mi"
         grace_seconds = 20

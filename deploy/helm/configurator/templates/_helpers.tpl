@@ -37,6 +37,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- $_ := set $settings "modules" (list "/modules") }}
 {{- $_ := set $settings "module_cache" "/cache/modules" }}
 {{- $_ := set $settings "module_copies" "/cache/copies" }}
+{{- $_ := set $settings "admin_socket" "/cache/admin.sock" }}
 {{- if not (hasKey $settings "log_format") }}
 {{- $_ := set $settings "log_format" "json" }}
 {{- end }}

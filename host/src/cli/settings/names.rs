@@ -179,6 +179,7 @@ mod tests {
             namespace_defaults
             workloads
             metrics_listen
+            admin_socket
             modules
             kubeconfig
             in_cluster

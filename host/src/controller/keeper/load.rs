@@ -137,7 +137,7 @@ pub(super) async fn load(
 }
 
 /// Asks the API how it serves a kind.
-async fn discover(
+pub(super) async fn discover(
     shared: &Shared,
     kind: &GroupVersionKind,
 ) -> Result<(ApiResource, Watched), Refusal> {
@@ -191,7 +191,7 @@ async fn related(
 }
 
 /// Evaluates `spec.watch.namespaceSelector`.
-async fn select(
+pub(super) async fn select(
     shared: &Shared,
     selector: Option<Selector>,
     watched: &Watched,
@@ -213,7 +213,7 @@ async fn select(
 }
 
 /// Checks that the operator of the host lets the Configurator read what it watches.
-fn check_watch(
+pub(super) fn check_watch(
     configurator: &Configurator,
     watched: &Watched,
     ceiling: &Ceiling,

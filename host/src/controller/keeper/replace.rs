@@ -19,7 +19,7 @@ use crate::idempotency::Effects;
 use crate::impersonation::acting_as;
 use crate::ledger::Ledger;
 use crate::observer::Notice;
-use crate::sets::{InventoryStore, ServedKinds, Sets, Stores};
+use crate::sets::{InventoryStore, ServedKinds, Sets};
 use crate::suspect_requests::SuspectRequests;
 
 impl Keeper {
@@ -79,15 +79,7 @@ impl Keeper {
             );
             let kinds = ServedKinds::new(shared.client.clone());
             let metrics = shared.metrics.sets_of(&key);
-            let stores = Stores {
-                config: shared.config_store.clone(),
-                secrets: shared.secret_store.clone(),
-                generator: shared.secret_generator.clone(),
-                partitions: shared.partitions.clone(),
-                key: shared.state_key.clone(),
-                namespace: key.namespace.clone(),
-                partition: configurator.partition.clone(),
-            };
+            let stores = shared.stores_of(&configurator);
             let reruns = configurator.reruns_on_member_change();
             Arc::new(Sets::new(inventories, kinds, stores, metrics, reruns))
         });

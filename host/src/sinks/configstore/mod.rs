@@ -153,12 +153,12 @@ impl Condition {
     }
 
     /// Returns the read that shows whether the condition holds.
-    fn read(&self) -> Read {
+    pub(crate) fn read(&self) -> Read {
         Read::Key(self.key.clone())
     }
 
     /// Returns whether the condition holds in these values.
-    fn holds(&self, stored: &BTreeMap<String, String>) -> bool {
+    pub(crate) fn holds(&self, stored: &BTreeMap<String, String>) -> bool {
         stored.get(&self.key) == self.value.as_ref()
     }
 }

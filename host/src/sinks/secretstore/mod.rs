@@ -288,7 +288,7 @@ fn answer(name: &str, secret: &Secret, changed: bool) -> Result<Answer, Fault> {
 }
 
 /// The fault of an update whose version is not the stored one. `0` stands for a secret that is absent.
-fn other_version(name: &str, wanted: u64, stored: u64) -> Fault {
+pub(crate) fn other_version(name: &str, wanted: u64, stored: u64) -> Fault {
     let stored = match stored {
         0 => "the secret store has no such secret".to_owned(),
         version => format!("the secret store has version {version}"),

@@ -1,0 +1,109 @@
+//! One entry of a preview.
+
+use std::fmt;
+
+use serde::{Deserialize, Deserializer, Serialize};
+use serde_json::Value;
+
+/// A write that the host would make, or a wait between two writes.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Change {
+    /// The kind of change.
+    pub action: ChangeAction,
+    /// The target: `Kind.group namespace/name`, `config-store key KEY`, `secret-store secret NAME`, or an endpoint.
+    pub object: String,
+    /// The request or entry that causes it, the reason for a deletion, or the condition that is awaited.
+    pub reason: String,
+    /// The fields that differ, ordered by path. Values of secrets are redacted.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub fields: Vec<FieldChange>,
+    /// Why the real change may differ. `None`: it is exact, unless something else changes first.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub approximate: Option<Approximation>,
+}
+
+/// The kind of a change.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum ChangeAction {
+    /// Creates the object.
+    Create,
+    /// Changes fields.
+    Update,
+    /// Makes an existing object a member of the set, and may change fields.
+    Adopt,
+    /// Deletes the object. Kubernetes then also deletes its dependents.
+    Delete,
+    /// Removes the object from the set, and keeps it.
+    Release,
+    /// Sends a request that has no dry run. The preview never sends it.
+    Send,
+    /// Waits for the object. The preview assumes that the wait ends.
+    Wait,
+}
+
+/// A field that changes.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FieldChange {
+    /// A JSON Pointer (RFC 6901). A list that changes its length counts as one field.
+    pub path: String,
+    /// `None`: the field is added.
+    #[serde(
+        default,
+        deserialize_with = "present",
+        skip_serializing_if = "Option::is_none"
+    )]
+    pub before: Option<Value>,
+    /// `None`: the field is removed.
+    #[serde(
+        default,
+        deserialize_with = "present",
+        skip_serializing_if = "Option::is_none"
+    )]
+    pub after: Option<Value>,
+}
+
+/// Tells `null` from an absent field.
+fn present<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Value>, D::Error> {
+    Value::deserialize(from).map(Some)
+}
+
+/// The reason why a change may turn out differently.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Approximation {
+    /// The same plan creates its Namespace or CustomResourceDefinition, so the server cannot check it.
+    Prerequisite,
+    /// The same plan has written the object before, which the server does not know.
+    EarlierWrite,
+    /// A webhook or the endpoint does not support dry runs.
+    NoDryRun,
+    /// The current object may not be read.
+    Unreadable,
+    /// It contains names, addresses or uids that are generated again.
+    Generated,
+    /// The host has simulated the write, because the stores have no dry run.
+    Store,
+    /// Its handler was called with simulated results.
+    LaterPhase,
+    /// The real input of its handler differs: the owner is new, is part of a batch, or is in the middle of a phase.
+    Input,
+    /// It is the status of the owner, which the server has not checked.
+    Status,
+}
+
+impl fmt::Display for Approximation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Prerequisite => "its namespace or kind does not exist yet",
+            Self::EarlierWrite => "it follows another write to the object",
+            Self::NoDryRun => "a dry run is unsupported",
+            Self::Unreadable => "the current object may not be read",
+            Self::Generated => "it has generated values",
+            Self::Store => "the store has not checked it",
+            Self::LaterPhase => "it depends on simulated results",
+            Self::Input => "the real input of the handler may differ",
+            Self::Status => "the server has not checked it",
+        })
+    }
+}

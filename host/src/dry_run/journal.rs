@@ -1,0 +1,98 @@
+//! Collects the changes for one owner.
+
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use super::change::{Approximation, Change, ChangeAction, FieldChange};
+
+/// The changes for one owner, in order. A preview sends one request at a time, so each change belongs to the current request.
+#[derive(Default)]
+pub(crate) struct Journal(Mutex<State>);
+
+#[derive(Default)]
+struct State {
+    changes: Vec<Change>,
+    notes: Vec<String>,
+    request: String,
+    /// Replaces the name of the request.
+    reason: Option<String>,
+    /// Applies to all further changes.
+    approximate: Option<Approximation>,
+}
+
+impl Journal {
+    pub(crate) fn record(
+        &self,
+        action: ChangeAction,
+        object: String,
+        fields: Vec<FieldChange>,
+        approximate: Option<Approximation>,
+    ) {
+        let mut state = self.state();
+        let reason = state
+            .reason
+            .clone()
+            .unwrap_or_else(|| format!("request {:?}", state.request));
+        let approximate = approximate.or(state.approximate);
+        state.changes.push(Change {
+            action,
+            object,
+            reason,
+            fields,
+            approximate,
+        });
+    }
+
+    pub(crate) fn wait(&self, object: String, reason: String) {
+        self.state().changes.push(Change {
+            action: ChangeAction::Wait,
+            object,
+            reason,
+            fields: Vec::new(),
+            approximate: None,
+        });
+    }
+
+    /// Adds a remark, such as why the preview ends early.
+    pub(crate) fn note(&self, note: impl Into<String>) {
+        self.state().notes.push(note.into());
+    }
+
+    /// Attributes the changes of this work to a reason.
+    pub(crate) async fn because<T>(&self, reason: String, work: impl Future<Output = T>) -> T {
+        self.state().reason = Some(reason);
+        let done = work.await;
+        self.state().reason = None;
+        done
+    }
+
+    pub(super) fn begin_request(&self, name: &str) {
+        name.clone_into(&mut self.state().request);
+    }
+
+    /// Marks all further changes as approximate.
+    pub(crate) fn approximate_from_now(&self, why: Approximation) {
+        self.state().approximate.get_or_insert(why);
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.state().changes.is_empty()
+    }
+
+    /// Returns whether a request was left unsent, so that its answer is unknown.
+    pub(crate) fn has_unsent(&self) -> bool {
+        self.state()
+            .changes
+            .iter()
+            .any(|change| change.action == ChangeAction::Send)
+    }
+
+    /// Takes the changes and the notes.
+    pub(crate) fn take(&self) -> (Vec<Change>, Vec<String>) {
+        let state = std::mem::take(&mut *self.state());
+        (state.changes, state.notes)
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

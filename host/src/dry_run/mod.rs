@@ -1,0 +1,18 @@
+//! Sinks and stores that execute reads, and record writes in a [`Journal`] instead of executing them.
+
+pub(crate) mod change;
+mod client;
+mod config_store;
+mod diff;
+mod journal;
+mod kubernetes;
+mod secret_store;
+mod sinks;
+
+pub(crate) use self::client::dry_run_client;
+pub(crate) use self::config_store::ConfigOverlay;
+pub(crate) use self::diff::diff;
+pub(crate) use self::journal::Journal;
+pub(crate) use self::kubernetes::DryRunKubernetes;
+pub(crate) use self::secret_store::SecretOverlay;
+pub(crate) use self::sinks::{Attributed, Unsent};

@@ -1,0 +1,126 @@
+//! A secret store that keeps its writes in memory.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use configurator_core::document::Document;
+use configurator_core::fault::{Fault, FaultKind};
+use tokio::sync::Mutex;
+
+use super::Journal;
+use super::change::{Approximation, ChangeAction};
+use crate::redaction::Redactor;
+use crate::sinks::secretstore::{Secret, SecretStore, is_host_secret, other_version};
+
+/// Reads from a store, with the planned writes laid over it. The journal gets no values.
+pub(crate) struct SecretOverlay {
+    store: Arc<dyn SecretStore>,
+    journal: Arc<Journal>,
+    /// `None` is a deleted secret.
+    written: Mutex<BTreeMap<String, Option<Secret>>>,
+    redactor: Mutex<Redactor>,
+}
+
+impl SecretOverlay {
+    pub(crate) fn new(store: Arc<dyn SecretStore>, journal: Arc<Journal>) -> Self {
+        Self {
+            store,
+            journal,
+            written: Mutex::default(),
+            redactor: Mutex::default(),
+        }
+    }
+
+    /// Returns a redactor for every value that was read, replaced or written.
+    pub(crate) async fn redactor(&self) -> Redactor {
+        self.redactor.lock().await.clone()
+    }
+
+    /// Adds values to the redactor.
+    pub(crate) async fn learn(&self, values: Vec<&Document>) {
+        self.redactor.lock().await.learn_values(values);
+    }
+
+    async fn set(&self, name: &str, action: ChangeAction, secret: Option<Secret>) {
+        if !is_host_secret(name) {
+            self.learn(secret.iter().map(|secret| &secret.value).collect())
+                .await;
+            self.journal.record(
+                action,
+                format!("secret-store secret {name}"),
+                Vec::new(),
+                Some(Approximation::Store),
+            );
+        }
+        self.written.lock().await.insert(name.to_owned(), secret);
+    }
+}
+
+#[async_trait]
+impl SecretStore for SecretOverlay {
+    async fn get(&self, name: &str) -> Result<Option<Secret>, Fault> {
+        if let Some(secret) = self.written.lock().await.get(name) {
+            return Ok(secret.clone());
+        }
+        let found = self.store.get(name).await?;
+        if let Some(secret) = found.as_ref().filter(|_| !is_host_secret(name)) {
+            self.learn(vec![&secret.value]).await;
+        }
+        Ok(found)
+    }
+
+    async fn create(&self, name: &str, value: Document) -> Result<(Secret, bool), Fault> {
+        match self.get(name).await? {
+            Some(secret) => Ok((secret, false)),
+            None => self.update(name, 0, value).await,
+        }
+    }
+
+    async fn update(
+        &self,
+        name: &str,
+        version: u64,
+        value: Document,
+    ) -> Result<(Secret, bool), Fault> {
+        let (stored, action) = match self.get(name).await? {
+            Some(secret) if secret.value.to_value() == value.to_value() => {
+                return Ok((secret, false));
+            }
+            Some(secret) => (secret.version, ChangeAction::Update),
+            None => (0, ChangeAction::Create),
+        };
+        if stored != version {
+            return Err(other_version(name, version, stored));
+        }
+        let secret = Secret {
+            version: version.saturating_add(1),
+            value,
+        };
+        self.set(name, action, Some(secret.clone())).await;
+        Ok((secret, true))
+    }
+
+    async fn delete(&self, name: &str) -> Result<bool, Fault> {
+        let exists = self.get(name).await?.is_some();
+        if exists {
+            self.set(name, ChangeAction::Delete, None).await;
+        }
+        Ok(exists)
+    }
+
+    async fn delete_all(&self, folder: &str) -> Result<(), Fault> {
+        Err(Fault::new(
+            FaultKind::UnsupportedResourceOperation,
+            format!("a preview cannot delete the folder {folder}"),
+        ))
+    }
+
+    async fn folders(&self, folder: &str) -> Result<BTreeSet<String>, Fault> {
+        self.store.folders(folder).await
+    }
+
+    async fn probe(&self) -> Result<(), Fault> {
+        self.store.probe().await
+    }
+}

@@ -1,0 +1,54 @@
+//! The sinks of a preview that need no server.
+
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use configurator_core::authorization::AuthorizedOperation;
+use configurator_core::fault::Fault;
+use configurator_core::result::Answer;
+
+use super::Journal;
+use super::change::{Approximation, ChangeAction};
+use crate::sinks::{Scope, Sink};
+
+/// Records each request without sending it. Even an HTTP `GET` may have an effect.
+pub(crate) struct Unsent(pub(crate) Arc<Journal>);
+
+#[async_trait]
+impl Sink for Unsent {
+    async fn execute(&self, operation: &AuthorizedOperation, _: &Scope) -> Result<Answer, Fault> {
+        self.0.record(
+            ChangeAction::Send,
+            operation.to_string(),
+            Vec::new(),
+            Some(Approximation::NoDryRun),
+        );
+        Ok(Answer::default())
+    }
+
+    async fn probe(&self) -> Result<(), Fault> {
+        Ok(())
+    }
+}
+
+/// Tells the journal which request the next changes belong to.
+pub(crate) struct Attributed {
+    pub(crate) sink: Arc<dyn Sink>,
+    pub(crate) journal: Arc<Journal>,
+}
+
+#[async_trait]
+impl Sink for Attributed {
+    async fn execute(
+        &self,
+        operation: &AuthorizedOperation,
+        scope: &Scope,
+    ) -> Result<Answer, Fault> {
+        self.journal.begin_request(&scope.request_name);
+        self.sink.execute(operation, scope).await
+    }
+
+    async fn probe(&self) -> Result<(), Fault> {
+        self.sink.probe().await
+    }
+}

@@ -1,0 +1,211 @@
+//! Previews the machine of an owner, from its stored state until it has to wait.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+
+use configurator_core::handler::{Outcome, WatchEvent};
+use configurator_core::machine::action::{Action, Entry, Notice, Role};
+use configurator_core::machine::apply::{apply, deadline};
+use configurator_core::machine::event::{End, Event};
+use configurator_core::machine::phase::{Machine, PhaseKind, When};
+use configurator_core::machine::state::State;
+use configurator_core::result::ResultEntry;
+use configurator_core::run::{Run, RunStart};
+use configurator_schema::cel::Condition;
+
+use super::Approximation;
+use super::owners::Owner;
+use super::runner::{Halt, Runner};
+use crate::controller::missing_handler;
+use crate::controller::state_store::{Found, StateStore};
+use crate::watched::is_marked_cancelled;
+
+/// The most events of one preview. A handler that polls would never see the effect of its writes.
+const MAX_EVENTS: usize = 200;
+
+type Results = Vec<(String, ResultEntry)>;
+
+struct MachinePreview<'a> {
+    runner: &'a Runner<'a>,
+    owner: &'a Owner,
+    start: RunStart,
+    machine: Arc<Machine>,
+    state: State,
+    /// The results of each leaf, by path.
+    results: BTreeMap<String, Results>,
+    /// The last leaves of the previous phase.
+    previous: Vec<String>,
+}
+
+pub(super) async fn preview(
+    runner: &Runner<'_>,
+    owner: &Owner,
+    mut start: RunStart,
+) -> Result<(), Halt> {
+    let (resource, key) = (
+        runner.previewed.resource.clone(),
+        runner.shared.state_key.clone(),
+    );
+    let Some(store) = StateStore::new(
+        runner.client.clone(),
+        resource,
+        &start.configurator,
+        runner.config.clone(),
+        key,
+    ) else {
+        return Ok(());
+    };
+    let state = match store
+        .load(&owner.key(), owner.uid())
+        .await
+        .map_err(Halt::of)?
+    {
+        Found::Gone => State::default(),
+        Found::Untrusted(_, why) => {
+            return Err(Halt::of(format!("the stored state is not trusted: {why}")));
+        }
+        Found::State(mut held, state) => {
+            held.object = owner.object.clone();
+            for member in &mut start.members {
+                member.object = store.shown(&held, &start.configurator).map_err(Halt::of)?;
+            }
+            *state
+        }
+    };
+    let machine = store.machine();
+    if machine.tree(&state.phase).is_some() {
+        runner.journal.approximate_from_now(Approximation::Input);
+    }
+    MachinePreview {
+        runner,
+        owner,
+        start,
+        machine,
+        state,
+        results: BTreeMap::new(),
+        previous: Vec::new(),
+    }
+    .run()
+    .await
+}
+
+impl MachinePreview<'_> {
+    async fn run(mut self) -> Result<(), Halt> {
+        let now = self.runner.shared.clock.now();
+        let observed = Event::Observed {
+            is_changed: self.owner.event == WatchEvent::Modified,
+            is_cancelled: is_marked_cancelled(self.owner.object.get("metadata")),
+        };
+        let mut events = VecDeque::from([Event::Recovered, observed]);
+        for _ in 0..MAX_EVENTS {
+            let tick = deadline(&self.machine, &self.state)
+                .filter(|due| *due <= now)
+                .map(|_| Event::Tick);
+            let Some(event) = events.pop_front().or(tick) else {
+                break;
+            };
+            let actions;
+            (self.state, actions) = apply(&self.machine, self.state, event, now);
+            for action in actions {
+                events.extend(self.execute(action).await?);
+            }
+        }
+        let Some(phase) = self.machine.phase(&self.state.phase) else {
+            return Ok(());
+        };
+        if let PhaseKind::Active { .. } = phase.kind {
+            self.runner.journal.note(format!(
+                "the plan ends in the phase {}, whose later steps may make more changes",
+                phase.name
+            ));
+        }
+        if let Some(upkeep) = &phase.upkeep {
+            self.call(
+                Entry::of_phase(Role::Upkeep, 0, phase, self.state.visit, upkeep.clone()),
+                Vec::new(),
+            )
+            .await?;
+        }
+        Ok(())
+    }
+
+    async fn execute(&mut self, action: Action) -> Result<Option<Event>, Halt> {
+        match action {
+            Action::Enter(entry) => return self.enter(*entry).await.map(Some),
+            Action::Check { token, index } => {
+                // After a phase of work, a check would see the old status and start the same work again.
+                let is_so = self.results.is_empty() && self.check(token, index).await?;
+                return Ok(Some(Event::Checked { token, is_so }));
+            }
+            Action::Tell(Notice::PhaseEntered { from, .. }) => {
+                if let Some(tree) = self.machine.tree(&from) {
+                    self.previous = tree.last();
+                }
+            }
+            Action::Abandon { .. } | Action::Persist | Action::Tell(_) => {}
+        }
+        Ok(None)
+    }
+
+    async fn enter(&mut self, mut entry: Entry) -> Result<Event, Halt> {
+        let (token, path) = (entry.token, entry.path.clone());
+        if let Some((last, results)) = entry.last.as_mut().zip(self.results.get(&path)) {
+            last.request_results.clone_from(results);
+        }
+        let tree = self.machine.tree_of(&self.state.phase, self.state.root());
+        let before = tree
+            .and_then(|tree| tree.before(&path, Vec::new()))
+            .filter(|paths| !paths.is_empty());
+        let results = before
+            .as_ref()
+            .unwrap_or(&self.previous)
+            .iter()
+            .filter_map(|path| self.results.get(path))
+            .flatten()
+            .cloned()
+            .collect();
+        let (end, results) = self.call(entry, results).await?;
+        self.results.insert(path, results);
+        Ok(Event::Ended { token, end })
+    }
+
+    async fn check(&self, token: u64, index: usize) -> Result<bool, Halt> {
+        let Some(phase) = self.machine.phase(&self.state.phase) else {
+            return Ok(false);
+        };
+        let PhaseKind::Stable(checks) = &phase.kind else {
+            return Ok(false);
+        };
+        Ok(match checks.get(index).map(|check| &check.when) {
+            None => false,
+            Some(When::Expression(text)) => Condition::compile(text)
+                .is_ok_and(|condition| condition.holds(&self.owner.object) == Ok(true)),
+            Some(When::Handler(handler)) => {
+                let entry = Entry::of_phase(
+                    Role::Check,
+                    token,
+                    phase,
+                    self.state.visit,
+                    handler.as_str().into(),
+                );
+                matches!(self.call(entry, Vec::new()).await?, (End::Output(output), _) if output.outcome == Outcome::Done)
+            }
+        })
+    }
+
+    async fn call(&self, entry: Entry, results: Results) -> Result<(End, Results), Halt> {
+        if let Some(message) = missing_handler(&self.start, &entry.handler) {
+            return Err(Halt::of(message));
+        }
+        let (mut run, step) = Run::enter_leaf(
+            self.start.clone(),
+            &self.state.phase,
+            entry,
+            results,
+            self.runner.shared.clock.now(),
+        );
+        self.runner.drive(&mut run, step, self.owner).await?;
+        run.take_end()
+            .ok_or_else(|| Halt::of("the handler has no outcome"))
+    }
+}

@@ -1,0 +1,196 @@
+//! Shows the changes of a Configurator before it makes them, and undoes the last change of a set. `docs/plan.md` has the how-to.
+//!
+//! A preview calls the real handlers, and checks their output like a run. It executes reads, sends writes to Kubernetes as dry runs, keeps
+//! writes to the stores in memory, and sends nothing to HTTP endpoints or extensions. It bypasses
+//! [decorated sinks](crate::host::HostBuilder::decorate_sinks).
+
+mod error;
+mod machine;
+mod owners;
+mod report;
+mod request;
+mod runner;
+mod undo;
+
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use futures::{StreamExt as _, TryStreamExt as _, stream};
+use kube::Client;
+use kube::api::ListParams;
+use tokio::sync::Mutex;
+
+pub use self::error::PreviewError;
+use self::owners::{Owner, Owners};
+pub use self::report::{OwnerPreview, Preview};
+pub use self::request::{DEFAULT_LIMIT, DEFAULT_TIMEOUT_SECONDS, PreviewRequest, Subject};
+use self::runner::Runner;
+use crate::controller::keeper::preview::{Previewed, load};
+pub use crate::dry_run::change::{Approximation, Change, ChangeAction, FieldChange};
+use crate::host::Shared;
+use crate::impersonation::{acting_as, acting_as_user};
+use crate::{objects, resource};
+
+/// The number of owners that are previewed at a time. Each sends one request at a time.
+const CONCURRENCY: usize = 4;
+
+/// Makes previews on a running host, one at a time.
+///
+/// A request may name any declaration and module, so its author can read everything that the host can. Accept requests only from operators.
+#[derive(Clone)]
+pub struct Previewer {
+    shared: Weak<Shared>,
+    turn: Arc<Mutex<()>>,
+}
+
+impl Previewer {
+    pub(crate) fn new(shared: &Arc<Shared>) -> Self {
+        Self {
+            shared: Arc::downgrade(shared),
+            turn: Arc::default(),
+        }
+    }
+
+    /// Returns the changes that the host would make. Changes nothing.
+    ///
+    /// # Errors
+    /// When the Configurator or a named owner cannot be loaded, or the deadline passes.
+    pub async fn plan(&self, request: PreviewRequest) -> Result<Preview, PreviewError> {
+        self.answer(request, false).await
+    }
+
+    /// Like [`plan`](Self::plan) for [`Subject::Undone`] or [`Subject::Released`]. If the preview has no errors, also annotates the owner, so
+    /// that the host executes it.
+    ///
+    /// # Errors
+    /// As for `plan`, and when the owner cannot be annotated.
+    pub async fn undo(&self, request: PreviewRequest) -> Result<Preview, PreviewError> {
+        self.answer(request, true).await
+    }
+
+    async fn answer(
+        &self,
+        request: PreviewRequest,
+        executes: bool,
+    ) -> Result<Preview, PreviewError> {
+        let shared = self.shared.upgrade().ok_or(PreviewError::Stopped)?;
+        let seconds = request.timeout_seconds;
+        let working = Box::pin(async {
+            let _turn = self.turn.lock().await;
+            preview(&shared, request, executes).await
+        });
+        tokio::time::timeout(Duration::from_secs(seconds), working)
+            .await
+            .map_err(|_| PreviewError::Timeout(seconds))?
+    }
+}
+
+async fn preview(
+    shared: &Shared,
+    request: PreviewRequest,
+    executes: bool,
+) -> Result<Preview, PreviewError> {
+    let declared = declaration(&shared.client, &request).await?;
+    let previewed = load(shared, &declared, request.module.map(Into::into))
+        .await
+        .map_err(|refusal| PreviewError::Invalid(refusal.message))?;
+    let client = match request.user {
+        Some(user) => acting_as_user(&shared.client, user, request.groups),
+        None => acting_as(
+            &shared.client,
+            previewed.configurator.service_account.as_ref(),
+        ),
+    };
+    let finder = Owners {
+        previewed: &previewed,
+        client: &client,
+        now: shared.clock.now(),
+        is_restarted: request.declaration.is_some(),
+    };
+    let mut owners = finder
+        .find(&request.subject, request.limit.saturating_add(1))
+        .await?;
+    let is_truncated = request.subject == Subject::All && owners.len() > request.limit;
+    if is_truncated {
+        owners.truncate(request.limit);
+    }
+    let previews = owners.into_iter().map(|owner| {
+        preview_owner(
+            shared,
+            &previewed,
+            &client,
+            owner,
+            &request.subject,
+            executes,
+        )
+    });
+    Ok(Preview {
+        module: previewed.module.digest().to_owned(),
+        kind: previewed.resource.kind.clone(),
+        owners: stream::iter(previews)
+            .buffered(CONCURRENCY)
+            .try_collect()
+            .await?,
+        is_truncated,
+    })
+}
+
+async fn preview_owner(
+    shared: &Shared,
+    previewed: &Previewed,
+    client: &Client,
+    owner: Owner,
+    subject: &Subject,
+    executes: bool,
+) -> Result<OwnerPreview, PreviewError> {
+    let runner = Runner::new(shared, previewed, client);
+    let annotation = match subject {
+        Subject::Undone { to, .. } => Some(undo::request(&runner, &owner, *to).await?),
+        Subject::Released(_) => None,
+        _ => return Ok(runner.run(&owner).await),
+    };
+    let preview = undo::preview(&runner, &owner, annotation).await?;
+    if executes && preview.errors.is_empty() {
+        undo::annotate(client, &previewed.resource, &owner, annotation).await?;
+    }
+    Ok(preview)
+}
+
+/// Returns the Configurator of a request. A changed declaration keeps the uid of the stored one, by which its sets are found.
+async fn declaration(
+    client: &Client,
+    request: &PreviewRequest,
+) -> Result<resource::Configurator, PreviewError> {
+    let key = &request.configurator;
+    let kind = resource::kind_of(key);
+    // A host may list Configurators, but need not have the right to get one.
+    let named = ListParams::default().fields(&format!("metadata.name={}", key.name));
+    let stored = objects::of(client.clone(), &kind, &key.namespace)
+        .list(&named)
+        .await?
+        .items
+        .pop();
+    let stored = stored
+        .map(|stored| resource::read(serde_json::to_value(stored)?))
+        .transpose()?;
+    match (
+        stored,
+        request
+            .declaration
+            .clone()
+            .map(resource::read)
+            .transpose()?,
+    ) {
+        (_, Some(changed)) if changed.key() != *key => Err(PreviewError::Invalid(format!(
+            "the manifest declares {}, not {key}",
+            changed.key()
+        ))),
+        (Some(stored), Some(changed)) => Ok(resource::Configurator {
+            spec: changed.spec,
+            ..stored
+        }),
+        (stored, changed) => stored.or(changed).ok_or_else(|| {
+            PreviewError::Invalid(format!("the {} {key} does not exist", kind.kind))
+        }),
+    }
+}

@@ -1,0 +1,290 @@
+//! Finds the owners of a preview, in the state that it assumes.
+
+use configurator_core::handler::WatchEvent;
+use configurator_core::request::ObjectRef;
+use configurator_core::time::Timestamp;
+use kube::api::{
+    Api, DynamicObject, ListParams, Patch, PatchParams, TypeMeta, ValidationDirective,
+};
+use kube::core::SelectorExt as _;
+use kube::{Client, ResourceExt as _};
+use serde_json::{Value, json};
+
+use super::{PreviewError, Subject};
+use crate::controller::keeper::preview::Previewed;
+use crate::dry_run::dry_run_client;
+use crate::objects::{self, key_of, text};
+
+const PAGE_SIZE: u32 = 100;
+const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
+
+/// An object that the handlers are called for.
+#[derive(Clone)]
+pub(super) struct Owner {
+    pub(super) object: Value,
+    pub(super) event: WatchEvent,
+    pub(super) origin: Origin,
+}
+
+/// The source of an owner's state.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Origin {
+    Stored,
+    /// A dry run of a manifest has changed it.
+    Changed,
+    /// A manifest has changed it, without the server's defaults and validation.
+    Unchecked,
+    /// It does not exist yet.
+    New,
+}
+
+impl Owner {
+    pub(super) fn key(&self) -> ObjectRef {
+        key_in(&self.object)
+    }
+
+    pub(super) fn uid(&self) -> &str {
+        text(&self.object, "/metadata/uid")
+    }
+}
+
+pub(super) struct Owners<'a> {
+    pub(super) previewed: &'a Previewed,
+    pub(super) client: &'a Client,
+    pub(super) now: Timestamp,
+    /// True for a changed declaration, after which handlers see every object as added.
+    pub(super) is_restarted: bool,
+}
+
+impl Owners<'_> {
+    /// Returns the owners. Listing stops when there are `enough`.
+    pub(super) async fn find(
+        &self,
+        subject: &Subject,
+        enough: usize,
+    ) -> Result<Vec<Owner>, PreviewError> {
+        let mut owners = Vec::new();
+        match subject {
+            Subject::All => return self.all(enough).await,
+            Subject::Undone { owner, .. } | Subject::Released(owner) => {
+                owners.push(self.named(owner).await?)
+            }
+            Subject::Stored(keys) => {
+                for key in keys {
+                    owners.push(self.named(key).await?);
+                }
+            }
+            Subject::Applied(manifests) => {
+                for manifest in manifests {
+                    owners.push(self.applied(manifest).await?);
+                }
+            }
+            Subject::Deleted(keys) => {
+                for key in keys {
+                    let mut owner = self.named(key).await?;
+                    json_patch::merge(
+                        &mut owner.object,
+                        &json!({"metadata": {"deletionTimestamp": self.now.to_string()}}),
+                    );
+                    owners.push(Owner {
+                        event: WatchEvent::Deleted,
+                        ..owner
+                    });
+                }
+            }
+        }
+        Ok(owners)
+    }
+
+    async fn all(&self, enough: usize) -> Result<Vec<Owner>, PreviewError> {
+        let watch = &self.previewed.configurator.watch;
+        let namespaces = match self.previewed.is_namespaced && !watch.namespaces.is_empty() {
+            true => watch.namespaces.clone(),
+            false => vec![String::new()],
+        };
+        let mut owners = Vec::new();
+        for namespace in namespaces {
+            let mut next = Some(
+                ListParams::default()
+                    .labels(&watch.label_selector)
+                    .fields(&watch.field_selector)
+                    .limit(PAGE_SIZE),
+            );
+            while let Some(params) = next.filter(|_| owners.len() < enough) {
+                let page = self.api(&namespace).list(&params).await?;
+                next = objects::next_page(params, &page.metadata);
+                owners.extend(
+                    page.into_iter()
+                        .filter(|object| self.selects(object))
+                        .map(|object| self.owner(object, Origin::Stored)),
+                );
+            }
+        }
+        Ok(owners)
+    }
+
+    async fn named(&self, key: &ObjectRef) -> Result<Owner, PreviewError> {
+        let key = self.resolve(key);
+        let found = self
+            .get(&key, &self.previewed.configurator.watch.field_selector)
+            .await?;
+        let found = found
+            .filter(|object| self.selects(object))
+            .ok_or_else(|| self.unwatched(&key))?;
+        Ok(self.owner(found, Origin::Stored))
+    }
+
+    /// Returns the object as `kubectl apply` would leave it.
+    async fn applied(&self, manifest: &Value) -> Result<Owner, PreviewError> {
+        let resource = &self.previewed.resource;
+        let (api_version, kind) = (text(manifest, "/apiVersion"), text(manifest, "/kind"));
+        if api_version != resource.api_version || kind != resource.kind {
+            return Err(PreviewError::Invalid(format!(
+                "cannot plan a {kind} of {api_version}: the Configurator watches the kind {} of {}",
+                resource.kind, resource.api_version
+            )));
+        }
+        let key = self.resolve(&key_in(manifest));
+        let stored = self.get(&key, "").await?;
+        let (mut params, patch) = patch_for(stored.as_ref(), manifest);
+        params.field_validation = Some(ValidationDirective::Strict);
+        let api = objects::of(dry_run_client(self.client), resource, &key.namespace);
+        let (object, origin) = match (api.patch(&key.name, &params, &patch).await, &patch) {
+            (Ok(object), _) => (object, Origin::Changed),
+            // A Configurator rarely has the right to create the objects that it watches.
+            (Err(kube::Error::Api(status)), Patch::Apply(body) | Patch::Merge(body))
+                if status.code == 403 && status.message.contains(" cannot ") =>
+            {
+                let mut object = stored.as_ref().map_or_else(
+                    || json!({"metadata": {"uid": "planned", "namespace": key.namespace}}),
+                    |stored| json!(stored),
+                );
+                json_patch::merge(&mut object, body);
+                (serde_json::from_value(object)?, Origin::Unchecked)
+            }
+            (Err(error), _) => return Err(error.into()),
+        };
+        match self.selects(&object) {
+            true => Ok(self.owner(object, stored.map_or(Origin::New, |_| origin))),
+            false => Err(self.unwatched(&key)),
+        }
+    }
+
+    /// Uses a list, because a Configurator need not have the right to get its objects.
+    async fn get(
+        &self,
+        key: &ObjectRef,
+        fields: &str,
+    ) -> Result<Option<DynamicObject>, PreviewError> {
+        let fields = format!("metadata.name={},{fields}", key.name);
+        let params = ListParams::default().fields(fields.trim_end_matches(','));
+        Ok(self.api(&key.namespace).list(&params).await?.items.pop())
+    }
+
+    fn selects(&self, object: &DynamicObject) -> bool {
+        let Previewed {
+            configurator,
+            namespaces,
+            labels,
+            ..
+        } = self.previewed;
+        let (watch, namespace) = (&configurator.watch, key_of(object).namespace);
+        let is_in_scope = (watch.namespaces.is_empty() || watch.namespaces.contains(&namespace))
+            && !watch.excludes(&namespace)
+            && namespaces
+                .as_ref()
+                .is_none_or(|selected| selected.contains(&namespace));
+        (namespace.is_empty() || is_in_scope) && labels.matches(object.labels())
+    }
+
+    fn owner(&self, mut object: DynamicObject, origin: Origin) -> Owner {
+        let resource = &self.previewed.resource;
+        object.types = Some(TypeMeta {
+            api_version: resource.api_version.clone(),
+            kind: resource.kind.clone(),
+        });
+        let event = match origin {
+            Origin::Stored if !self.is_restarted => WatchEvent::Resync,
+            Origin::Stored | Origin::New => WatchEvent::Added,
+            Origin::Changed | Origin::Unchecked => WatchEvent::Modified,
+        };
+        Owner {
+            object: json!(object),
+            event,
+            origin,
+        }
+    }
+
+    fn resolve(&self, key: &ObjectRef) -> ObjectRef {
+        let namespace = match (
+            key.namespace.as_str(),
+            self.previewed.configurator.key.namespace.as_str(),
+        ) {
+            _ if !self.previewed.is_namespaced => "",
+            ("", "") => "default",
+            ("", namespace) | (namespace, _) => namespace,
+        };
+        ObjectRef {
+            namespace: namespace.to_owned(),
+            name: key.name.clone(),
+        }
+    }
+
+    fn unwatched(&self, key: &ObjectRef) -> PreviewError {
+        PreviewError::Invalid(format!(
+            "spec.watch selects no {} {key}; check its name, namespace and labels",
+            self.previewed.resource.kind
+        ))
+    }
+
+    fn api(&self, namespace: &str) -> Api<DynamicObject> {
+        objects::of(self.client.clone(), &self.previewed.resource, namespace)
+    }
+}
+
+fn key_in(object: &Value) -> ObjectRef {
+    ObjectRef {
+        namespace: text(object, "/metadata/namespace").to_owned(),
+        name: text(object, "/metadata/name").to_owned(),
+    }
+}
+
+/// Applies a manifest in the way that the object was applied before. Otherwise the fields that it drops would stay.
+fn patch_for(stored: Option<&DynamicObject>, manifest: &Value) -> (PatchParams, Patch<Value>) {
+    let last_applied = stored.and_then(|stored| {
+        serde_json::from_str::<Value>(stored.annotations().get(LAST_APPLIED)?).ok()
+    });
+    if let Some(mut last_applied) = last_applied {
+        // kubectl adds the namespace to its copy.
+        json_patch::merge(&mut last_applied, &json!({"metadata": {"namespace": null}}));
+        let mut patch = manifest.clone();
+        remove_dropped(&last_applied, &mut patch);
+        return (PatchParams::default(), Patch::Merge(patch));
+    }
+    let entries = stored.iter().flat_map(|stored| stored.managed_fields());
+    let appliers = entries
+        .filter(|entry| entry.operation.as_deref() == Some("Apply") && entry.subresource.is_none());
+    let main = appliers.max_by_key(|entry| json!(entry.fields_v1).to_string().len());
+    let manager = main
+        .and_then(|entry| entry.manager.as_deref())
+        .unwrap_or("kubectl");
+    (
+        PatchParams::apply(manager).force(),
+        Patch::Apply(manifest.clone()),
+    )
+}
+
+/// Sets the fields of a merge patch to `null` that only the earlier manifest has. Labels and annotations of others stay.
+fn remove_dropped(earlier: &Value, patch: &mut Value) {
+    let (Value::Object(earlier), Value::Object(patch)) = (earlier, patch) else {
+        return;
+    };
+    for (name, value) in earlier {
+        let absent = if name == "annotations" || name == "labels" {
+            json!({})
+        } else {
+            Value::Null
+        };
+        remove_dropped(value, patch.entry(name).or_insert(absent));
+    }
+}

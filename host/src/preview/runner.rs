@@ -1,0 +1,386 @@
+//! Drives the run of one owner on dry-run sinks.
+
+use std::sync::Arc;
+
+use configurator_background::work::Background;
+use configurator_core::fault::{Fault, FaultKind};
+use configurator_core::handler::{CallFault, CallLimits, HandlerOutput, WatchEvent};
+use configurator_core::plan::Failure;
+use configurator_core::retry::Tries;
+use configurator_core::run::{Call, Chain, Finish, Member, Pause, Run, RunStart, Step};
+use configurator_guest::log::no_log;
+use kube::Client;
+use serde_json::{Value, json};
+use tokio::sync::mpsc;
+
+use super::owners::{Origin, Owner};
+use super::{Approximation, ChangeAction, OwnerPreview, machine};
+use crate::answers::RestingAnswers;
+use crate::controller::call_mode::CallMode;
+use crate::controller::finalizer::finalizer_name;
+use crate::controller::keeper::preview::Previewed;
+use crate::declarative::DeclarativeRequests;
+use crate::dry_run::{
+    Attributed, ConfigOverlay, DryRunKubernetes, Journal, SecretOverlay, Unsent, diff,
+    dry_run_client,
+};
+use crate::events::{HostEvent, Publisher};
+use crate::executor::{Executor, IdempotencyKeys, ReadyConditions, Sending};
+use crate::host::Shared;
+use crate::metrics::Metrics;
+use crate::sets::{InventoryStore, ServedKinds, SetRun, Sets, Stores};
+use crate::sinks::Sinks;
+use crate::sinks::configstore::ConfigstoreSink;
+use crate::sinks::secretstore::SecretstoreSink;
+use crate::tasks::Tasks;
+use crate::watched::Watched;
+
+/// The environment of one owner's preview. Its sinks, stores, metrics and Events are separate from those of the host.
+pub(super) struct Runner<'a> {
+    pub(super) shared: &'a Shared,
+    pub(super) previewed: &'a Previewed,
+    pub(super) journal: Arc<Journal>,
+    pub(super) client: Client,
+    pub(super) config: Arc<ConfigOverlay>,
+    pub(super) sets: Sets,
+    secrets: Arc<SecretOverlay>,
+    kubernetes: Arc<DryRunKubernetes>,
+    executor: Executor,
+    metrics: Arc<Metrics>,
+    publisher: Publisher,
+    _events: mpsc::Receiver<HostEvent>,
+}
+
+/// The reason why a run does not reach its end.
+pub(super) enum Halt {
+    /// The journal has a note that explains it.
+    Stopped,
+    Failed(Vec<String>),
+}
+
+impl Halt {
+    pub(super) fn of(error: impl ToString) -> Self {
+        Self::Failed(vec![error.to_string()])
+    }
+}
+
+impl<'a> Runner<'a> {
+    pub(super) fn new(shared: &'a Shared, previewed: &'a Previewed, client: &Client) -> Self {
+        let configurator = &previewed.configurator;
+        let journal = Arc::<Journal>::default();
+        let kubernetes = Arc::new(DryRunKubernetes::new(client, journal.clone()));
+        let config = Arc::new(ConfigOverlay::new(
+            shared.config_store.clone(),
+            journal.clone(),
+        ));
+        let secrets = Arc::new(SecretOverlay::new(
+            shared.secret_store.clone(),
+            journal.clone(),
+        ));
+        let sinks = Sinks {
+            kubernetes: kubernetes.clone(),
+            configstore: Arc::new(
+                ConfigstoreSink::new(config.clone()).partitions(shared.partitions.clone()),
+            ),
+            secretstore: Arc::new(
+                SecretstoreSink::new(secrets.clone(), shared.secret_generator.clone())
+                    .partitions(shared.partitions.clone()),
+            ),
+            http: Arc::new(Unsent(journal.clone())),
+            extension: Arc::new(Unsent(journal.clone())),
+        };
+        let sinks = shared.policies.govern(sinks.wrap(|sink| Attributed {
+            sink,
+            journal: journal.clone(),
+        }));
+        let metrics = Arc::new(Metrics::new(
+            shared.guest.clone(),
+            shared.answers.clone(),
+            Background::inline(),
+        ));
+        let (publisher, events) = Publisher::new(metrics.clone());
+        let declarative = DeclarativeRequests::new(
+            sinks.clone(),
+            shared.clock.clone(),
+            Tasks::default(),
+            publisher.clone(),
+            metrics.clone(),
+            shared.answers.clone(),
+        );
+        let host_client = dry_run_client(&shared.client);
+        let inventories = InventoryStore::new(
+            host_client.clone(),
+            config.clone(),
+            shared.state_key.clone(),
+            configurator,
+        );
+        let stores = Stores {
+            config: config.clone(),
+            secrets: secrets.clone(),
+            ..shared.stores_of(configurator)
+        };
+        Self {
+            sets: Sets::new(
+                inventories,
+                ServedKinds::new(host_client),
+                stores,
+                metrics.sets_of(&configurator.key),
+                false,
+            ),
+            executor: Executor::new(sinks, shared.clock.clone(), declarative, metrics.clone()),
+            client: dry_run_client(client),
+            shared,
+            previewed,
+            journal,
+            config,
+            secrets,
+            kubernetes,
+            metrics,
+            publisher,
+            _events: events,
+        }
+    }
+
+    pub(super) async fn run(&self, owner: &Owner) -> OwnerPreview {
+        let errors = match Box::pin(self.try_run(owner)).await {
+            Ok(()) | Err(Halt::Stopped) => Vec::new(),
+            Err(Halt::Failed(errors)) => errors,
+        };
+        let (changes, notes) = self.journal.take();
+        let mut preview = OwnerPreview {
+            owner: owner.key(),
+            irreversible: Vec::new(),
+            changes,
+            notes,
+            errors,
+        };
+        let mut redactor = self.secrets.redactor().await;
+        redactor.learn(&self.previewed.configurator.secrets);
+        preview.redact(&redactor);
+        preview
+    }
+
+    async fn try_run(&self, owner: &Owner) -> Result<(), Halt> {
+        let Previewed {
+            configurator,
+            resource,
+            ..
+        } = self.previewed;
+        let start = self.start(owner)?;
+        if configurator.suspend {
+            self.journal
+                .note("the Configurator is suspended; these changes follow when you resume it");
+        }
+        if start.chain == Chain::Phases && !configurator.watch.starts_run(owner.event) {
+            self.journal.note(
+                "spec.watch.events starts no run for this change; these changes follow at a resync",
+            );
+        }
+        if matches!(owner.origin, Origin::New | Origin::Unchecked) || configurator.batch.is_some() {
+            self.journal.approximate_from_now(Approximation::Input);
+        }
+        if owner.origin != Origin::Stored {
+            self.kubernetes
+                .assume(resource, owner.object.clone(), owner.origin == Origin::New)
+                .await;
+        }
+        if start.chain == Chain::Phases && configurator.machine.is_some() {
+            return machine::preview(self, owner, start).await;
+        }
+        let (mut run, step) = Run::start(start, self.shared.clock.now());
+        self.drive(&mut run, step, owner).await?;
+        if run.requeue_at().is_some() {
+            self.journal
+                .note("the handlers ask for another run, which may make more changes");
+        }
+        Ok(())
+    }
+
+    fn start(&self, owner: &Owner) -> Result<RunStart, Halt> {
+        let Previewed {
+            configurator,
+            ceiling,
+            module,
+            ..
+        } = self.previewed;
+        let watched: Watched = serde_json::from_str(&owner.object.to_string()).map_err(Halt::of)?;
+        let observed = watched
+            .observe(configurator, &finalizer_name(&configurator.key))
+            .map_err(Halt::of)?;
+        let (chain, event) =
+            match observed.deleting_since.is_some() || owner.event == WatchEvent::Deleted {
+                true => (Chain::Deletion, WatchEvent::Deleted),
+                false => (Chain::Phases, owner.event),
+            };
+        let member = Member {
+            key: observed.key,
+            uid: observed.uid,
+            object: observed.object,
+            event,
+            content: observed.content,
+            occasion: None,
+        };
+        Ok(RunStart {
+            configurator: configurator.clone(),
+            ceiling: ceiling.clone(),
+            members: vec![member],
+            chain,
+            tries: Tries::default(),
+            module: module.clone(),
+        })
+    }
+
+    /// Takes a run to its end, or to its first failure.
+    pub(super) async fn drive(
+        &self,
+        run: &mut Run,
+        mut step: Step,
+        owner: &Owner,
+    ) -> Result<(), Halt> {
+        let Shared { clock, answers, .. } = self.shared;
+        let answers = answers.resume(RestingAnswers::default());
+        let yields = matches!(self.shared.call_mode, CallMode::Parallel);
+        let mut refusals = Vec::new();
+        let failure = loop {
+            let redactor = Arc::new(self.secrets.redactor().await);
+            let set_run = SetRun {
+                run,
+                sets: &self.sets,
+                executor: &self.executor,
+                answers: &answers,
+                permit: None,
+                metrics: &self.metrics,
+                clock,
+                publisher: &self.publisher,
+                redactor: &redactor,
+                yields,
+                client: &self.client,
+                resource: &self.previewed.resource,
+                is_canary: false,
+                is_new: false,
+                journal: Some(&self.journal),
+            };
+            step = match step {
+                Step::Call(call) => run.on_call(self.call(run, &call).await?, clock.now()),
+                Step::Execute(plan) => {
+                    ReadyConditions::of(&plan).map_err(Halt::of)?;
+                    let sending = Sending {
+                        run,
+                        keys: &IdempotencyKeys::new(),
+                        answers: &answers,
+                        redactor: &redactor,
+                        permit: None,
+                        suspects: None,
+                        yields,
+                    };
+                    let results = self.executor.preview(&plan, sending, &self.journal).await;
+                    refusals = results
+                        .iter()
+                        .filter_map(|result| result.error.clone())
+                        .collect();
+                    run.on_results(results, clock.now())
+                }
+                Step::Reconcile(request) => {
+                    self.secrets
+                        .learn(request.set.secret_values().collect())
+                        .await;
+                    let outcome = set_run.reconcile(&request).await;
+                    run.on_set(outcome, clock.now())
+                }
+                Step::Dismantle => {
+                    let outcome = set_run.dismantle().await;
+                    run.on_set(outcome, clock.now())
+                }
+                Step::Pause(Pause::Members { .. } | Pause::Unready { .. }) => {
+                    return Err(Halt::Stopped);
+                }
+                Step::Finish(Finish::Succeeded | Finish::Rest { .. }) => {
+                    break run.take_departed().pop().map(|departed| departed.failure);
+                }
+                Step::Pause(Pause::Resend { failure, .. } | Pause::Park { failure, .. })
+                | Step::Finish(
+                    Finish::Restart { failure, .. }
+                    | Finish::Failed { failure, .. }
+                    | Finish::Split { failure },
+                ) => break Some(failure),
+            };
+        };
+        self.record_status(run, owner).await;
+        failure.map_or(Ok(()), |failure| Err(failed(&failure, &refusals)))
+    }
+
+    async fn call(&self, run: &Run, call: &Call) -> Result<Result<HandlerOutput, CallFault>, Halt> {
+        if self.journal.has_unsent() {
+            self.journal.note(format!(
+                "the plan ends before {}, which needs the answer to a request that was not sent",
+                call.input.context.node
+            ));
+            return Err(Halt::Stopped);
+        }
+        if !self.journal.is_empty() {
+            self.journal.approximate_from_now(Approximation::LaterPhase);
+        }
+        let module = run
+            .called_module()
+            .get()
+            .ok_or_else(|| Halt::of("the module is not loaded"))?;
+        // The calls of real runs go first.
+        let (guest, limits) = (
+            &self.shared.guest,
+            CallLimits {
+                yields: true,
+                ..run.configurator().limits
+            },
+        );
+        let report = match self.shared.call_mode {
+            CallMode::Parallel => {
+                guest
+                    .call(&module, &call.handler, call.input.clone(), limits, no_log())
+                    .await
+            }
+            CallMode::Inline | CallMode::Charged(_) => {
+                guest.call_blocking(&module, &call.handler, &call.input, &limits, no_log())
+            }
+        };
+        Ok(report.result)
+    }
+
+    async fn record_status(&self, run: &mut Run, owner: &Owner) {
+        let before =
+            json!({"status": owner.object.get("status").cloned().unwrap_or_else(|| json!({}))});
+        let mut after: Value = before.clone();
+        for update in run.take_statuses() {
+            json_patch::merge(&mut after, &json!({"status": update.status.to_value()}));
+        }
+        let fields = diff(Some(&before), Some(&after));
+        if !fields.is_empty() {
+            let object = format!("the status of {}", owner.key());
+            let recording = async {
+                self.journal.record(
+                    ChangeAction::Update,
+                    object,
+                    fields,
+                    Some(Approximation::Status),
+                )
+            };
+            self.journal
+                .because(format!("phase {:?}", run.phase()), recording)
+                .await;
+        }
+    }
+}
+
+/// Reports a failure, and every other missing permission of the same plan.
+fn failed(failure: &Failure, refusals: &[Fault]) -> Halt {
+    let others = refusals.iter().filter(|fault| {
+        fault.kind == FaultKind::ResourcePermission
+            && !failure.fault.message.contains(&fault.message)
+    });
+    Halt::Failed(
+        [&failure.fault]
+            .into_iter()
+            .chain(others)
+            .map(Fault::to_string)
+            .collect(),
+    )
+}

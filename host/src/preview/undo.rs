@@ -1,0 +1,107 @@
+//! Previews and requests an undo. The host executes it when it sees the annotation on the owner.
+
+use configurator_core::desired::history::Undo;
+use configurator_core::desired::marks;
+use configurator_core::handler::WatchEvent;
+use kube::Client;
+use kube::api::{ApiResource, Patch, PatchParams};
+use serde_json::{Value, json};
+
+use super::owners::Owner;
+use super::runner::Runner;
+use super::{ChangeAction, OwnerPreview, PreviewError};
+use crate::objects;
+
+/// Returns the annotation that restores a revision.
+pub(super) async fn request(
+    runner: &Runner<'_>,
+    owner: &Owner,
+    to: Option<u64>,
+) -> Result<Undo, PreviewError> {
+    let configurator = &runner.previewed.configurator;
+    if configurator.undo().is_none() {
+        return Err(PreviewError::Invalid(format!(
+            "{} keeps no earlier revisions; set spec.sets.undo",
+            configurator.key
+        )));
+    }
+    let history = runner
+        .sets
+        .history(configurator, owner.uid())
+        .await?
+        .history;
+    let restorable = history.restorable();
+    match to.or(restorable.last().copied()) {
+        Some(to) if restorable.contains(&to) => Ok(Undo {
+            from: history.latest(),
+            to: Some(to),
+        }),
+        Some(to) => Err(PreviewError::Invalid(format!(
+            "revision {to} of {} is unavailable; choose one of {restorable:?}",
+            owner.key()
+        ))),
+        None => Err(PreviewError::Invalid(format!(
+            "{} has no earlier revision that was ready and fits into spec.sets.undo.maxBytes",
+            owner.key()
+        ))),
+    }
+}
+
+/// Previews the owner with the annotation, or without it.
+pub(super) async fn preview(
+    runner: &Runner<'_>,
+    owner: &Owner,
+    undo: Option<Undo>,
+) -> Result<OwnerPreview, PreviewError> {
+    let mut annotated = Owner {
+        event: WatchEvent::Modified,
+        ..owner.clone()
+    };
+    json_patch::merge(&mut annotated.object, &patch(owner, undo));
+    let mut preview = runner.run(&annotated).await;
+    let Some(Undo { from, to }) = undo else {
+        return Ok(preview);
+    };
+    let history = runner
+        .sets
+        .history(&runner.previewed.configurator, owner.uid())
+        .await?
+        .history;
+    let Some((held, _)) = history.held().filter(|(held, _)| Some(*held) == to) else {
+        preview.changes.clear();
+        preview.errors.push(format!("cannot undo revision {from}, because the handlers no longer return it; retry when the owner has settled"));
+        return Ok(preview);
+    };
+    let created = preview
+        .changes
+        .iter()
+        .filter(|change| change.action == ChangeAction::Create);
+    let lost = created.map(|change| format!("{} is created again; the data in its volumes and its generated values do not come back", change.object));
+    preview.irreversible = lost.chain(history.irreversible()).collect();
+    preview.notes.push(format!(
+        "the set goes from revision {from} back to revision {held}"
+    ));
+    Ok(preview)
+}
+
+/// Sets or removes the annotation. This is the only write of this module.
+pub(super) async fn annotate(
+    client: &Client,
+    resource: &ApiResource,
+    owner: &Owner,
+    undo: Option<Undo>,
+) -> Result<(), PreviewError> {
+    let key = owner.key();
+    let params = PatchParams {
+        field_manager: Some("configurator-undo".to_owned()),
+        ..PatchParams::default()
+    };
+    objects::of(client.clone(), resource, &key.namespace)
+        .patch(&key.name, &params, &Patch::Merge(patch(owner, undo)))
+        .await?;
+    Ok(())
+}
+
+fn patch(owner: &Owner, undo: Option<Undo>) -> Value {
+    json!({"metadata": {"uid": owner.uid(), "annotations": {marks::UNDO: undo.map(|undo| undo.to_string())}}})
+}

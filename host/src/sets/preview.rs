@@ -1,0 +1,148 @@
+//! Takes a set to its end in a preview. The engine and the actions are the real ones, but every wait is assumed to end.
+
+use std::collections::HashSet;
+
+use configurator_core::fault::Fault;
+use configurator_core::graph::entry::OnExisting;
+use configurator_core::graph::member::MemberKey;
+use configurator_core::graph::observation::{Found, Health, RejectionKind};
+use configurator_core::graph::plan::Action;
+
+use super::actions::{Done, Prepared, PreparedStep};
+use super::live::LiveSet;
+use super::reconcile::SetRun;
+use super::rest::{Rest, at_rest};
+use super::seen::ReadFor;
+use super::turn::{Goal, Hold};
+use crate::dry_run::Journal;
+use crate::dry_run::change::ChangeAction;
+use crate::objects::text;
+
+impl SetRun<'_> {
+    pub(super) async fn preview_turn(
+        self,
+        set: &mut LiveSet,
+        goal: Goal<'_>,
+        hold: Option<Hold>,
+        journal: &Journal,
+    ) -> Result<Rest, Fault> {
+        if hold.is_some() {
+            journal.note("the set is suspended, so no member changes");
+            return Ok(Rest::Waiting(None));
+        }
+        let mut written = HashSet::new();
+        loop {
+            let planned = self.plan(set, goal, usize::MAX);
+            if planned.actions.is_empty() && !end_waits(set, &written, journal) {
+                let (rest, status) = at_rest(&planned.state, &set.members);
+                if let Rest::Waiting(_) = rest {
+                    journal.note(format!("the set stops here: {}", status.waiting_for));
+                }
+                return Ok(rest);
+            }
+            let has_records = planned.actions.iter().any(Action::is_inventory_write);
+            for action in planned.actions {
+                if action.is_inventory_write() {
+                    set.members.record(action, || "planned".to_owned());
+                } else if !has_records && let Some(prepared) = Prepared::new(&action, set) {
+                    if let Action::Apply { .. } = action {
+                        written.insert(prepared.key.clone());
+                    }
+                    let reason = reason_for(&prepared, set, goal);
+                    journal
+                        .because(reason, self.preview_action(set, prepared, journal))
+                        .await?;
+                }
+            }
+            // The deadline of the preview can only end a task that yields.
+            tokio::task::yield_now().await;
+        }
+    }
+
+    async fn preview_action(
+        self,
+        set: &mut LiveSet,
+        prepared: Prepared,
+        journal: &Journal,
+    ) -> Result<(), Fault> {
+        let (key, done) = match prepared.step {
+            // The second write of a release is valid only after the first one has been stored.
+            PreparedStep::Release => {
+                journal.record(
+                    ChangeAction::Release,
+                    prepared.key.to_string(),
+                    Vec::new(),
+                    None,
+                );
+                (prepared.key, Done::Seen(None, ReadFor::Look))
+            }
+            _ => self.actions().perform(prepared).await?,
+        };
+        if let Done::Seen(Some(object), ReadFor::Write) = &done
+            && text(object, "/kind") == "CustomResourceDefinition"
+        {
+            self.sets.kinds.assume(object);
+            set.seek_kinds();
+        }
+        self.on_done(set, &key, done);
+        // A preview reports the first refusal instead of retrying.
+        if let Some(rejection) = &mut set.members.get_mut(&key).observation.rejection
+            && let RejectionKind::RetryAt(_) = rejection.kind
+        {
+            rejection.kind = RejectionKind::Permanent;
+        }
+        Ok(())
+    }
+}
+
+fn reason_for(prepared: &Prepared, set: &LiveSet, goal: Goal<'_>) -> String {
+    let entry = set
+        .wanted
+        .as_ref()
+        .and_then(|wanted| wanted.entry_of(&prepared.key));
+    match (goal, entry.map(|(entry, _)| &entry.name), &prepared.step) {
+        (Goal::None(policy, _), ..) => format!("the set ends with the policy {policy:?}"),
+        (_, None, _) => "the set no longer has its entry".to_owned(),
+        (_, Some(name), PreparedStep::Delete { .. }) => {
+            format!("entry {name:?} changes an immutable field")
+        }
+        (_, Some(name), PreparedStep::Update { is_drift: true, .. }) => {
+            format!("entry {name:?} has drifted")
+        }
+        (_, Some(name), _) => format!("entry {name:?}"),
+    }
+}
+
+/// Records the waits of the set, and pretends that they have ended. Returns whether there were any.
+fn end_waits(set: &mut LiveSet, written: &HashSet<MemberKey>, journal: &Journal) -> bool {
+    let keys: Vec<MemberKey> = set.members.iter().map(|(key, _)| key.clone()).collect();
+    let mut has_waited = false;
+    for key in keys {
+        let on_existing = set
+            .wanted
+            .as_ref()
+            .and_then(|wanted| wanted.entry_of(&key))
+            .map(|(entry, _)| entry.on_existing);
+        let found = &mut set.members.get_mut(&key).observation.found;
+        let Found::Present(present) = found else {
+            continue;
+        };
+        let is_leaving = present.is_terminating && on_existing.is_none();
+        let reason = match &present.health {
+            _ if is_leaving => "it is being deleted",
+            _ if present.differs && on_existing != Some(OnExisting::CreateOnly) => continue,
+            Health::Waiting(_) | Health::Failed(_) if written.contains(&key) => {
+                "it must become ready"
+            }
+            Health::Waiting(reason) => reason,
+            Health::Ready | Health::Failed(_) => continue,
+        };
+        journal.wait(key.to_string(), reason.to_owned());
+        match is_leaving {
+            true => *found = Found::Absent,
+            false => present.health = Health::Ready,
+        }
+        has_waited = true;
+    }
+    has_waited
+}
