@@ -29,7 +29,7 @@ spec:
         pipeline:
           - name: deletion
   # The phase of a Cluster follows the phases of its Components.
-  sets: {rerunOnMemberChange: true}
+  sets: {rerunOnMemberChange: true, undo: {keep: 5}}
   parameters:
     # The Kubernetes contexts that the step `placement` chooses from.
     contexts: []

@@ -1,4 +1,4 @@
-//! Clusters that run workloads.
+//! Clusters that run workloads. Their hosts leave ClusterConfigurators with the label [`SCENE`] to the hosts of tests.
 
 use anyhow::{Context as _, Result};
 use configurator_apiserver::{ApiServer, ApiServerOptions};
@@ -6,12 +6,15 @@ use configurator_host::clock::{Clock as _, VirtualClock};
 use configurator_host::controller::call_mode::CallMode;
 use configurator_host::workloads;
 use configurator_store::Store;
+use http::Request;
 use kube::Client;
+use kube::client::Body;
 use serde_json::Value;
+use tower::ServiceExt as _;
 
 use crate::controlplane::{ControlPlane, Plan};
 use crate::guests;
-use crate::world::{Place, Servers, World, read};
+use crate::world::{Place, SCENE, Servers, World, read};
 
 /// Starts an embedded API with workloads in virtual time. The clock of the runtime must be paused.
 ///
@@ -24,7 +27,7 @@ pub async fn simulated() -> Result<World> {
     });
     let server = ApiServer::open(Store::memory(), options).await?;
     let servers = Servers {
-        cluster: Client::new(server.clone(), "default").into(),
+        cluster: Client::new(server.clone().map_request(without_scenes), "default").into(),
         server: Some(server),
         ..Place::default().open().await?
     };
@@ -51,7 +54,16 @@ pub async fn real() -> Result<(ControlPlane, World)> {
         ..Plan::default()
     })
     .await?;
-    let world = World::start_on(plane.about().servers().await?, |builder| builder).await?;
+    let servers = plane.about().servers().await?;
+    let client = servers.cluster.client.clone();
+    let send = tower::service_fn(move |request| {
+        let client = client.clone();
+        async move { client.send(without_scenes(request)).await }
+    });
+    let world = World::start_on(servers, |builder| {
+        builder.client(Client::new(send, "default"))
+    })
+    .await?;
     let folder = guests::workspace().join("configurators/workloads");
     world
         .apply_yaml(&read(&folder.join("defaults/cluster.yaml"))?)
@@ -67,4 +79,22 @@ pub async fn real() -> Result<(ControlPlane, World)> {
         .await?;
     world.settled(&[SCHEDULER]).await?;
     Ok((plane, world))
+}
+
+/// Adds a label selector to a list or a watch of ClusterConfigurators, unless it has one.
+#[must_use]
+pub fn selecting(mut request: Request<Body>, selector: &str) -> Request<Body> {
+    let uri = request.uri();
+    let query = uri.query().unwrap_or_default();
+    if uri.path().ends_with("/clusterconfigurators")
+        && !query.contains("labelSelector")
+        && let Ok(uri) = format!("{}?labelSelector={selector}&{query}", uri.path()).parse()
+    {
+        *request.uri_mut() = uri;
+    }
+    request
+}
+
+fn without_scenes(request: Request<Body>) -> Request<Body> {
+    selecting(request, &format!("!{SCENE}"))
 }

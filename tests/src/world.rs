@@ -14,6 +14,7 @@ use configurator_host::host::{Host, HostBuilder, Unselected};
 use configurator_host::metrics::Metrics;
 use configurator_host::module_source::ModuleDirectory;
 use configurator_host::objects;
+use configurator_host::preview::Previewer;
 use configurator_host::resource::definitions;
 use configurator_host::scope::HostScope;
 use configurator_host::shards::Sharding;
@@ -47,6 +48,8 @@ pub struct World {
     pub config: Arc<dyn ConfigStore>,
     /// The secret store.
     pub secrets: Arc<dyn SecretStore>,
+    /// Shows the changes of the host before it makes them.
+    pub previewer: Previewer,
     metrics: Arc<Metrics>,
     report: watch::Receiver<HostReport>,
     stop: CancellationToken,
@@ -157,6 +160,7 @@ impl World {
         }
         let report = host.report();
         let metrics = host.metrics();
+        let previewer = host.previewer();
         let tasks = host.tasks();
         let stop = CancellationToken::new();
         let running = tokio::spawn(host.run(stop.clone().cancelled_owned()));
@@ -165,6 +169,7 @@ impl World {
             server,
             config,
             secrets,
+            previewer,
             metrics,
             report,
             stop,
@@ -401,7 +406,10 @@ async fn freed(file: &Path) -> Result<Store> {
 }
 
 /// One runtime for all tests of a process: starting one maps a lot of memory.
-fn guest() -> Result<GuestRuntime> {
+///
+/// # Errors
+/// When the engine does not start.
+pub fn guest() -> Result<GuestRuntime> {
     static SHARED: std::sync::Mutex<Option<GuestRuntime>> = std::sync::Mutex::new(None);
     let mut shared = SHARED
         .lock()

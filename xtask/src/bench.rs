@@ -48,6 +48,8 @@ enum What {
     },
     /// Plans of large sets, and sets on the embedded API and on a real control plane.
     Graph,
+    /// 200 database Clusters on one host: the CPU time of one change, and the order of 50 deletions.
+    Cluster,
     /// 100,000 objects of a real control plane: start to ready beside a bare watcher, and memory of an idle object.
     Objects,
     /// 5,000 simulated Pods on 500 Nodes, beside the real kube-controller-manager with KWOK.
@@ -107,6 +109,10 @@ impl Bench {
                 controlplane::build()?;
                 controlplane::clients()?;
                 vec!["graph".to_owned()]
+            }
+            What::Cluster => {
+                guests::build(&["cluster"])?;
+                vec!["cluster".to_owned()]
             }
             What::Workloads => {
                 controlplane::build()?;

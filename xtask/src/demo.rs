@@ -17,7 +17,15 @@ impl Demo {
     pub fn run(self) -> Result<()> {
         debian::protoc()?;
         eprintln!("demo: building the modules");
-        let modules = guests::build(&["pod-config", "workload-config", "manifests"])?;
+        let modules = guests::build(&[
+            "pod-config",
+            "workload-config",
+            "manifests",
+            "cluster",
+            "component",
+            "workloads",
+            "stages",
+        ])?;
         let folder = modules
             .first()
             .and_then(|module| module.parent())

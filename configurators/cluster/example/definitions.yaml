@@ -20,7 +20,8 @@ spec:
   serviceVersion: 7.2.0
   replicasLimit: {min: 1, max: 5}
   systemAccounts: [admin]
-  runtime: {containers: [{name: store, image: "store:7.2.0"}]}
+  configs: {store.conf: "appendonly yes\n"}
+  runtime: {containers: [{name: store, image: "store:7.2.0", ports: [{name: store, containerPort: 6379}]}]}
 ---
 apiVersion: clusters.configurator.dev/v1alpha1
 kind: ComponentDefinition

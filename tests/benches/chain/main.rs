@@ -35,6 +35,7 @@ use futures::StreamExt as _;
 use kube::api::{Api, DynamicObject, PostParams};
 use serde_json::{Value, json};
 
+mod cluster;
 mod fairness;
 mod flow;
 mod graph;
@@ -168,6 +169,9 @@ fn main() -> Result<()> {
         graph::measure(&mut figures);
         runtime.block_on(sets::embedded(&mut figures))?;
         runtime.block_on(sets::real(&mut figures))?;
+    }
+    if is_named("cluster") {
+        runtime.block_on(cluster::measure(&mut figures))?;
     }
     if is_named("workloads") {
         runtime.block_on(workloads::measure(&mut figures))?;

@@ -20,7 +20,7 @@ fn demo(place: &Path) -> String {
         .arg(place)
         .env("NO_COLOR", "1");
     let mut demo = Running::start(command).unwrap();
-    let status = demo.ended_within(PATIENCE).unwrap();
+    let status = demo.ended_within(PATIENCE * 3).unwrap();
     assert!(status.success(), "{}{}", demo.stdout(), demo.stderr());
     demo.stdout()
 }
@@ -38,6 +38,12 @@ fn the_demo_ends_by_itself() {
         "{shown}"
     );
     assert!(shown.contains(OF_SET), "{shown}");
+    for part in [
+        "/spec/replicas: 2 → 3",
+        "✓ the Cluster is gone, and the Backup yearly is left",
+    ] {
+        assert!(shown.contains(part), "{shown}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -17,7 +17,11 @@ const SHARDS: [&str; 3] = ["shop-data-0", "shop-data-1", "shop-data-2"];
 /// Installs the configurator with the definitions of its example.
 async fn install(scene: &Scene) -> Result<()> {
     let folder = guests::workspace().join("configurators/cluster");
-    for file in ["crd.yaml", "example/definitions.yaml"] {
+    for file in [
+        "crd.yaml",
+        "../component/crd.yaml",
+        "example/definitions.yaml",
+    ] {
         scene.world.apply_yaml(&read(&folder.join(file))?).await?;
     }
     let mut spec = manifest("cluster", "configurator.yaml")?["spec"].take();

@@ -108,8 +108,8 @@ impl Scene {
         })
     }
 
-    /// Declares the Configurator, with a change.
-    pub async fn configure(&self, change: impl FnOnce(&mut Value)) -> Result<()> {
+    /// Returns the manifest of the Configurator, with a change.
+    pub fn declaration(&self, change: impl FnOnce(&mut Value)) -> Value {
         let watch = json!({
             "apiVersion": "v1", "kind": "ConfigMap", "namespaces": [self.name],
             "labelSelector": {"matchLabels": {SCENE: self.name}},
@@ -123,7 +123,12 @@ impl Scene {
         object["metadata"]["labels"] = json!({SCENE: self.name});
         object["spec"]["sets"] = json!({});
         change(&mut object);
-        self.world.apply(&object).await?;
+        object
+    }
+
+    /// Declares the Configurator, with a change.
+    pub async fn configure(&self, change: impl FnOnce(&mut Value)) -> Result<()> {
+        self.world.apply(&self.declaration(change)).await?;
         let api: Api<ClusterConfigurator> = Api::all(self.world.client.clone());
         self.world
             .until("the Configurator runs as declared", || async {
@@ -145,12 +150,16 @@ impl Scene {
 
     /// Creates or changes an owner with this set.
     pub async fn owner_of_set(&self, name: &str, set: Value) -> Result<()> {
-        let owner = json!({
+        self.world.apply(&self.manifest(name, &set)).await
+    }
+
+    /// Returns the manifest of an owner with this set.
+    pub fn manifest(&self, name: &str, set: &Value) -> Value {
+        json!({
             "apiVersion": "v1", "kind": "ConfigMap",
             "metadata": {"name": name, "namespace": self.name, "labels": {SCENE: self.name}},
             "data": {"set": set.to_string()},
-        });
-        self.world.apply(&owner).await
+        })
     }
 
     /// Defines the kind `Thing`, which no controller knows.

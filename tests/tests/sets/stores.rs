@@ -11,18 +11,18 @@ use serde_json::{Value, json};
 use crate::scene::{Scene, after, entry, on_both};
 
 /// An entry for a key of the config store.
-fn key(scene: &Scene, name: &str, value: &str) -> Value {
+pub fn key(scene: &Scene, name: &str, value: &str) -> Value {
     json!({"name": name, "config": [format!("{}-{name}", scene.name), value]})
 }
 
 /// An entry for a secret. The host generates its value.
-fn secret(scene: &Scene, name: &str) -> Value {
+pub fn secret(scene: &Scene, name: &str) -> Value {
     json!({"name": name, "secret": format!("{}-{name}", scene.name)})
 }
 
 impl Scene {
     /// Lets the Configurator write to the stores, and has members in them read each second.
-    async fn with_stores(&self) -> Result<()> {
+    pub async fn with_stores(&self) -> Result<()> {
         self.configure(|object| {
             let verbs = ["get", "create", "update", "delete"];
             object["spec"]["sets"] = json!({"maxPrunePercent": 100, "pollInterval": "1s"});

@@ -11,6 +11,7 @@
 mod applications;
 mod case;
 mod comparison;
+mod databases;
 mod kubelet;
 mod mirror;
 mod precedence;

@@ -2,7 +2,9 @@
 //!
 //! Runs a host on embedded stores in a folder, or on a cluster, etcd and Vault, applies a small shop, shows each run as it
 //! happens and what has come of them, changes something, and deletes something. Then it shows a set of objects: it comes up in order, is
-//! corrected, changes, and goes.
+//! corrected, changes, and goes. Last comes a database Cluster, whose changes are planned first.
+
+mod database;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -16,6 +18,8 @@ use configurator_host::controller::report::HostReport;
 use configurator_host::host::Host;
 use configurator_host::module_source::ModuleDirectory;
 use configurator_host::objects;
+use configurator_host::observer::RunObserver;
+use configurator_host::preview::Previewer;
 use configurator_host::resource::definitions;
 use configurator_host::sinks::configstore::etcd::{EtcdConfigStore, EtcdOptions};
 use configurator_host::sinks::configstore::{ConfigStore, EmbeddedConfigStore};
@@ -46,7 +50,7 @@ async fn main() -> Result<()> {
     } else {
         embedded(&place).await?
     };
-    let demo = Demo::start(&modules, servers).await?;
+    let demo = Demo::start(&modules, servers, Terminal::default()).await?;
 
     title("A shop appears: Nodes, a Namespace, workloads, and Pods on them");
     demo.apply_file(&workspace.join("examples/shop/objects.yaml"))
@@ -98,7 +102,8 @@ async fn main() -> Result<()> {
     demo.settled().await?;
     demo.show().await?;
     demo.books(&workspace).await?;
-    demo.stop().await
+    demo.stop().await?;
+    database::show(&workspace, &modules).await
 }
 
 /// What the host works with.
@@ -157,13 +162,14 @@ struct Demo {
     has_controllers: bool,
     config: Arc<dyn ConfigStore>,
     secrets: Arc<dyn SecretStore>,
+    previewer: Previewer,
     report: watch::Receiver<HostReport>,
     stop: CancellationToken,
     running: tokio::task::JoinHandle<()>,
 }
 
 impl Demo {
-    async fn start(modules: &Path, servers: Servers) -> Result<Self> {
+    async fn start(modules: &Path, servers: Servers, observer: impl RunObserver) -> Result<Self> {
         let Servers {
             client,
             has_controllers,
@@ -175,7 +181,7 @@ impl Demo {
             .config_store(config.clone())
             .secret_store(secrets.clone())
             .modules(ModuleDirectory::new(modules))
-            .observer(Terminal::default())
+            .observer(observer)
             .build()?;
         let report = host.report();
         let stop = CancellationToken::new();
@@ -185,6 +191,7 @@ impl Demo {
             has_controllers,
             config,
             secrets,
+            previewer: host.previewer(),
             report,
             stop: stop.clone(),
             running: tokio::spawn(host.run(stop.cancelled_owned())),

@@ -1,0 +1,106 @@
+//! Pipelines with steps of several modules.
+
+use anyhow::Result;
+use configurator_tests::guests;
+use expect_test::{Expect, expect};
+
+use crate::kubectl::Cluster;
+use crate::place::Place;
+
+const MIXED: &str = r#"
+apiVersion: configurator.dev/v1alpha1
+kind: Configurator
+metadata: {name: mixed, namespace: default}
+spec:
+  watch: {apiVersion: v1, kind: Secret}
+  module: {file: nothing.wasm}
+  modules: {extra: {file: extra.wasm}}
+  chain: {phases: [{name: root, pipeline: [{name: root}, {name: second, module: extra, handler: root}]}]}
+  parameters: {root: {requests: [{name: made, apply: {apiVersion: v1, kind: ConfigMap, metadata: {name: made, namespace: default}}}]}}
+  capabilities: {kubernetes: [{apiGroups: [""], resources: [configmaps], verbs: [apply]}]}
+"#;
+const OWNER: &str = "{apiVersion: v1, kind: Secret, metadata: {name: web, namespace: default}}";
+
+fn provide(place: &Place, extra: &str) -> Result<()> {
+    std::fs::copy(guests::folder()?.join(extra), place.path("extra.new"))?;
+    Ok(std::fs::rename(
+        place.path("extra.new"),
+        place.path("extra.wasm"),
+    )?)
+}
+
+fn place(extra: &str) -> Result<Place> {
+    let place = Place::new()?;
+    place.write("mixed.yaml", MIXED)?;
+    place.write("owner.yaml", OWNER)?;
+    std::fs::copy(
+        guests::folder()?.join("nothing.wasm"),
+        place.path("nothing.wasm"),
+    )?;
+    provide(&place, extra)?;
+    Ok(place)
+}
+
+#[test]
+fn a_further_module_is_reloaded() -> Result<()> {
+    let cluster = Cluster::at(place("nothing.wasm")?, "-f mixed.yaml -f owner.yaml")?;
+    cluster.kubectl("wait configurator/mixed --for=condition=Ready --timeout=60s")?;
+    provide(&cluster.place, "scripted.wasm")?;
+    cluster
+        .kubectl("wait configmap/made --for=create --timeout=60s")
+        .map(drop)
+}
+
+#[test]
+fn each_call_is_replayed_and_explored_in_its_own_module() -> Result<()> {
+    let place = place("scripted.wasm")?;
+    place
+        .host("-f mixed.yaml -f owner.yaml --record runs --until-settled")
+        .succeeds()?;
+    expect![""].assert_eq(&place.program("replay", "runs").succeeds()?);
+    place.write(
+        "scenario.yaml",
+        "{configurator: mixed.yaml, manifests: [owner.yaml]}",
+    )?;
+    place
+        .program("simulate", "scenario.yaml --update")
+        .succeeds()?;
+    assert!(
+        place
+            .read("scenario.golden.yaml")?
+            .contains("module: extra")
+    );
+    place
+        .program("simulate", "scenario.yaml --explore --calls 60")
+        .succeeds()
+        .map(drop)
+}
+
+#[test]
+fn further_modules_are_checked_like_the_main_one() -> Result<()> {
+    let place = place("nothing.wasm")?;
+    let check = |from: &str, to: &str, expected: Expect| {
+        place.write("mixed.yaml", &MIXED.replace(from, to))?;
+        let output = place.program("validate", "-f mixed.yaml").output()?;
+        expected.assert_eq(
+            String::from_utf8(output.stdout)?
+                .lines()
+                .nth(1)
+                .unwrap_or_default()
+                .trim(),
+        );
+        anyhow::Ok(())
+    };
+    check("module: extra", "module: other", expect![""])?;
+    check("handler: root", "handler: other", expect![""])?;
+    check(
+        "extra.wasm",
+        "extra.wasm, rollout: {canary: {}}",
+        expect![""],
+    )?;
+    check(
+        "file: extra.wasm",
+        "oci: {reference: a.example/b, pullSecret: {namespace: other, name: c}}",
+        expect![""],
+    )
+}

@@ -1,0 +1,118 @@
+//! `configurator plan` and `configurator undo`, on the Cluster of `docs/plan.md`.
+
+use std::os::unix::fs::PermissionsExt as _;
+
+use anyhow::Result;
+use configurator_tests::guests;
+use expect_test::{Expect, expect};
+use serde_json::Value;
+
+use crate::kubectl::Cluster;
+use crate::place::Place;
+
+fn check(place: &Place, command: &str, arguments: &str, expected: Expect) -> Result<()> {
+    let output = place
+        .program(command, arguments)
+        .args("--data-dir data")
+        .output()?;
+    expected.assert_eq(&format!(
+        "{}{}",
+        String::from_utf8([output.stdout, output.stderr].concat())?,
+        output.status
+    ));
+    Ok(())
+}
+
+#[test]
+fn a_change_of_a_cluster_is_planned_made_and_undone() -> Result<()> {
+    let place = Place::new()?;
+    std::os::unix::fs::symlink(
+        guests::workspace().join("configurators"),
+        place.path("samples"),
+    )?;
+    let cluster = Cluster::at(
+        place,
+        "--workloads -f samples/cluster -f samples/component -f samples/cluster/example/definitions.yaml",
+    )?;
+    let place = &cluster.place;
+    let ready = |revision: u32| {
+        cluster.kubectl(&format!("wait cluster/shop --for=jsonpath={{.status.observedGeneration}}={revision} --timeout=60s"))?;
+        cluster.kubectl("wait cluster/shop --for=condition=Ready --timeout=60s")?;
+        cluster.kubectl("wait objectsets --all --for=condition=Ready --timeout=60s")
+    };
+    assert_eq!(
+        place
+            .path("data/admin.sock")
+            .metadata()?
+            .permissions()
+            .mode()
+            & 0o777,
+        0o600
+    );
+    let manifest = place.read("samples/cluster/example/cluster.yaml")?;
+    place.write("shop.yaml", &manifest)?;
+    cluster.kubectl("apply -f shop.yaml")?;
+    ready(1)?;
+    check(place, "plan", "cluster -f shop.yaml", expect![""])?;
+
+    // A field that the manifest drops is removed, as by kubectl.
+    let changed = manifest.replace("shards: 3", "shards: 4");
+    place.write("shop.yaml", changed.split("  backup:").next().unwrap())?;
+    check(place, "plan", "cluster -f shop.yaml", expect![""])?;
+    cluster.kubectl("apply -f shop.yaml")?;
+    ready(2)?;
+    let json = place
+        .program("undo", "cluster shop --data-dir data -o json")
+        .output()?;
+    assert_eq!(json.status.code(), Some(2), "{json:?}");
+    let json: Value = serde_json::from_slice(&json.stdout)?;
+    assert_eq!(
+        json["owners"][0]["changes"][0]["fields"][0]["path"], "/spec/targets",
+        "{json}"
+    );
+    place
+        .program("undo", "cluster shop --data-dir data --yes")
+        .succeeds()?;
+    cluster.kubectl("wait component/shop-data-3 --for=delete --timeout=60s")?;
+    Ok(())
+}
+
+#[test]
+fn every_error_has_the_exit_code_1() -> Result<()> {
+    let place = Place::new()?;
+    check(&place, "plan", "web", expect![""])?;
+    assert_eq!(
+        place.program("plan", "--colour").output()?.status.code(),
+        Some(1)
+    );
+    place.write(
+        "empty.yaml",
+        "{apiVersion: v1, kind: ConfigMap, metadata: {name: empty}}",
+    )?;
+    // The second host finds the socket of the first.
+    let cluster = Cluster::at(
+        Cluster::at(place, "-f empty.yaml")?.kill()?,
+        "-f empty.yaml",
+    )?;
+    let place = &cluster.place;
+    check(place, "plan", "web", expect![""])?;
+    let declaration = configurator_tests::configurator::configurator(
+        "web",
+        "nothing.wasm",
+        serde_json::json!({"apiVersion": "v1", "kind": "Secret"}),
+    )
+    .to_string();
+    place.write("web.yaml", &declaration)?;
+    check(place, "plan", "-f web.yaml -f empty.yaml", expect![""])?;
+    check(
+        place,
+        "plan",
+        "-f web.yaml --module empty.yaml",
+        expect![""],
+    )?;
+    place.write(
+        "web.yaml",
+        &declaration.replace("\"file\"", "\"colour\":1,\"file\""),
+    )?;
+    check(place, "plan", "-f web.yaml", expect![""])
+}

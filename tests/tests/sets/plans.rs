@@ -1,0 +1,332 @@
+//! Previews of sets, requests and machines.
+
+use anyhow::Result;
+use configurator_core::request::ObjectRef;
+use configurator_host::cli::plan_text::PlanText;
+use configurator_host::preview::{Preview, PreviewRequest, Subject};
+use expect_test::{Expect, expect};
+use regex::Regex;
+use serde_json::{Value, json};
+
+use crate::machines::{comes_up, until_phase};
+use crate::scene::{Scene, after, entry, on_both};
+use crate::stores::{key, secret};
+
+impl Scene {
+    pub fn key(&self, name: &str) -> ObjectRef {
+        ObjectRef {
+            namespace: self.name.clone(),
+            name: name.to_owned(),
+        }
+    }
+
+    pub fn request(&self, subject: Subject) -> PreviewRequest {
+        PreviewRequest::new(ObjectRef::cluster_scoped(&self.name), subject)
+    }
+
+    /// Returns a preview as a terminal shows it, with `NS` for the name of the scene.
+    pub fn show(&self, preview: &Preview) -> String {
+        let text = PlanText {
+            preview,
+            is_wide: false,
+        }
+        .to_string()
+        .replace(&self.name, "NS");
+        Regex::new("\u{1b}\\[[0-9;]*m")
+            .unwrap()
+            .replace_all(&text, "")
+            .into_owned()
+    }
+
+    pub async fn check_plan(&self, request: PreviewRequest, expected: Expect) -> Result<Preview> {
+        let preview = self.world.previewer.plan(request).await?;
+        expected.assert_eq(&self.show(&preview));
+        Ok(preview)
+    }
+
+    /// Gives the owner `web` these entries, and waits until they are ready.
+    pub async fn ready(&self, entries: Value) -> Result<()> {
+        self.owner("web", entries).await?;
+        self.until_state("web", "Ready").await.map(drop)
+    }
+
+    fn applying(&self, entries: Value) -> PreviewRequest {
+        self.request(Subject::Applied(vec![
+            self.manifest("web", &json!({"entries": entries})),
+        ]))
+    }
+
+    /// Assumes a change of the spec of the Configurator, as a merge patch.
+    fn declaring(&self, patch: &Value) -> PreviewRequest {
+        let declaration = self.declaration(|object| json_patch::merge(&mut object["spec"], patch));
+        PreviewRequest {
+            declaration: Some(declaration),
+            ..self.request(Subject::All)
+        }
+    }
+}
+
+pub fn with(mut entry: Value, patch: Value) -> Value {
+    json_patch::merge(&mut entry, &patch);
+    entry
+}
+
+pub fn login(password: &str) -> Value {
+    json!({"name": "login", "object": {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "login"}, "stringData": {"password": password}}})
+}
+
+async fn order(scene: Scene) -> Result<()> {
+    let frozen = |text| {
+        with(
+            entry("frozen", text),
+            json!({"recreate": true, "object": {"immutable": true}}),
+        )
+    };
+    scene
+        .ready(json!([
+            entry("a", "1"),
+            entry("old", "1"),
+            with(entry("kept", "1"), json!({"onDelete": "retain"})),
+            frozen("1")
+        ]))
+        .await?;
+    scene
+        .check_plan(scene.request(Subject::All), expect![""])
+        .await?;
+    scene
+        .world
+        .apply(&with(
+            entry("free", "1")["object"].take(),
+            json!({"metadata": {"namespace": scene.name}}),
+        ))
+        .await?;
+    let members = scene.members().await?;
+    let slow = with(
+        entry("slow", "1"),
+        json!({"readyWhen": "has(object.data.done)"}),
+    );
+    let entries = json!([
+        after("a", "2", &["slow"]),
+        slow,
+        frozen("2"),
+        with(entry("free", "1"), json!({"onExisting": "adopt"}))
+    ]);
+    scene
+        .check_plan(scene.applying(entries), expect![""])
+        .await?;
+    assert_eq!(scene.members().await?, members);
+    scene.world.stop().await
+}
+on_both!(a_plan_shows_order_waits_and_reasons, order);
+
+async fn secrets(scene: Scene) -> Result<()> {
+    scene.with_stores().await?;
+    let token = |value: &str| with(secret(&scene, "token"), json!({"value": value}));
+    scene
+        .ready(json!([
+            login("first-hidden"),
+            token("second-hidden"),
+            entry("copy", "second-hidden"),
+            key(&scene, "level", "1"),
+            key(&scene, "old", "1")
+        ]))
+        .await?;
+    let entries = json!([
+        login("third-hidden"),
+        token("fourth-hidden"),
+        entry("copy", "fourth-hidden"),
+        key(&scene, "level", "2"),
+        secret(&scene, "new")
+    ]);
+    let prefix = format!("basic/{}", scene.name);
+    let before = scene.world.config.scan(&prefix).await?;
+    let preview = scene
+        .check_plan(scene.applying(entries), expect![""])
+        .await?;
+    assert!(!json!(preview).to_string().contains("hidden"));
+    assert_eq!(scene.world.config.scan(&prefix).await?, before);
+    assert!(
+        !scene
+            .world
+            .has_secret(&format!("{}-new", scene.name))
+            .await?
+    );
+    scene.world.stop().await
+}
+on_both!(a_plan_simulates_stores_and_hides_secrets, secrets);
+
+async fn prerequisites(scene: Scene) -> Result<()> {
+    scene.ready(json!([entry("a", "1")])).await?;
+    let version = json!({"name": "v1", "served": true, "storage": true, "schema": {"openAPIV3Schema": {"type": "object"}}});
+    let spec = json!({"group": "planned.example", "scope": "Namespaced", "names": {"kind": "Idea", "plural": "ideas"}, "versions": [version]});
+    let objects = [
+        json!({"apiVersion": "planned.example/v1", "kind": "Idea", "metadata": {"name": "idea"}}),
+        json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "inside", "namespace": "planned"}}),
+        json!({"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "metadata": {"name": "ideas.planned.example"}, "spec": spec}),
+        json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "planned"}}),
+        json!({"apiVersion": "v1", "kind": "Service", "metadata": {"name": "front"}, "spec": {"ports": [{"port": 80}]}}),
+    ];
+    let entries = objects
+        .map(|object| json!({"name": object["kind"], "object": object, "readyWhen": "exists"}));
+    let rule = json!({
+        "apiGroups": ["", "apiextensions.k8s.io", "planned.example"], "namespaces": ["*"], "verbs": ["get", "apply", "delete", "watch"],
+        "resources": ["configmaps", "customresourcedefinitions", "ideas", "namespaces", "services"],
+    });
+    let request = PreviewRequest {
+        subject: scene.applying(json!(entries)).subject,
+        ..scene.declaring(&json!({"capabilities": {"kubernetes": [rule]}}))
+    };
+    scene.check_plan(request, expect![""]).await?;
+    assert!(scene.api("planned.example/v1", "Idea").await.is_err());
+    assert!(scene.object("v1", "Namespace", "planned").await?.is_none());
+    scene.world.stop().await
+}
+on_both!(
+    objects_of_a_planned_kind_or_namespace_are_approximate,
+    prerequisites
+);
+
+async fn phases(scene: Scene) -> Result<()> {
+    scene.ready(json!([entry("a", "1")])).await?;
+    let apply = |name| json!({"name": name, "apply": with(entry(name, "1")["object"].take(), json!({"metadata": {"namespace": scene.name}}))});
+    let request = scene.declaring(&json!({
+        "chain": {"phases": [{"name": "root"}, {"name": "second", "handler": "root"}, {"name": "third", "handler": "root"}]},
+        "capabilities": {"http": [{"hosts": ["hooks.example"], "methods": ["POST"]}]},
+        "parameters": {
+            "root": {"graph": true, "requests": [with(apply("c"), json!({"dependsOn": ["b"]})), with(apply("b"), json!({"readyWhen": "false"}))]},
+            "second": {"requests": [with(apply("d"), json!({"declarative": true})), {"name": "hook", "http": {"method": "POST", "url": "https://hooks.example/x"}}]},
+            "third": {"requests": [apply("never")]},
+        },
+    }));
+    scene.check_plan(request, expect![""]).await?;
+    assert!(scene.config_map("d").await?.is_none());
+    scene.world.stop().await
+}
+on_both!(later_phases_are_approximate_and_http_is_not_sent, phases);
+
+async fn failures(scene: Scene) -> Result<()> {
+    scene.ready(json!([entry("a", "1")])).await?;
+    scene
+        .check_plan(
+            scene.applying(json!([key(&scene, "level", "1")])),
+            expect![""],
+        )
+        .await?;
+    scene
+        .check_plan(
+            scene.applying(json!([after("a", "1", &["b"]), after("b", "1", &["a"])])),
+            expect![""],
+        )
+        .await?;
+    let invalid = with(entry("b", "1"), json!({"object": {"data": {"a b": ""}}}));
+    let preview = scene
+        .world
+        .previewer
+        .plan(scene.applying(json!([invalid])))
+        .await?;
+    assert!(
+        preview.writes().next().is_none() && scene.show(&preview).contains("a valid config key"),
+        "{preview:?}"
+    );
+    let missing = scene
+        .world
+        .previewer
+        .plan(scene.request(Subject::Stored(vec![scene.key("a")])))
+        .await;
+    assert!(
+        missing
+            .unwrap_err()
+            .to_string()
+            .starts_with("spec.watch selects no ConfigMap")
+    );
+    scene.owner("zoo", json!([entry("z", "1")])).await?;
+    scene
+        .check_plan(
+            PreviewRequest {
+                limit: 1,
+                ..scene.request(Subject::All)
+            },
+            expect![""],
+        )
+        .await?;
+    scene.world.stop().await
+}
+on_both!(a_plan_reports_failures_and_its_limit, failures);
+
+async fn deletion(scene: Scene) -> Result<()> {
+    let farewell = json!({"name": "farewell", "apply": with(entry("farewell", "1")["object"].take(), json!({"metadata": {"namespace": scene.name}})), "readyWhen": "false"});
+    scene.owner_of_set("web", json!({"entries": [entry("a", "1"), after("b", "1", &["a"])], "preTerminate": [farewell]})).await?;
+    scene
+        .owner_of_set(
+            "safe",
+            json!({"entries": [entry("c", "1")], "terminationPolicy": "DoNotTerminate"}),
+        )
+        .await?;
+    scene.until_state("safe", "Ready").await?;
+    scene
+        .world
+        .until("the requests are stored", || async {
+            Ok(scene
+                .object_set("web")
+                .await?
+                .is_some_and(|set| !set.spec.pre_terminate.is_empty()))
+        })
+        .await?;
+    scene
+        .check_plan(
+            scene.request(Subject::Deleted(vec![scene.key("web"), scene.key("safe")])),
+            expect![""],
+        )
+        .await?;
+    assert!(
+        scene
+            .object_set("web")
+            .await?
+            .unwrap()
+            .metadata
+            .deletion_timestamp
+            .is_none()
+    );
+    assert_eq!(scene.members().await?.len(), 3);
+    scene.world.stop().await
+}
+on_both!(a_planned_deletion_follows_the_policy, deletion);
+
+async fn machine(scene: Scene) -> Result<()> {
+    comes_up(&scene, Some("root")).await?;
+    scene
+        .check_plan(scene.applying(json!([entry("a", "1")])), expect![""])
+        .await?;
+    scene.ready(json!([entry("a", "1")])).await?;
+    until_phase(&scene, "web", "Running").await?;
+    scene
+        .check_plan(scene.applying(json!([entry("a", "2")])), expect![""])
+        .await?;
+    scene.world.stop().await
+}
+on_both!(a_machine_is_planned_from_its_stored_phase, machine);
+
+/// The embedded API has no RBAC.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_plan_as_a_user_names_each_missing_permission() -> Result<()> {
+    let scene = Scene::real("plan-as-user").await?;
+    scene.ready(json!([entry("a", "1")])).await?;
+    scene.world.apply_yaml(&"
+{apiVersion: rbac.authorization.k8s.io/v1, kind: Role, metadata: {name: read, namespace: NS}, rules: [{apiGroups: [''], resources: [configmaps], verbs: [get, list]}]}
+---
+{apiVersion: rbac.authorization.k8s.io/v1, kind: RoleBinding, metadata: {name: read, namespace: NS}, roleRef: {kind: Role, name: read}, subjects: [{kind: Group, name: readers}]}
+".replace("NS", &scene.name)).await?;
+    let request = PreviewRequest {
+        user: Some("ada".into()),
+        groups: vec!["readers".into()],
+        ..scene.applying(json!([entry("a", "2"), login("x")]))
+    };
+    scene
+        .world
+        .until("the binding is in effect", || async {
+            Ok(scene.world.previewer.plan(request.clone()).await.is_ok())
+        })
+        .await?;
+    scene.check_plan(request, expect![""]).await?;
+    scene.world.stop().await
+}

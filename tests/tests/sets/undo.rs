@@ -1,0 +1,177 @@
+//! Sets that go back to an earlier revision.
+
+use anyhow::Result;
+use configurator_host::preview::{PreviewRequest, Subject};
+use expect_test::expect;
+use serde_json::{Value, json};
+
+use crate::plans::{login, with};
+use crate::scene::{CONFIG_MAP, Scene, entry, on_both};
+
+fn keep_history(object: &mut Value) {
+    object["spec"]["sets"]["undo"] = json!({"keep": 2});
+}
+
+impl Scene {
+    fn undoing(&self, to: Option<u64>) -> PreviewRequest {
+        self.request(Subject::Undone {
+            owner: self.key("web"),
+            to,
+        })
+    }
+
+    async fn until_revision(&self, revision: u64, state: &str, is_held: bool) -> Result<()> {
+        self.until_status(
+            "web",
+            &format!("revision {revision} is {state}, held: {is_held}"),
+            |status| {
+                status.revision == Some(revision)
+                    && status.state == state
+                    && status
+                        .conditions
+                        .iter()
+                        .any(|condition| condition.type_ == "Held")
+                        == is_held
+            },
+        )
+        .await
+        .map(drop)
+    }
+
+    async fn until_a(&self, text: &str) -> Result<()> {
+        self.until_field(CONFIG_MAP, "a", "/data/text", json!(text))
+            .await
+            .map(drop)
+    }
+
+    async fn history_name(&self) -> Result<String> {
+        let spec = self.object_set("web").await?.unwrap().spec;
+        Ok(format!(
+            "configurator.dev/undo/{}/{}",
+            spec.configurator.uid, spec.owner.uid
+        ))
+    }
+}
+
+async fn hold(scene: Scene) -> Result<()> {
+    scene
+        .configure(|object| {
+            keep_history(object);
+            object["spec"]["parameters"]["root"]["requests"] =
+                json!([{"name": "flush", "deleteConfigMap": "cache"}]);
+        })
+        .await?;
+    scene
+        .ready(json!([entry("a", "1"), entry("old", "1"), login("one")]))
+        .await?;
+    scene
+        .owner(
+            "web",
+            json!([entry("a", "2"), entry("new", "1"), login("two")]),
+        )
+        .await?;
+    scene.until_revision(2, "Ready", false).await?;
+    let planned = scene.check_plan(scene.undoing(None), expect![""]).await?;
+    assert_eq!(
+        scene.world.previewer.undo(scene.undoing(None)).await?,
+        planned
+    );
+    scene.until_revision(2, "Ready", true).await?;
+    scene
+        .until_field(("v1", "Secret"), "login", "/data/password", json!("b25l"))
+        .await?;
+    assert!(scene.config_map("old").await?.is_some() && scene.config_map("new").await?.is_none());
+
+    let scene = scene.restart().await?;
+    scene
+        .meddle("v1", "ConfigMap", "a", json!({"data": {"text": "drift"}}))
+        .await?;
+    scene.until_a("1").await?;
+    scene.owner("web", json!([entry("a", "3")])).await?;
+    scene.until_revision(4, "Ready", false).await?;
+    scene.until_a("3").await?;
+
+    let history = scene.history_name().await?;
+    assert!(scene.world.has_secret(&history).await?);
+    scene.delete_owner("web").await?;
+    scene.until_gone("web").await?;
+    assert!(!scene.world.has_secret(&history).await?);
+    scene.world.stop().await
+}
+on_both!(an_undo_holds_until_the_owner_changes, hold);
+
+async fn release(scene: Scene) -> Result<()> {
+    scene.configure(keep_history).await?;
+    scene.ready(json!([entry("a", "1")])).await?;
+    scene
+        .owner(
+            "web",
+            json!([with(entry("a", "stuck"), json!({"readyWhen": "false"}))]),
+        )
+        .await?;
+    for revision in [2, 4] {
+        scene.until_revision(revision, "Progressing", false).await?;
+        scene.world.previewer.undo(scene.undoing(None)).await?;
+        scene.until_revision(revision, "Ready", true).await?;
+        scene.until_a("1").await?;
+        match revision {
+            2 => drop(
+                scene
+                    .world
+                    .previewer
+                    .undo(scene.request(Subject::Released(scene.key("web"))))
+                    .await?,
+            ),
+            _ => {
+                scene
+                    .configure(|object| {
+                        keep_history(object);
+                        object["spec"]["parameters"]["other"] = json!({});
+                    })
+                    .await?
+            }
+        }
+        scene.until_a("stuck").await?;
+    }
+    scene.world.stop().await
+}
+on_both!(
+    a_release_or_a_parameter_ends_the_undo_of_a_stuck_rollout,
+    release
+);
+
+async fn refusals(scene: Scene) -> Result<()> {
+    let refusal = async |to| {
+        scene
+            .world
+            .previewer
+            .undo(scene.undoing(to))
+            .await
+            .unwrap_err()
+            .to_string()
+            .replace(&scene.name, "NS")
+    };
+    scene.configure(keep_history).await?;
+    scene.ready(json!([entry("a", "1")])).await?;
+    expect!["NS/web has no earlier revision that was ready and fits into spec.sets.undo.maxBytes"]
+        .assert_eq(&refusal(None).await);
+    for revision in 2..=4 {
+        scene
+            .owner("web", json!([entry("a", &revision.to_string())]))
+            .await?;
+        scene.until_revision(revision, "Ready", false).await?;
+    }
+    expect!["revision 1 of NS/web is unavailable; choose one of [2, 3]"]
+        .assert_eq(&refusal(Some(1)).await);
+    let history = scene.history_name().await?;
+    scene.configure(|_| ()).await?;
+    expect!["NS keeps no earlier revisions; set spec.sets.undo"].assert_eq(&refusal(None).await);
+    scene
+        .world
+        .until("the history is deleted", || async {
+            Ok(!scene.world.has_secret(&history).await?)
+        })
+        .await?;
+    scene.world.stop().await
+}
+on_both!(only_kept_revisions_can_be_restored, refusals);
