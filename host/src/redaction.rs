@@ -6,7 +6,7 @@ use std::sync::OnceLock;
 
 use aho_corasick::{AhoCorasick, MatchKind};
 use base64::Engine as _;
-use base64::engine::general_purpose::{STANDARD_NO_PAD, URL_SAFE_NO_PAD};
+use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD, URL_SAFE_NO_PAD};
 use configurator_core::document::Document;
 use configurator_core::plan::Plan;
 use configurator_core::request::{Operation, SinkName};
@@ -57,6 +57,34 @@ impl Redactor {
     /// Learns the values of secrets.
     pub fn learn_values<'a>(&mut self, values: impl IntoIterator<Item = &'a Document>) {
         self.add(values.into_iter().map(Document::to_value));
+    }
+
+    /// Learns the values of a Kubernetes Secret.
+    pub(crate) fn learn_secret(&mut self, secret: &Value) {
+        let encoded = secret
+            .get("data")
+            .and_then(Value::as_object)
+            .into_iter()
+            .flatten();
+        let decoded = encoded.filter_map(|(_, value)| {
+            String::from_utf8(STANDARD.decode(value.as_str()?).ok()?).ok()
+        });
+        self.add(
+            decoded
+                .map(Value::from)
+                .chain(secret.get("stringData").cloned()),
+        );
+    }
+
+    /// Returns the texts that are replaced.
+    pub(crate) const fn needles(&self) -> &BTreeSet<String> {
+        &self.needles
+    }
+
+    /// Learns the needles of another redactor.
+    pub(crate) fn learn_needles<'a>(&mut self, needles: impl Iterator<Item = &'a String>) {
+        self.needles.extend(needles.cloned());
+        self.finder.take();
     }
 
     fn add(&mut self, values: impl Iterator<Item = Value>) {

@@ -92,6 +92,11 @@ impl HostKey {
         }
     }
 
+    /// Returns a copy that reads or creates the key in another store, unless the key is already known.
+    pub(crate) fn over(&self, store: Arc<dyn SecretStore>) -> Self {
+        Self::new(store, self.key.get().cloned())
+    }
+
     /// The key. Where the secret store has none, it gets one.
     ///
     /// # Errors

@@ -72,7 +72,7 @@ fn present<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Value>, D::Error
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Approximation {
-    /// The same plan creates its Namespace or CustomResourceDefinition, so the server cannot check it.
+    /// The same plan writes its Namespace, ServiceAccount or CustomResourceDefinition, so the server cannot check it.
     Prerequisite,
     /// The same plan has written the object before, which the server does not know.
     EarlierWrite,
@@ -88,6 +88,8 @@ pub enum Approximation {
     LaterPhase,
     /// The real input of its handler differs: the owner is new, is part of a batch, or is in the middle of a phase.
     Input,
+    /// The real run may use a canary or a pinned module.
+    Module,
     /// It is the status of the owner, which the server has not checked.
     Status,
 }
@@ -95,7 +97,7 @@ pub enum Approximation {
 impl fmt::Display for Approximation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Self::Prerequisite => "its namespace or kind does not exist yet",
+            Self::Prerequisite => "it needs an earlier change of the plan",
             Self::EarlierWrite => "it follows another write to the object",
             Self::NoDryRun => "a dry run is unsupported",
             Self::Unreadable => "the current object may not be read",
@@ -103,6 +105,7 @@ impl fmt::Display for Approximation {
             Self::Store => "the store has not checked it",
             Self::LaterPhase => "it depends on simulated results",
             Self::Input => "the real input of the handler may differ",
+            Self::Module => "another module may run",
             Self::Status => "the server has not checked it",
         })
     }

@@ -3,6 +3,7 @@
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use super::change::{Approximation, Change, ChangeAction, FieldChange};
+use crate::redaction::Redactor;
 
 /// The changes for one owner, in order. A preview sends one request at a time, so each change belongs to the current request.
 #[derive(Default)]
@@ -12,6 +13,7 @@ pub(crate) struct Journal(Mutex<State>);
 struct State {
     changes: Vec<Change>,
     notes: Vec<String>,
+    redactor: Redactor,
     request: String,
     /// Replaces the name of the request.
     reason: Option<String>,
@@ -84,6 +86,16 @@ impl Journal {
             .changes
             .iter()
             .any(|change| change.action == ChangeAction::Send)
+    }
+
+    /// Adds secrets that the preview must not show.
+    pub(crate) fn learn(&self, teach: impl FnOnce(&mut Redactor)) {
+        teach(&mut self.state().redactor);
+    }
+
+    /// Returns a redactor for every secret that was read, replaced or written.
+    pub(crate) fn redactor(&self) -> Redactor {
+        self.state().redactor.clone()
     }
 
     /// Takes the changes and the notes.

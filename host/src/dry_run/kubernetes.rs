@@ -1,6 +1,6 @@
 //! A Kubernetes sink that sends writes as dry runs.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use async_trait::async_trait;
@@ -35,9 +35,14 @@ pub(crate) struct DryRunKubernetes {
     sink: KubernetesSink,
     client: Client,
     journal: Arc<Journal>,
-    /// The planned objects by group, resource, namespace and name.
-    planned: Mutex<HashMap<[String; 4], Planned>>,
+    /// The planned objects and subresources.
+    planned: Mutex<HashMap<Key, Planned>>,
+    /// The keys whose writes changed something.
+    changed: Mutex<HashSet<Key>>,
 }
+
+/// The group, resource, namespace, name and subresource.
+type Key = [String; 5];
 
 #[derive(Clone)]
 enum Planned {
@@ -62,6 +67,7 @@ impl DryRunKubernetes {
             client,
             journal,
             planned: Mutex::default(),
+            changed: Mutex::default(),
         }
     }
 
@@ -72,6 +78,7 @@ impl DryRunKubernetes {
             &resource.plural,
             text(&object, "/metadata/namespace"),
             text(&object, "/metadata/name"),
+            "",
         ]
         .map(str::to_owned);
         let planned = if is_new {
@@ -82,12 +89,42 @@ impl DryRunKubernetes {
         self.planned.lock().await.insert(key, planned);
     }
 
-    async fn planned(&self, key: [&str; 4]) -> Option<Planned> {
-        self.planned
+    /// Returns the planned subresource, or else its planned object.
+    async fn planned(&self, request: &KubernetesRequest) -> Option<Planned> {
+        let planned = self.planned.lock().await;
+        match planned.get(&key_of(request, None)) {
+            Some(Planned::Deleted) => Some(Planned::Deleted),
+            object => planned
+                .get(&key_of(request, request.subresource.as_deref()))
+                .or(object)
+                .cloned(),
+        }
+    }
+
+    /// Returns whether the plan changes an object of this resource whose namespace or name is `name`.
+    async fn changes(&self, resource: &str, name: &str) -> bool {
+        self.changed
             .lock()
             .await
-            .get(&key.map(str::to_owned))
-            .cloned()
+            .iter()
+            .any(|[_, plural, namespace, changed, _]| {
+                plural == resource && (namespace == name || changed == name)
+            })
+    }
+
+    async fn changes_schema(&self, request: &KubernetesRequest) -> bool {
+        self.changes(
+            "customresourcedefinitions",
+            &format!("{}.{}", request.plural, request.group),
+        )
+        .await
+    }
+
+    fn learn_secrets(&self, request: &KubernetesRequest, objects: impl Iterator<Item = Value>) {
+        if is_secret(request) {
+            self.journal
+                .learn(|redactor| objects.for_each(|secret| redactor.learn_secret(&secret)));
+        }
     }
 
     async fn write(
@@ -98,6 +135,7 @@ impl DryRunKubernetes {
         planned: Option<Planned>,
     ) -> Result<Answer, Fault> {
         let request = call.request();
+        self.learn_secrets(request, request.body.iter().map(Document::to_value));
         let is_created = matches!(planned, Some(Planned::Created(_)));
         let effect = match (planned, request.verb) {
             (Some(Planned::Deleted), KubernetesVerb::Delete) => return Ok(Answer::default()),
@@ -123,17 +161,18 @@ impl DryRunKubernetes {
             (None, _) => self.ask(operation, call, scope, None).await?,
         };
         let changed = self.record(call, &effect);
-        if request.subresource.is_none() {
-            let planned = match effect.after.clone() {
-                None => Planned::Deleted,
-                Some(object) if is_created || effect.before.is_none() => Planned::Created(object),
-                Some(object) => Planned::Updated(object),
-            };
-            self.planned
-                .lock()
-                .await
-                .insert(key_of(request).map(str::to_owned), planned);
-        }
+        self.learn_secrets(request, effect.before.iter().chain(&effect.after).cloned());
+        let planned = match effect.after.clone() {
+            None => Planned::Deleted,
+            Some(object) if is_created || effect.before.is_none() => Planned::Created(object),
+            Some(object) => Planned::Updated(object),
+        };
+        let key = key_of(request, request.subresource.as_deref());
+        self.changed
+            .lock()
+            .await
+            .extend(changed.then(|| key.clone()));
+        self.planned.lock().await.insert(key, planned);
         answer(effect.after.as_ref().or(effect.before.as_ref()), changed)
     }
 
@@ -157,7 +196,7 @@ impl DryRunKubernetes {
             Ok(answer) => answer.query_objects.first().map(Document::to_value),
             Err(fault) => {
                 let why = self
-                    .excuse(request, &fault, earlier.is_some())
+                    .excuse(request, &fault, earlier.as_ref())
                     .await
                     .ok_or(fault)?;
                 return Ok(predict(call, earlier.or(before), why));
@@ -170,11 +209,34 @@ impl DryRunKubernetes {
                 approximate: None,
             });
         }
-        let is_generated = before.is_none()
-            && (call.is_name_generated() || GENERATING.contains(&request.plural.as_str()));
+        // Only `precheck-exist` lets the creation of an existing object succeed.
+        if request.verb == KubernetesVerb::Create && before.is_some() {
+            return Ok(Effect {
+                after: before.clone(),
+                before,
+                approximate: None,
+            });
+        }
+        // The server has applied the write to the stored object instead of the planned one.
+        if let (Some(stored), Some(planned)) = (&before, &earlier)
+            && stored.get("kind") == planned.get("kind")
+            && !diff_objects(Some(stored), planned, false).is_empty()
+        {
+            return Ok(predict(call, earlier, Approximation::EarlierWrite));
+        }
+        let is_generated = match (&before, &answered) {
+            (Some(before), Some(after)) => {
+                request.plural == "services" && allocations(before) != allocations(after)
+            }
+            _ => call.is_name_generated() || GENERATING.contains(&request.plural.as_str()),
+        };
         let reasons = [
             (is_unreadable, Approximation::Unreadable),
             (earlier.is_some(), Approximation::EarlierWrite),
+            (
+                self.changes_schema(request).await,
+                Approximation::Prerequisite,
+            ),
             (is_generated, Approximation::Generated),
         ];
         // An unreadable object counts as updated, in unknown fields.
@@ -202,43 +264,34 @@ impl DryRunKubernetes {
         &self,
         request: &KubernetesRequest,
         fault: &Fault,
-        is_second: bool,
+        earlier: Option<&Value>,
     ) -> Option<Approximation> {
-        match fault.status? {
+        let creates = matches!(request.verb, KubernetesVerb::Create | KubernetesVerb::Apply);
+        let needs_prerequisite = match fault.status? {
             400 if fault.message.contains("does not support dry run") => {
-                Some(Approximation::NoDryRun)
+                return Some(Approximation::NoDryRun);
             }
-            409 if is_second => Some(Approximation::EarlierWrite),
-            404 if matches!(request.verb, KubernetesVerb::Create | KubernetesVerb::Apply) => {
-                let definition = format!("{}.{}", request.plural, request.group);
-                let definition = self
-                    .planned([
-                        "apiextensions.k8s.io",
-                        "customresourcedefinitions",
-                        "",
-                        &definition,
-                    ])
-                    .await;
-                let namespace = self
-                    .planned(["", "namespaces", "", &request.namespace])
-                    .await;
-                let is_planned =
-                    matches!(definition, Some(Planned::Created(_) | Planned::Updated(_)))
-                        || matches!(namespace, Some(Planned::Created(_)));
-                is_planned.then_some(Approximation::Prerequisite)
+            409 => return is_handed_over(fault, earlier?).then_some(Approximation::EarlierWrite),
+            403 if fault.message.contains("error looking up service account") => {
+                self.changes("serviceaccounts", &request.namespace).await
             }
-            _ => None,
-        }
+            404 if creates => {
+                self.changes_schema(request).await
+                    || self.changes("namespaces", &request.namespace).await
+            }
+            400 | 422 | 500 => self.changes_schema(request).await,
+            _ => false,
+        };
+        needs_prerequisite.then_some(Approximation::Prerequisite)
     }
 
     /// Adds the effect to the journal, and returns whether it changes anything.
     fn record(&self, call: &KubernetesCall, effect: &Effect) -> bool {
         let request = call.request();
-        let is_secret = request.group.is_empty() && request.plural == "secrets";
         let fields = effect
             .after
             .as_ref()
-            .map(|after| diff_objects(effect.before.as_ref(), after, is_secret))
+            .map(|after| diff_objects(effect.before.as_ref(), after, is_secret(request)))
             .unwrap_or_default();
         let action = match (&effect.before, &effect.after) {
             (None, None) => return false,
@@ -286,7 +339,7 @@ impl Sink for DryRunKubernetes {
         if subresource.is_some_and(|name| !SUBRESOURCES.contains(&name)) {
             return Unsent(self.journal.clone()).execute(operation, scope).await;
         }
-        match (request.verb, self.planned(key_of(request)).await) {
+        match (request.verb, self.planned(request).await) {
             (KubernetesVerb::Get, Some(Planned::Deleted)) => Err(deleted(call)),
             (KubernetesVerb::Get, Some(Planned::Created(object) | Planned::Updated(object)))
                 if subresource.is_none() =>
@@ -294,7 +347,9 @@ impl Sink for DryRunKubernetes {
                 answer(Some(&object), false)
             }
             (KubernetesVerb::Get | KubernetesVerb::List, _) => {
-                self.sink.execute(operation, scope).await
+                let answer = self.sink.execute(operation, scope).await?;
+                self.learn_secrets(request, answer.query_objects.iter().map(Document::to_value));
+                Ok(answer)
             }
             (_, planned) => self.write(operation, call, scope, planned).await,
         }
@@ -305,13 +360,47 @@ impl Sink for DryRunKubernetes {
     }
 }
 
-fn key_of(request: &KubernetesRequest) -> [&str; 4] {
+fn key_of(request: &KubernetesRequest, subresource: Option<&str>) -> Key {
     [
         &request.group,
         &request.plural,
         &request.namespace,
         &request.name,
+        subresource.unwrap_or_default(),
     ]
+    .map(str::to_owned)
+}
+
+fn is_secret(request: &KubernetesRequest) -> bool {
+    request.group.is_empty() && request.plural == "secrets"
+}
+
+/// Returns whether a conflict is only with field managers that the planned object no longer has.
+fn is_handed_over(conflict: &Fault, planned: &Value) -> bool {
+    let mut entries = objects_at(planned, "/metadata/managedFields");
+    conflict.message.contains("Apply failed with")
+        && !entries.any(|entry| {
+            conflict
+                .message
+                .contains(&format!("with {:?}", text(entry, "/manager")))
+        })
+}
+
+/// Returns the address and the ports that the server may have chosen for a Service.
+fn allocations(service: &Value) -> Vec<&Value> {
+    let ports = objects_at(service, "/spec/ports").map(|port| port.get("nodePort"));
+    ports
+        .chain(["/spec/clusterIP", "/spec/healthCheckNodePort"].map(|path| service.pointer(path)))
+        .flatten()
+        .collect()
+}
+
+fn objects_at<'a>(object: &'a Value, pointer: &str) -> impl Iterator<Item = &'a Value> {
+    object
+        .pointer(pointer)
+        .and_then(Value::as_array)
+        .into_iter()
+        .flatten()
 }
 
 /// Estimates the effect of a write without the server, so without defaults, validation or field ownership.

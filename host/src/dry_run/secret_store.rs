@@ -10,7 +10,6 @@ use tokio::sync::Mutex;
 
 use super::Journal;
 use super::change::{Approximation, ChangeAction};
-use crate::redaction::Redactor;
 use crate::sinks::secretstore::{Secret, SecretStore, is_host_secret, other_version};
 
 /// Reads from a store, with the planned writes laid over it. The journal gets no values.
@@ -19,7 +18,6 @@ pub(crate) struct SecretOverlay {
     journal: Arc<Journal>,
     /// `None` is a deleted secret.
     written: Mutex<BTreeMap<String, Option<Secret>>>,
-    redactor: Mutex<Redactor>,
 }
 
 impl SecretOverlay {
@@ -28,24 +26,13 @@ impl SecretOverlay {
             store,
             journal,
             written: Mutex::default(),
-            redactor: Mutex::default(),
         }
-    }
-
-    /// Returns a redactor for every value that was read, replaced or written.
-    pub(crate) async fn redactor(&self) -> Redactor {
-        self.redactor.lock().await.clone()
-    }
-
-    /// Adds values to the redactor.
-    pub(crate) async fn learn(&self, values: Vec<&Document>) {
-        self.redactor.lock().await.learn_values(values);
     }
 
     async fn set(&self, name: &str, action: ChangeAction, secret: Option<Secret>) {
         if !is_host_secret(name) {
-            self.learn(secret.iter().map(|secret| &secret.value).collect())
-                .await;
+            self.journal
+                .learn(|redactor| redactor.learn_values(secret.iter().map(|secret| &secret.value)));
             self.journal.record(
                 action,
                 format!("secret-store secret {name}"),
@@ -65,7 +52,8 @@ impl SecretStore for SecretOverlay {
         }
         let found = self.store.get(name).await?;
         if let Some(secret) = found.as_ref().filter(|_| !is_host_secret(name)) {
-            self.learn(vec![&secret.value]).await;
+            self.journal
+                .learn(|redactor| redactor.learn_values([&secret.value]));
         }
         Ok(found)
     }

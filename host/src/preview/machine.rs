@@ -42,10 +42,7 @@ pub(super) async fn preview(
     owner: &Owner,
     mut start: RunStart,
 ) -> Result<(), Halt> {
-    let (resource, key) = (
-        runner.previewed.resource.clone(),
-        runner.shared.state_key.clone(),
-    );
+    let (resource, key) = (runner.previewed.resource.clone(), runner.key.clone());
     let Some(store) = StateStore::new(
         runner.client.clone(),
         resource,

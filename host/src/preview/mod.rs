@@ -90,8 +90,8 @@ async fn preview(
     request: PreviewRequest,
     executes: bool,
 ) -> Result<Preview, PreviewError> {
-    let declared = declaration(&shared.client, &request).await?;
-    let previewed = load(shared, &declared, request.module.map(Into::into))
+    let (declared, stored) = declaration(&shared.client, &request).await?;
+    let previewed = load(shared, &declared, &stored, request.module.map(Into::into))
         .await
         .map_err(|refusal| PreviewError::Invalid(refusal.message))?;
     let client = match request.user {
@@ -156,11 +156,11 @@ async fn preview_owner(
     Ok(preview)
 }
 
-/// Returns the Configurator of a request. A changed declaration keeps the uid of the stored one, by which its sets are found.
+/// Returns the Configurator of a request, and its spec before the change. A changed declaration keeps the uid of the stored one, by which its sets are found.
 async fn declaration(
     client: &Client,
     request: &PreviewRequest,
-) -> Result<resource::Configurator, PreviewError> {
+) -> Result<(resource::Configurator, resource::ConfiguratorSpec), PreviewError> {
     let key = &request.configurator;
     let kind = resource::kind_of(key);
     // A host may list Configurators, but need not have the right to get one.
@@ -185,12 +185,18 @@ async fn declaration(
             "the manifest declares {}, not {key}",
             changed.key()
         ))),
-        (Some(stored), Some(changed)) => Ok(resource::Configurator {
-            spec: changed.spec,
-            ..stored
-        }),
-        (stored, changed) => stored.or(changed).ok_or_else(|| {
-            PreviewError::Invalid(format!("the {} {key} does not exist", kind.kind))
-        }),
+        (Some(stored), Some(changed)) => Ok((
+            resource::Configurator {
+                spec: changed.spec,
+                ..stored
+            },
+            stored.spec,
+        )),
+        (stored, changed) => stored
+            .or(changed)
+            .map(|only| (only.clone(), only.spec))
+            .ok_or_else(|| {
+                PreviewError::Invalid(format!("the {} {key} does not exist", kind.kind))
+            }),
     }
 }

@@ -32,7 +32,7 @@ pub(super) enum Origin {
     Stored,
     /// A dry run of a manifest has changed it.
     Changed,
-    /// A manifest has changed it, without the server's defaults and validation.
+    /// A manifest has changed it, but the real result may differ or be unwatched.
     Unchecked,
     /// It does not exist yet.
     New,
@@ -149,8 +149,13 @@ impl Owners<'_> {
         let (mut params, patch) = patch_for(stored.as_ref(), manifest);
         params.field_validation = Some(ValidationDirective::Strict);
         let api = objects::of(dry_run_client(self.client), resource, &key.namespace);
+        // For built-in kinds kubectl merges lists, which a merge patch replaces.
+        let is_strategic = matches!(patch, Patch::Merge(_))
+            && (!resource.group.contains('.') || resource.group.ends_with(".k8s.io"));
+        let is_exact = !is_strategic && self.previewed.configurator.watch.field_selector.is_empty();
         let (object, origin) = match (api.patch(&key.name, &params, &patch).await, &patch) {
-            (Ok(object), _) => (object, Origin::Changed),
+            (Ok(object), _) if is_exact => (object, Origin::Changed),
+            (Ok(object), _) => (object, Origin::Unchecked),
             // A Configurator rarely has the right to create the objects that it watches.
             (Err(kube::Error::Api(status)), Patch::Apply(body) | Patch::Merge(body))
                 if status.code == 403 && status.message.contains(" cannot ") =>

@@ -28,6 +28,7 @@ use crate::events::{HostEvent, Publisher};
 use crate::executor::{Executor, IdempotencyKeys, ReadyConditions, Sending};
 use crate::host::Shared;
 use crate::metrics::Metrics;
+use crate::seal::HostKey;
 use crate::sets::{InventoryStore, ServedKinds, SetRun, Sets, Stores};
 use crate::sinks::Sinks;
 use crate::sinks::configstore::ConfigstoreSink;
@@ -43,7 +44,7 @@ pub(super) struct Runner<'a> {
     pub(super) client: Client,
     pub(super) config: Arc<ConfigOverlay>,
     pub(super) sets: Sets,
-    secrets: Arc<SecretOverlay>,
+    pub(super) key: Arc<HostKey>,
     kubernetes: Arc<DryRunKubernetes>,
     executor: Executor,
     metrics: Arc<Metrics>,
@@ -107,16 +108,18 @@ impl<'a> Runner<'a> {
             metrics.clone(),
             shared.answers.clone(),
         );
+        let key = Arc::new(shared.state_key.over(secrets.clone()));
         let host_client = dry_run_client(&shared.client);
         let inventories = InventoryStore::new(
             host_client.clone(),
             config.clone(),
-            shared.state_key.clone(),
+            key.clone(),
             configurator,
         );
         let stores = Stores {
             config: config.clone(),
-            secrets: secrets.clone(),
+            secrets,
+            key: key.clone(),
             ..shared.stores_of(configurator)
         };
         Self {
@@ -133,7 +136,7 @@ impl<'a> Runner<'a> {
             previewed,
             journal,
             config,
-            secrets,
+            key,
             kubernetes,
             metrics,
             publisher,
@@ -146,6 +149,7 @@ impl<'a> Runner<'a> {
             Ok(()) | Err(Halt::Stopped) => Vec::new(),
             Err(Halt::Failed(errors)) => errors,
         };
+        let redactor = self.journal.redactor();
         let (changes, notes) = self.journal.take();
         let mut preview = OwnerPreview {
             owner: owner.key(),
@@ -154,8 +158,6 @@ impl<'a> Runner<'a> {
             notes,
             errors,
         };
-        let mut redactor = self.secrets.redactor().await;
-        redactor.learn(&self.previewed.configurator.secrets);
         preview.redact(&redactor);
         preview
     }
@@ -166,6 +168,20 @@ impl<'a> Runner<'a> {
             resource,
             ..
         } = self.previewed;
+        self.journal.learn(|redactor| {
+            redactor.learn(
+                configurator
+                    .secrets
+                    .iter()
+                    .chain(&self.previewed.replaced_secrets),
+            );
+            if resource.group.is_empty() && resource.plural == "secrets" {
+                redactor.learn_secret(&owner.object);
+            }
+        });
+        if self.previewed.has_other_module {
+            self.journal.approximate_from_now(Approximation::Module);
+        }
         let start = self.start(owner)?;
         if configurator.suspend {
             self.journal
@@ -242,7 +258,7 @@ impl<'a> Runner<'a> {
         let yields = matches!(self.shared.call_mode, CallMode::Parallel);
         let mut refusals = Vec::new();
         let failure = loop {
-            let redactor = Arc::new(self.secrets.redactor().await);
+            let redactor = Arc::new(self.journal.redactor());
             let set_run = SetRun {
                 run,
                 sets: &self.sets,
@@ -281,9 +297,8 @@ impl<'a> Runner<'a> {
                     run.on_results(results, clock.now())
                 }
                 Step::Reconcile(request) => {
-                    self.secrets
-                        .learn(request.set.secret_values().collect())
-                        .await;
+                    self.journal
+                        .learn(|redactor| redactor.learn_values(request.set.secret_values()));
                     let outcome = set_run.reconcile(&request).await;
                     run.on_set(outcome, clock.now())
                 }

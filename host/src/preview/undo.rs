@@ -25,6 +25,14 @@ pub(super) async fn request(
             configurator.key
         )));
     }
+    let mut seen = patch(owner, Some(Undo { from: 1, to: None }));
+    configurator.watch.fields.apply(&mut seen);
+    if marks::annotation(&seen, marks::UNDO).is_none() {
+        return Err(PreviewError::Invalid(format!(
+            "{} cannot see a request to undo; add .metadata.annotations to spec.watch.fields",
+            configurator.key
+        )));
+    }
     let history = runner
         .sets
         .history(configurator, owner.uid())
@@ -59,17 +67,28 @@ pub(super) async fn preview(
     };
     json_patch::merge(&mut annotated.object, &patch(owner, undo));
     let mut preview = runner.run(&annotated).await;
-    let Some(Undo { from, to }) = undo else {
-        return Ok(preview);
-    };
     let history = runner
         .sets
         .history(&runner.previewed.configurator, owner.uid())
         .await?
         .history;
+    let Some(undo @ Undo { from, to }) = undo else {
+        if history.held().is_some() {
+            preview
+                .notes
+                .push("the hold ends when a handler next returns the set".to_owned());
+        }
+        return Ok(preview);
+    };
     let Some((held, _)) = history.held().filter(|(held, _)| Some(*held) == to) else {
-        preview.changes.clear();
-        preview.errors.push(format!("cannot undo revision {from}, because the handlers no longer return it; retry when the owner has settled"));
+        let is_cut_short = preview
+            .changes
+            .drain(..)
+            .any(|change| change.action == ChangeAction::Send);
+        preview.errors.push(match is_cut_short {
+            true => format!("cannot preview the undo, because the set depends on an unsent request; to undo without a preview, annotate the owner with {}={undo}", marks::UNDO),
+            false => format!("cannot undo revision {from}, because the handlers do not return it now; retry when the owner has settled in a phase that returns the set"),
+        });
         return Ok(preview);
     };
     let created = preview

@@ -191,7 +191,15 @@ impl<'a> SetRun<'a> {
         let goal = Goal::Wanted(policy, pruning, &checked, &change);
         set.seek_kinds();
         set.completed = None;
-        let rest = self.turn(&mut set, &inbox, goal, hold).await?;
+        let mut redactor = self.redactor.clone();
+        if let (Some(stored), Some(_)) = (&history, &restored) {
+            Arc::make_mut(&mut redactor).learn_needles(stored.history.secrets());
+        }
+        let redacting = SetRun {
+            redactor: &redactor,
+            ..self
+        };
+        let rest = redacting.turn(&mut set, &inbox, goal, hold).await?;
         let lacks_kind = set.lacks_kind();
         if let (Rest::Complete, false) = (&rest, request.is_partial) {
             self.keep_pre_terminate(&mut set, &request.set.pre_terminate)

@@ -107,9 +107,13 @@ impl SetRun<'_> {
             .iter()
             .map(|request| self.redactor.redact(request))
             .collect();
+        if let Some(journal) = self.journal {
+            journal.learn(|redactor| redactor.learn_needles(stored.history.secrets()));
+        }
         let returned = Returned {
             set: (!request.is_partial).then_some(&request.set),
             requests: &requests,
+            secrets: self.redactor.needles(),
             inputs: &inputs_digest(self.run, owner),
             undo: marks::annotation(owner, marks::UNDO).and_then(Undo::parse),
         };

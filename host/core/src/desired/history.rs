@@ -59,6 +59,8 @@ pub struct Returned<'a> {
     pub set: Option<&'a DesiredSet>,
     /// The requests that the run has sent to change something.
     pub requests: &'a BTreeSet<String>,
+    /// The texts that the run redacts.
+    pub secrets: &'a BTreeSet<String>,
     /// A digest of the owner's content, the parameters and the modules. A hold ends when it changes.
     pub inputs: &'a str,
     /// The request of the owner's annotation.
@@ -82,6 +84,8 @@ struct Revision {
     was_ready: bool,
     /// The requests since the revision before it in the history.
     requests: BTreeSet<String>,
+    /// The secrets in the set. A later run may no longer know them.
+    secrets: BTreeSet<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -113,11 +117,21 @@ impl History {
         Some((revision.number, revision.set.as_ref()?))
     }
 
+    /// Returns the secrets in all revisions.
+    pub fn secrets(&self) -> impl Iterator<Item = &String> {
+        self.earlier
+            .iter()
+            .chain([&self.latest])
+            .flat_map(|revision| &revision.secrets)
+    }
+
     /// Starts, continues or ends a hold. Without a hold, adds a revision if the set has changed.
     pub fn advance(&mut self, returned: Returned<'_>, options: UndoOptions) {
-        let next = returned
-            .set
-            .map(|set| Revision::of(set, returned.requests, options));
+        // An annotation can outlive its history. It must not match a revision of the new one.
+        if let Some(stale) = returned.undo.filter(|_| self.latest.number == 0) {
+            self.latest.number = stale.from.min(u32::MAX.into());
+        }
+        let next = returned.set.map(|set| Revision::of(set, returned, options));
         let is_unchanged = match &self.hold {
             Some(hold) => hold.inputs == returned.inputs,
             None => next
@@ -217,25 +231,32 @@ impl History {
 }
 
 impl Revision {
-    fn of(set: &DesiredSet, requests: &BTreeSet<String>, options: UndoOptions) -> Self {
+    fn of(set: &DesiredSet, returned: Returned<'_>, options: UndoOptions) -> Self {
         let set = DesiredSet {
             termination_policy: None,
             pre_terminate: Vec::new(),
             ..set.clone()
         };
         let text = json(&set);
+        // A larger set would push out the revision that undoes it.
+        let fits = text.len() <= options.max_bytes / 2;
         Self {
-            digest: digest_of([text.as_slice()]),
-            // A larger set would push out the revision that undoes it.
-            set: (text.len() <= options.max_bytes / 2).then_some(set),
-            requests: requests.clone(),
+            digest: digest_of([text.as_bytes()]),
+            set: fits.then_some(set),
+            requests: returned.requests.clone(),
+            secrets: returned
+                .secrets
+                .iter()
+                .filter(|secret| fits && text.contains(*secret))
+                .cloned()
+                .collect(),
             ..Self::default()
         }
     }
 }
 
-fn json(value: &impl Serialize) -> Vec<u8> {
-    serde_json::to_vec(value).unwrap_or_default()
+fn json(value: &impl Serialize) -> String {
+    serde_json::to_string(value).unwrap_or_default()
 }
 
 #[cfg(test)]
@@ -262,6 +283,7 @@ mod tests {
             let returned = Returned {
                 set: Some(&set),
                 requests: &BTreeSet::new(),
+                secrets: &BTreeSet::new(),
                 inputs: &name[..1],
                 undo: Undo::parse(undo),
             };
@@ -275,7 +297,7 @@ mod tests {
             if !name.contains('!') {
                 history.mark_ready();
             }
-            history = serde_json::from_slice(&json(&history)).unwrap();
+            history = serde_json::from_str(&json(&history)).unwrap();
         }
         let held = history.held().map_or("-", |(_, set)| &set.entries[0].name);
         expected.assert_eq(&format!(
@@ -294,6 +316,7 @@ mod tests {
 
     #[test]
     fn a_stale_or_malformed_undo_is_ignored() {
+        check("a@2 b@2 b@2", expect!["[3] 4 -"]);
         check("a b c@2", expect!["[1, 2] 3 -"]);
         check("a b b@2:7 b@2:x b@yes", expect!["[1] 2 -"]);
     }

@@ -102,24 +102,8 @@ pub(super) async fn load(
         _ => None,
     };
     let declared = resource;
-    let watch = &configurator.watch;
-    let kind = GroupVersionKind::gvk(&watch.group, &watch.version, &watch.kind);
-    let (resource, mut watched) = discover(shared, &kind).await?;
-    check_watch(&configurator, &watched, &policy.ceiling)?;
-    let related = related(
-        shared,
-        &configurator,
-        &policy.ceiling,
-        (&resource, &watched),
-    )
-    .await?;
-    let beside = related
-        .iter()
-        .filter(|kind| kind.is_namespaced == watched.is_namespaced);
-    watched.related = beside
-        .map(|kind| (kind.resource.group.clone(), kind.resource.plural.clone()))
-        .collect();
-    check_watching(shared, &configurator, &watched).await?;
+    let (resource, watched, related) =
+        watched_kinds(shared, &configurator, &policy.ceiling).await?;
     let namespaces = select(shared, selector, &watched).await?;
     check_objects(shared, &policy, declared, &configurator, &resource).await?;
     check_state(&shared.client, &configurator, &resource).await?;
@@ -134,6 +118,27 @@ pub(super) async fn load(
         parameters: parameters.map(|parameters| parameters.watch(&client, shared.seed)),
         resource,
     })
+}
+
+/// Discovers the watched kind and the related ones, and checks that the Configurator may watch them.
+pub(super) async fn watched_kinds(
+    shared: &Shared,
+    configurator: &Configurator,
+    ceiling: &Ceiling,
+) -> Result<(ApiResource, Watched, Vec<RelatedWatch>), Refusal> {
+    let watch = &configurator.watch;
+    let kind = GroupVersionKind::gvk(&watch.group, &watch.version, &watch.kind);
+    let (resource, mut watched) = discover(shared, &kind).await?;
+    check_watch(configurator, &watched, ceiling)?;
+    let related = related(shared, configurator, ceiling, (&resource, &watched)).await?;
+    let beside = related
+        .iter()
+        .filter(|kind| kind.is_namespaced == watched.is_namespaced);
+    watched.related = beside
+        .map(|kind| (kind.resource.group.clone(), kind.resource.plural.clone()))
+        .collect();
+    check_watching(shared, configurator, &watched).await?;
+    Ok((resource, watched, related))
 }
 
 /// Asks the API how it serves a kind.
@@ -239,7 +244,7 @@ pub(super) fn check_watch(
 }
 
 /// Checks that the kind keeps the states of a machine in the status of its objects.
-async fn check_state(
+pub(super) async fn check_state(
     client: &Client,
     configurator: &Configurator,
     resource: &ApiResource,

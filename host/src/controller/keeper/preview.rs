@@ -4,15 +4,18 @@ use std::sync::Arc;
 
 use configurator_core::ceiling::Ceiling;
 use configurator_core::configurator::Configurator;
+use configurator_core::document::Document;
 use configurator_core::module::RunModule;
 use configurator_guest::bytes::ModuleBytes;
 use kube::api::ApiResource;
-use kube::core::{GroupVersionKind, Selector};
+use kube::core::Selector;
 
 use super::check::{Checked, check};
-use super::load::{check_watch, discover, select};
+use super::load::{check_state, select, watched_kinds};
 use super::modules::ModuleLoader;
+use crate::controller::earlier::Earlier;
 use crate::controller::namespaces::SelectedNamespaces;
+use crate::controller::parameters::SourcedParameters;
 use crate::controller::status::Refusal;
 use crate::host::Shared;
 use crate::{declaration, resource};
@@ -22,6 +25,10 @@ pub(crate) struct Previewed {
     pub(crate) configurator: Arc<Configurator>,
     pub(crate) ceiling: Arc<Ceiling>,
     pub(crate) module: RunModule,
+    /// True if some owners may run a canary or a pinned module instead.
+    pub(crate) has_other_module: bool,
+    /// The secret parameters of the stored declaration, which the objects may still contain.
+    pub(crate) replaced_secrets: Vec<Document>,
     /// The watched kind.
     pub(crate) resource: ApiResource,
     pub(crate) is_namespaced: bool,
@@ -30,16 +37,18 @@ pub(crate) struct Previewed {
     pub(crate) namespaces: Option<SelectedNamespaces>,
 }
 
-/// Checks and loads a Configurator. `module` replaces its main module.
+/// Checks and loads a Configurator. `stored` is its spec in the cluster. `module` replaces its main module.
 pub(crate) async fn load(
     shared: &Shared,
     declared: &resource::Configurator,
+    stored: &resource::ConfiguratorSpec,
     module: Option<ModuleBytes>,
 ) -> Result<Previewed, Refusal> {
     let flows = shared.flows.borrow().clone().unwrap_or_default();
     let Checked {
         mut configurator,
         policy,
+        client,
         ..
     } = check(shared, &flows, declared).await?;
     let loader = ModuleLoader {
@@ -48,20 +57,42 @@ pub(crate) async fn load(
         configurator: &configurator,
         recorder: None,
     };
-    let modules = loader.load_all(&declared.spec, module).await?;
+    let status = declared
+        .status
+        .as_ref()
+        .filter(|_| module.is_none() && stored.module == declared.spec.module);
+    let mut modules = loader.load_all(&declared.spec, module).await?;
+    // During a canary and after a rollback, the source does not have the stable module.
+    if let Some(status) = status
+        && (status.canary.is_some() || status.rolled_back.is_some())
+        && let Some(stable) = &status.module_digest
+    {
+        let loaded = Earlier::new(shared, declared, None).load(stable).await;
+        modules.main = loaded.map_err(|why| {
+            Refusal::new(
+                "ModuleNotFound",
+                format!("the stable module {stable} is unavailable: {why}"),
+            )
+        })?;
+    }
+    // The change may be the repair of a source that cannot be read.
+    let replaced = SourcedParameters::read(&client, &policy.ceiling, &stored.parameters_from).await;
     configurator.modules = modules.further;
     // One request at a time gives a stable order. A fresh instance keeps assumed inputs away from real runs.
     configurator.concurrency = 1;
     configurator.limits.instance_calls = 1;
-    let watch = &configurator.watch;
-    let (resource, watched) = discover(
-        shared,
-        &GroupVersionKind::gvk(&watch.group, &watch.version, &watch.kind),
-    )
-    .await?;
-    check_watch(&configurator, &watched, &policy.ceiling)?;
+    let (resource, watched, _) = watched_kinds(shared, &configurator, &policy.ceiling).await?;
+    check_state(&shared.client, &configurator, &resource).await?;
     let labels = Selector::try_from(declared.spec.watch.label_selector.clone());
     Ok(Previewed {
+        has_other_module: status.is_some_and(|status| status.canary.is_some())
+            || configurator
+                .machine
+                .as_ref()
+                .is_some_and(|machine| machine.pins_modules),
+        replaced_secrets: replaced
+            .map(|parameters| parameters.secrets())
+            .unwrap_or_default(),
         labels: labels.map_err(|error| Refusal::new("Invalid", error.to_string()))?,
         namespaces: select(shared, declaration::namespace_selector(declared), &watched).await?,
         configurator: Arc::new(configurator),
