@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 
 use anyhow::Result;
 use configurator_core::canary::Fraction;
+use configurator_core::request::ObjectRef;
 use configurator_host::observer::Notice;
+use configurator_host::preview::{PreviewRequest, Subject};
 use configurator_tests::guests::{digest, variant};
 use configurator_tests::witness::{Pass, Witness};
 use configurator_tests::world::World;
@@ -284,6 +286,10 @@ async fn a_faulty_canary_is_rolled_back() -> Result<()> {
         .await?;
     let said = event(&world, "ModuleRolledBack").await?;
     assert!(said.contains("runs failed"), "{said}");
+
+    // A plan uses the stable module, although the source has the other one.
+    let request = PreviewRequest::new(ObjectRef::cluster_scoped("scripted"), Subject::All);
+    assert_eq!(world.previewer.plan(request).await?.module, digest(&good));
 
     // It does not become a canary again when something else changes. Another module does.
     let canaries = |notices: &[Notice]| {

@@ -5,6 +5,7 @@ use configurator_core::request::ObjectRef;
 use configurator_host::cli::plan_text::PlanText;
 use configurator_host::preview::{Preview, PreviewRequest, Subject};
 use expect_test::{Expect, expect};
+use kube::api::{Patch, PatchParams};
 use regex::Regex;
 use serde_json::{Value, json};
 
@@ -203,6 +204,120 @@ async fn phases(scene: Scene) -> Result<()> {
     scene.world.stop().await
 }
 on_both!(later_phases_are_approximate_and_http_is_not_sent, phases);
+
+async fn requests(scene: Scene) -> Result<()> {
+    let service = json!({"apiVersion": "v1", "kind": "Service", "metadata": {"name": "front"}, "spec": {"ports": [{"port": 80}]}});
+    scene
+        .ready(json!([entry("a", "1"), login("well-hidden"), {"name": "front", "object": service}]))
+        .await?;
+    let ask = |name: &str, verb: &str, (kind, object): (&str, &str), body: Value| {
+        let plural = format!("{}s", kind.to_lowercase());
+        json!({"name": name, "ask": {"verb": verb, "plural": plural, "kind": kind, "namespace": scene.name, "name": object, "body": body}})
+    };
+    let sending = |requests: Value| {
+        let rule = json!({"apiGroups": [""], "resources": ["configmaps", "secrets", "services"], "namespaces": ["*"], "verbs": ["get", "patch"]});
+        scene.declaring(&json!({"capabilities": {"kubernetes": [rule]}, "parameters": {"root": {"serial": true, "requests": requests}}}))
+    };
+    let request = sending(json!([
+        ask("read", "get", ("Secret", "login"), json!({})),
+        ask(
+            "set",
+            "patch",
+            ("ConfigMap", "a"),
+            json!({"data": {"flag": "on", "copy": "well-hidden"}})
+        ),
+        ask(
+            "reset",
+            "patch",
+            ("ConfigMap", "a"),
+            json!({"data": {"flag": null}})
+        ),
+    ]));
+    scene.check_plan(request, expect![""]).await?;
+    let expose = ask(
+        "expose",
+        "patch",
+        ("Service", "front"),
+        json!({"spec": {"type": "NodePort"}}),
+    );
+    let preview = scene.world.previewer.plan(sending(json!([expose]))).await?;
+    let text = scene.show(&preview);
+    assert_eq!(
+        text.contains("nodePort"),
+        text.contains("generated values"),
+        "{text}"
+    );
+    scene.world.stop().await
+}
+on_both!(
+    a_plan_follows_repeated_writes_and_hides_secrets_that_it_reads,
+    requests
+);
+
+async fn conflict(scene: Scene) -> Result<()> {
+    scene.ready(json!([entry("a", "1")])).await?;
+    let api = scene.api("v1", "ConfigMap").await?;
+    for manager in ["kubectl", "autoscaler"] {
+        api.patch(
+            "free",
+            &PatchParams::apply(manager),
+            &Patch::Apply(&entry("free", "1")["object"]),
+        )
+        .await?;
+    }
+    let adopted = with(entry("free", "2"), json!({"onExisting": "adopt"}));
+    let preview = scene
+        .world
+        .previewer
+        .plan(scene.applying(json!([adopted])))
+        .await?;
+    assert!(
+        preview.has_errors() && scene.show(&preview).contains("autoscaler"),
+        "{preview:?}"
+    );
+    scene.world.stop().await
+}
+on_both!(
+    a_conflict_that_survives_an_adoption_fails_the_plan,
+    conflict
+);
+
+async fn declarations(scene: Scene) -> Result<()> {
+    scene
+        .world
+        .apply(&with(
+            login("well-hidden")["object"].take(),
+            json!({"metadata": {"namespace": scene.name}}),
+        ))
+        .await?;
+    let source = json!([{"secret": {"namespace": scene.name, "name": "login"}}]);
+    scene
+        .configure(|object| object["spec"]["parametersFrom"] = source)
+        .await?;
+    scene.ready(json!([entry("a", "well-hidden")])).await?;
+    let request = PreviewRequest {
+        subject: scene.applying(json!([entry("a", "plain")])).subject,
+        ..scene.declaring(&json!({}))
+    };
+    scene.check_plan(request, expect![""]).await?;
+    let related =
+        json!({"watch": {"related": [{"apiVersion": "policy/v1", "kind": "PodDisruptionBudget"}]}});
+    let refusal = scene
+        .world
+        .previewer
+        .plan(scene.declaring(&related))
+        .await
+        .unwrap_err();
+    assert!(
+        refusal.to_string().starts_with("spec.watch.related[0]: "),
+        "{refusal}"
+    );
+    scene.world.stop().await
+}
+on_both!(
+    a_changed_declaration_is_checked_and_its_old_secrets_stay_hidden,
+    declarations
+);
 
 async fn failures(scene: Scene) -> Result<()> {
     scene.ready(json!([entry("a", "1")])).await?;
