@@ -151,6 +151,16 @@ pub(crate) fn resources() -> Vec<Arc<Resource>> {
         .short("hpa")
         .all()
         .status(),
+        Row::new(
+            "autoscaling",
+            "v1",
+            "HorizontalPodAutoscaler",
+            "horizontalpodautoscalers",
+        )
+        .stored_as("autoscaling/horizontalpodautoscalers", "autoscaling/v2")
+        .short("hpa")
+        .all()
+        .status(),
         Row::new("networking.k8s.io", "v1", "IngressClass", "ingressclasses")
             .cluster()
             .generation(),

@@ -14,7 +14,7 @@ use crate::server::{Call, Inner, Reply};
 use crate::status::{Result, Status};
 use crate::update::{self, Part};
 use crate::write::Next;
-use crate::{admission, crd, event, quota, strict};
+use crate::{admission, conversion, crd, event, quota, strict};
 
 /// How many generated names are tried.
 const NAMES: usize = 8;
@@ -187,10 +187,10 @@ pub(crate) fn record(call: &Call, before: Option<&Value>, object: &mut Value, pa
         subresource: part.subresource(),
         now: call.now(),
     };
-    if event::is_converted(&call.resource) {
+    if conversion::is_converted(&call.resource) {
         // Fields are owned under the names of the version that the client speaks.
-        let before = before.map(|before| event::to_events_group(before.clone()));
-        let mut shown = event::to_events_group(object.clone());
+        let before = before.map(|before| conversion::to_served(&call.resource, before.clone()));
+        let mut shown = conversion::to_served(&call.resource, object.clone());
         managed::record_update(&schema, before.as_ref(), &mut shown, writer);
         let fields = shown.pointer("/metadata/managedFields").cloned();
         object::set_meta(object, "managedFields", fields.unwrap_or_default());
@@ -203,13 +203,8 @@ pub(crate) fn set_defaults(resource: &Resource, object: &mut Value) {
     if let Some(custom) = &resource.custom {
         custom.schema.default(object);
     } else {
-        // What is stored in another form has the defaults of that form.
-        let version = if event::is_converted(resource) {
-            ("", "v1")
-        } else {
-            (resource.group.as_str(), resource.version.as_str())
-        };
-        builtin_defaults(version.0, version.1, &resource.kind, object);
+        let (group, version) = conversion::stored_version(resource);
+        builtin_defaults(group, version, &resource.kind, object);
     }
 }
 
@@ -220,19 +215,14 @@ pub(crate) fn validate(
 ) -> Vec<FieldError> {
     if let Some(custom) = &resource.custom {
         custom.schema.validate(object, old)
-    } else if event::is_converted(resource) {
+    } else if resource.group == event::GROUP {
         if old.is_none() && object.get("eventTime").is_none_or(Value::is_null) {
             return vec![FieldError::required("eventTime", "")];
         }
         builtin_validate("", "v1", "Event", object, old)
     } else {
-        let mut errors = builtin_validate(
-            &resource.group,
-            &resource.version,
-            &resource.kind,
-            object,
-            old,
-        );
+        let (group, version) = conversion::stored_version(resource);
+        let mut errors = builtin_validate(group, version, &resource.kind, object, old);
         // A definition's own finalizer has no slash, which the rules of the core group would refuse.
         errors.retain(|error| {
             &*resource.storage != crd::STORAGE || !error.path.starts_with("metadata.finalizers")
@@ -252,11 +242,7 @@ pub(crate) fn decode(
     check_kind(resource, &mut document)?;
     check_namespace(call, &mut document)?;
     check_fields(call, &mut document, repeated, warnings)?;
-    Ok(if event::is_converted(resource) {
-        event::to_core_group(document)
-    } else {
-        document
-    })
+    Ok(conversion::to_stored(resource, document))
 }
 
 fn check_kind(resource: &Resource, document: &mut Value) -> Result<()> {

@@ -8,16 +8,13 @@ use configurator_store::{Store, StoreError};
 use serde_json::Value;
 
 use crate::object;
-use crate::resource::Resource;
 use crate::{keys, object::stored_revision};
 
 /// Where events are stored, in the words of the core group.
 pub(crate) const STORAGE: &str = "/events";
 
-/// Whether the resource shows its objects in other words than they are stored in.
-pub(crate) fn is_converted(resource: &Resource) -> bool {
-    resource.group == "events.k8s.io"
-}
+/// The other group that serves events.
+pub(crate) const GROUP: &str = "events.k8s.io";
 
 /// The words of the core group, and those of `events.k8s.io`.
 const WORDS: [(&str, &str); 6] = [

@@ -22,11 +22,13 @@
 //! ```
 
 mod admission;
+mod autoscaler;
 mod body;
 mod bootstrap;
 mod builtin;
 mod certificate;
 mod continuation;
+mod conversion;
 mod crd;
 mod create;
 mod delete;

@@ -5,7 +5,7 @@ use configurator_background::rest::rest_if_due;
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
-use crate::event;
+use crate::conversion;
 use crate::media::Form;
 use crate::object::{self, Traits};
 use crate::pieces::Pieces;
@@ -32,7 +32,7 @@ impl Output {
     /// Whether objects go out just as most watchers get them.
     pub(crate) fn is_native(&self, resource: &Resource) -> bool {
         self.form == Form::Object
-            && !event::is_converted(resource)
+            && !conversion::is_converted(resource)
             && resource.api_version() == resource.stored_api_version
     }
 
@@ -158,8 +158,8 @@ impl ListMeta {
 
 /// An object in the version of the resource.
 fn served(resource: &Resource, stored: &Bytes) -> Result<Bytes> {
-    if event::is_converted(resource) {
-        let value = event::to_events_group(object::parse_stored(stored)?);
+    if conversion::is_converted(resource) {
+        let value = conversion::to_served(resource, object::parse_stored(stored)?);
         return encode(&value);
     }
     let served = object::with_api_version(stored, &resource.api_version());

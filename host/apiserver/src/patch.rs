@@ -14,7 +14,7 @@ use crate::server::{Call, Inner, Reply};
 use crate::status::{Result, Status};
 use crate::update::{self, Part};
 use crate::write::Next;
-use crate::{document, event};
+use crate::{conversion, document};
 
 pub(crate) async fn patch(
     server: &Arc<Inner>,
@@ -219,11 +219,7 @@ fn in_order(object: &Value) -> String {
 
 /// The stored object in the version of the request.
 fn as_served(call: &Call, stored: &Value) -> Value {
-    let mut object = if event::is_converted(&call.resource) {
-        event::to_events_group(stored.clone())
-    } else {
-        stored.clone()
-    };
+    let mut object = conversion::to_served(&call.resource, stored.clone());
     object::set_field(
         &mut object,
         "apiVersion",
@@ -311,9 +307,7 @@ async fn apply(server: &Arc<Inner>, call: &Call, name: &str, part: Part) -> Resu
             force: call.query.force.unwrap_or(false),
         };
         let mut wanted = apply::apply(request).map_err(|error| refused(call, &what, error))?;
-        if event::is_converted(&call.resource) {
-            wanted = event::to_core_group(wanted);
-        }
+        wanted = conversion::to_stored(&call.resource, wanted);
         match live {
             Some(live) => {
                 if let Some(Value::String(revision)) = revision {

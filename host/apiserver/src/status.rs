@@ -127,7 +127,7 @@ impl Status {
 
     pub(crate) fn invalid(resource: &Resource, name: &str, errors: &[FieldError]) -> Self {
         // Events are checked in the form of the core group, in which they are stored.
-        let group = if crate::event::is_converted(resource) {
+        let group = if resource.group == crate::event::GROUP {
             ""
         } else {
             resource.group.as_str()

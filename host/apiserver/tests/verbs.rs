@@ -390,6 +390,34 @@ async fn services_get_addresses_and_ports() {
 }
 
 #[tokio::test]
+async fn an_update_of_an_autoscaler_through_v1_keeps_the_fields_of_v2() {
+    let api = Api::new().await;
+    let [v1, v2] = ["v1", "v2"].map(|version| {
+        format!("/apis/autoscaling/{version}/namespaces/default/horizontalpodautoscalers")
+    });
+    let metric = |name: &str, percent: u32| json!({"type": "Resource", "resource": {"name": name, "target": {"type": "Utilization", "averageUtilization": percent}}});
+    let spec = json!({"maxReplicas": 3, "scaleTargetRef": {"kind": "Deployment", "name": "a"}, "targetCPUUtilizationPercentage": 50});
+    api.post(&v1, json!({"metadata": {"name": "a"}, "spec": spec}))
+        .await
+        .ok();
+    let [v1, v2] = [v1, v2].map(|path| path + "/a");
+    let mut new = api.get(&v2).await.ok();
+    assert_eq!(new["spec"]["metrics"], json!([metric("cpu", 50)]));
+    new["spec"]["metrics"] = json!([metric("cpu", 60), metric("memory", 70)]);
+    api.put(&v2, new).await.ok();
+    let mut old = api.get(&v1).await.ok();
+    assert_eq!(old["spec"]["targetCPUUtilizationPercentage"], 60);
+    old["spec"]["targetCPUUtilizationPercentage"] = json!(65);
+    api.put(&v1, old).await.ok();
+    let new = api.get(&v2).await.ok();
+    assert_eq!(
+        new["spec"]["metrics"],
+        json!([metric("cpu", 65), metric("memory", 70)])
+    );
+    assert!(new["metadata"]["annotations"].is_null());
+}
+
+#[tokio::test]
 async fn both_groups_serve_the_same_events() {
     let api = Api::new().await;
     let event = json!({"metadata": {"name": "a"}, "regarding": {"kind": "Pod", "name": "p", "namespace": "default"}, "note": "hello", "reason": "Tested",

@@ -1,0 +1,37 @@
+//! Converts the built-in kinds that are served in two forms and stored in one.
+
+use serde_json::Value;
+
+use crate::resource::Resource;
+use crate::{autoscaler, event};
+
+/// Returns whether the resource serves other fields than it stores.
+pub(crate) fn is_converted(resource: &Resource) -> bool {
+    resource.custom.is_none()
+        && matches!(
+            (resource.group.as_str(), resource.version.as_str()),
+            (event::GROUP, _) | (autoscaler::GROUP, "v1")
+        )
+}
+
+/// Returns the group and version of a built-in resource that defaults and validation apply to.
+pub(crate) fn stored_version(resource: &Resource) -> (&str, &str) {
+    let stored = resource.stored_api_version.as_str();
+    stored.split_once('/').unwrap_or(("", stored))
+}
+
+pub(crate) fn to_served(resource: &Resource, stored: Value) -> Value {
+    match resource.group.as_str() {
+        _ if !is_converted(resource) => stored,
+        event::GROUP => event::to_events_group(stored),
+        _ => autoscaler::to_v1(stored),
+    }
+}
+
+pub(crate) fn to_stored(resource: &Resource, served: Value) -> Value {
+    match resource.group.as_str() {
+        _ if !is_converted(resource) => served,
+        event::GROUP => event::to_core_group(served),
+        _ => autoscaler::to_v2(served),
+    }
+}
