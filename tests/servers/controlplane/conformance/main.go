@@ -10,6 +10,7 @@ import (
 	"os"
 
 	"github.com/onsi/ginkgo/v2"
+	"github.com/onsi/gomega"
 	"k8s.io/kubernetes/test/e2e/framework"
 
 	_ "k8s.io/kubernetes/test/e2e/apimachinery"
@@ -26,5 +27,6 @@ func main() {
 	framework.RegisterClusterFlags(flag.CommandLine)
 	flag.Parse()
 	framework.AfterReadingAllFlags(&framework.TestContext)
+	gomega.RegisterFailHandler(framework.Fail)
 	ginkgo.RunSpecs(process{}, "conformance")
 }
