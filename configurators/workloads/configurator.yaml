@@ -315,7 +315,7 @@ spec:
   chain:
     phases:
       - {name: reconcile, pipeline: [{name: scheduler}]}
-    batch: {maxSize: 500, maxDelay: 10ms}
+    batch: {maxSize: 500, maxDelay: 50ms}  # as on a cluster, a Pod starts more slowly than a controller reacts
   concurrency: 2
   limits: {deadline: 10s, memory: 256Mi, inputSize: 64Mi, outputSize: 32Mi, requests: 20000}
   retry: {maxAttempts: 1000, initialDelay: 20ms, maxDelay: 10s}

@@ -220,8 +220,9 @@ DaemonSet runs on a cordoned Node:
 
 DaemonSet honors taints:
   - {do: create Node $NS-a}
-  - {do: create DaemonSet}
-  - {do: patch Node $NS-a, spec: {taints: [{key: other, effect: NoSchedule}]}}
+  - {do: create DaemonSet, spec: {updateStrategy: {type: OnDelete}}}
+  # A new NoSchedule taint does not wake the real controller, so the DaemonSet drops its toleration instead.
+  - {do: patch DaemonSet, pod: {tolerations: null}}
   - {do: patch Node $NS-a, spec: {taints: [{key: other, effect: NoExecute}]}}
 
 DaemonSet updates one Node at a time:

@@ -70,7 +70,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     let mut reconcile = Reconcile::new(input, DEPLOYMENT, metadata)?;
     let mut existing: Vec<ReplicaSet> = items(input, REPLICA_SET)?;
     existing.retain(|set| reconcile.claim(REPLICA_SET, &set.metadata));
-    existing.sort_by_key(|set| (set.metadata.creation_timestamp, number(set, REVISION)));
+    existing.sort_by_key(|set| (set.metadata.creation_timestamp, revision_of(set)));
     let mut old = existing.clone();
     let new = old.extract_if(.., |set| spec.has_template_of(set)).next();
     let mut rollout = Rollout { spec, new, old };
@@ -90,7 +90,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     }
     let mut annotations = metadata.annotations.clone();
     if let Some(new) = &rollout.new {
-        annotations.insert(REVISION.to_owned(), number(new, REVISION).to_string());
+        annotations.insert(REVISION.to_owned(), revision_of(new).to_string());
     }
     if status != deployment.status || annotations != metadata.annotations {
         // Through the status subresource, a change of the annotations does not increase the generation.
@@ -100,6 +100,10 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
         ]));
     }
     Ok(reconcile.finish())
+}
+
+fn revision_of(set: &ReplicaSet) -> i64 {
+    set.metadata.annotation(REVISION).parse().unwrap_or(0)
 }
 
 /// Returns the number in an annotation, or zero.
@@ -136,8 +140,11 @@ fn new_replica_set(
 /// Gives the new ReplicaSet the highest revision, and the annotations of the Deployment, such as the cause of the change.
 fn annotate_new(deployment: &Deployment, rollout: &mut Rollout) {
     let Some(new) = &mut rollout.new else { return };
-    let revisions = rollout.old.iter().map(|set| number(set, REVISION) + 1);
-    let revision = revisions.fold(number(new, REVISION).max(1), i64::max);
+    let revisions = rollout
+        .old
+        .iter()
+        .map(|set| revision_of(set).saturating_add(1));
+    let revision = revisions.fold(revision_of(new).max(1), i64::max);
     let mut annotations: Labels = deployment.metadata.annotations.clone();
     annotations.retain(|key, _| {
         !key.starts_with("deployment.kubernetes.io/")
@@ -171,7 +178,9 @@ fn write(reconcile: &mut Reconcile, before: Option<&ReplicaSet>, set: &ReplicaSe
 }
 
 fn truncate_history(reconcile: &mut Reconcile, rollout: &mut Rollout) {
-    rollout.old.sort_by_key(|set| -number(set, REVISION));
+    rollout
+        .old
+        .sort_by_key(|set| std::cmp::Reverse(revision_of(set)));
     let excess = rollout.old.iter().skip(rollout.spec.revision_history_limit);
     for set in excess.filter(|set| rollout::is_empty(set)) {
         reconcile.delete(REPLICA_SET, &set.metadata);

@@ -122,6 +122,11 @@ pub fn conditions(object: &Value) -> Vec<String> {
     let conditions = items(&object["status"]["conditions"]).map(|condition| {
         let [kind, status, reason] =
             ["/type", "/status", "/reason"].map(|field| text(condition, field));
+        // In the real Deployment controller, a race decides between these reasons.
+        let reason = match reason {
+            "NewReplicaSetCreated" | "FoundNewReplicaSet" => "ReplicaSetUpdated",
+            reason => reason,
+        };
         format!("{kind}={status}/{reason}")
             .trim_end_matches('/')
             .to_owned()

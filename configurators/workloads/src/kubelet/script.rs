@@ -64,10 +64,13 @@ impl<'a> Script<'a> {
         } else {
             Behavior::Run
         };
+        let behavior = annotation(pod, "behavior")?.unwrap_or(default);
+        // As on a cluster, a Pod is ready before it succeeds.
+        let run_time = SignedDuration::from_secs((behavior == Behavior::Succeed).into());
         Ok(Self {
-            behavior: annotation(pod, "behavior")?.unwrap_or(default),
+            behavior,
             ready_after: annotation(pod, "ready-after")?.unwrap_or_default(),
-            exit_after: annotation(pod, "exit-after")?.unwrap_or_default(),
+            exit_after: annotation(pod, "exit-after")?.unwrap_or(run_time),
             restarts: annotation(pod, "restarts")?.unwrap_or_default(),
             restart_policy: &spec.restart_policy,
         })
