@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use configurator_sdk::DesiredEntry;
 use configurator_sdk::kubernetes::Resource;
+use configurator_sdk::{DesiredEntry, OnConflict};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -86,5 +86,6 @@ impl Component {
         let metadata = json!({"name": name, "labels": self.labels()});
         let object = json!({"apiVersion": resource.api_version(), "kind": resource.kind, "metadata": metadata, field: content});
         DesiredEntry::new(format!("{} {name}", resource.kind), object)
+            .on_conflict(OnConflict::Force)
     }
 }

@@ -1,6 +1,8 @@
 //! Labels every planned object as part of the Cluster.
 
-use configurator_sdk::{Content, DesiredEntry, DesiredSet, HandlerError, Input, Output};
+use configurator_sdk::{
+    Content, DesiredEntry, DesiredSet, HandlerError, Input, OnConflict, Output,
+};
 use serde_json::{Value, json};
 
 use crate::api::cluster::Cluster;
@@ -27,6 +29,8 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
         }
         set.push(DesiredEntry {
             content: object.into(),
+            // Otherwise drift that coincides with a change of the entry would fail the set.
+            on_conflict: Some(OnConflict::Force),
             ..entry.clone()
         });
     }

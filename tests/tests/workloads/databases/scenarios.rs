@@ -29,7 +29,7 @@ const UID: &str = "/metadata/uid";
 
 /// Creates the smallest Cluster, and waits until it runs.
 async fn single(scene: &Scene, policy: &str) -> Result<()> {
-    scene.create("Cluster", "db", &format!("spec: {{terminationPolicy: {policy}, componentSpecs: [{{name: proxy, componentDef: proxy}}]}}")).await?;
+    scene.create("Cluster", "db", &format!("spec: {{terminationPolicy: {policy}, componentSpecs: [{{name: proxy, componentDef: proxy, replicas: 1}}]}}")).await?;
     scene.until_phase("Running").await
 }
 
