@@ -228,7 +228,7 @@ impl Scene {
     async fn until_ready(&self, generation: i64) -> Result<ObjectSetStatus> {
         self.until("the set is ready", || async {
             let status = self.status().await?;
-            Ok(status.state == "Ready" && status.observed_generation == generation)
+            Ok(status.state == "Ready" && status.owner_generation == generation)
         })
         .await?;
         self.status().await

@@ -214,8 +214,9 @@ pub struct ObjectSetStatus {
     #[serde(default)]
     pub owner: String,
     /// The generation of the owner that the set was made for.
+    // `kubectl wait` would compare an `observedGeneration` with the generation of the ObjectSet.
     #[serde(default)]
-    pub observed_generation: i64,
+    pub owner_generation: i64,
     /// The latest revision of the set. Only set with `spec.sets.undo`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub revision: Option<u64>,

@@ -204,7 +204,7 @@ pub(super) fn complete(
     now: Timestamp,
 ) {
     status.owner = owner.to_string();
-    status.observed_generation = generation;
+    status.owner_generation = generation;
     let is_ready = match status.state.as_str() {
         SUSPENDED => status.waiting_for.is_empty(),
         state => state == "Ready",
