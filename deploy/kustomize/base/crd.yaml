@@ -280,6 +280,10 @@ spec:
                                 description: The handler of the step. Defaults to the name of the step.
                                 nullable: true
                                 type: string
+                              module:
+                                description: The key of the handler's module in `spec.modules`. Defaults to `spec.module`.
+                                nullable: true
+                                type: string
                               name:
                                 description: The name of the step, unique in its pipeline.
                                 maxLength: 253
@@ -355,6 +359,10 @@ spec:
                             properties:
                               handler:
                                 description: The handler of the step. Defaults to the name of the step.
+                                nullable: true
+                                type: string
+                              module:
+                                description: The key of the handler's module in `spec.modules`. Defaults to `spec.module`.
                                 nullable: true
                                 type: string
                               name:
@@ -543,6 +551,10 @@ spec:
                                       description: The handler of the step. Defaults to the name of the step.
                                       nullable: true
                                       type: string
+                                    module:
+                                      description: The key of the handler's module in `spec.modules`. Defaults to `spec.module`.
+                                      nullable: true
+                                      type: string
                                     name:
                                       description: The name of the step, unique in its pipeline.
                                       maxLength: 253
@@ -649,6 +661,10 @@ spec:
                                   properties:
                                     handler:
                                       description: The handler of the step. Defaults to the name of the step.
+                                      nullable: true
+                                      type: string
+                                    module:
+                                      description: The key of the handler's module in `spec.modules`. Defaults to `spec.module`.
                                       nullable: true
                                       type: string
                                     name:
@@ -842,6 +858,10 @@ spec:
                                       description: The handler of the step. Defaults to the name of the step.
                                       nullable: true
                                       type: string
+                                    module:
+                                      description: The key of the handler's module in `spec.modules`. Defaults to `spec.module`.
+                                      nullable: true
+                                      type: string
                                     name:
                                       description: The name of the step, unique in its pipeline.
                                       maxLength: 253
@@ -910,6 +930,10 @@ spec:
                             properties:
                               handler:
                                 description: The handler of the step. Defaults to the name of the step.
+                                nullable: true
+                                type: string
+                              module:
+                                description: The key of the handler's module in `spec.modules`. Defaults to `spec.module`.
                                 nullable: true
                                 type: string
                               name:
@@ -993,6 +1017,10 @@ spec:
                                       description: The handler of the step. Defaults to the name of the step.
                                       nullable: true
                                       type: string
+                                    module:
+                                      description: The key of the handler's module in `spec.modules`. Defaults to `spec.module`.
+                                      nullable: true
+                                      type: string
                                     name:
                                       description: The name of the step, unique in its pipeline.
                                       maxLength: 253
@@ -1071,6 +1099,10 @@ spec:
                             properties:
                               handler:
                                 description: The handler of the step. Defaults to the name of the step.
+                                nullable: true
+                                type: string
+                              module:
+                                description: The key of the handler's module in `spec.modules`. Defaults to `spec.module`.
                                 nullable: true
                                 type: string
                               name:
@@ -1253,6 +1285,125 @@ spec:
                   rule: "[has(self.file), has(self.configMap), has(self.oci)].exists_one(named, named)"
                 - message: a module in a ConfigMap needs a digest
                   rule: "!has(self.configMap) || has(self.digest)"
+              modules:
+                additionalProperties:
+                  description: "The source of the module: one of `file`, `configMap` and `oci`."
+                  properties:
+                    configMap:
+                      description: A key of a ConfigMap.
+                      nullable: true
+                      properties:
+                        key:
+                          default: module.wasm
+                          description: The key in `binaryData`.
+                          minLength: 1
+                          type: string
+                        name:
+                          description: The name.
+                          minLength: 1
+                          type: string
+                        namespace:
+                          description: >-
+                            The namespace. Defaults to that of the Configurator. A ClusterConfigurator must
+                            state it.
+                          type: string
+                      required:
+                      - name
+                      type: object
+                    digest:
+                      description: "The digest that the module must have: `sha256:` and 64 hexadecimal digits."
+                      nullable: true
+                      pattern: ^sha256:[0-9a-f]{64}$
+                      type: string
+                    file:
+                      description: A file in the module directory of the host.
+                      nullable: true
+                      type: string
+                    oci:
+                      description: An artifact in an OCI registry.
+                      nullable: true
+                      properties:
+                        interval:
+                          default: 300s
+                          description: >-
+                            The time between two checks whether the tag has moved; at least 1s. A pinned
+                            reference is not checked.
+                          type: string
+                        pullSecret:
+                          description: >-
+                            A Secret of type `kubernetes.io/dockerconfigjson` with the credentials for the
+                            registry.
+                          nullable: true
+                          properties:
+                            name:
+                              description: The name.
+                              minLength: 1
+                              type: string
+                            namespace:
+                              description: >-
+                                The namespace. Defaults to that of the Configurator. A ClusterConfigurator must
+                                state it.
+                              type: string
+                          required:
+                          - name
+                          type: object
+                        reference:
+                          description: >-
+                            The reference of the artifact, such as `ghcr.io/team/greeter:1.2`, or
+                            `ghcr.io/team/greeter@sha256:…` to pin it.
+                          minLength: 1
+                          type: string
+                      required:
+                      - reference
+                      type: object
+                    rollout:
+                      description: How a new module takes over.
+                      properties:
+                        canary:
+                          description: The new module handles some of the objects first.
+                          nullable: true
+                          properties:
+                            duration:
+                              default: 600s
+                              description: The shortest time before a promotion.
+                              type: string
+                            maxFaults:
+                              default: 5
+                              description: >-
+                                The highest percentage of faulty runs. The canary is rolled back when it
+                                exceeds this.
+                              format: int64
+                              maximum: 100.0
+                              minimum: 0.0
+                              type: integer
+                            minRuns:
+                              default: 20
+                              description: >-
+                                The least number of finished runs before a promotion; in a machine, of entries
+                                of handlers. If it handles fewer objects, one run of each is enough.
+                              format: int64
+                              minimum: 0.0
+                              type: integer
+                            percent:
+                              default: 10
+                              description: The percentage of objects that it handles. A hash of their uids chooses them.
+                              format: int64
+                              maximum: 99.0
+                              minimum: 1.0
+                              type: integer
+                          type: object
+                      type: object
+                  type: object
+                  x-kubernetes-validations:
+                  - message: "a module needs one source: file, configMap or oci"
+                    rule: "[has(self.file), has(self.configMap), has(self.oci)].exists_one(named, named)"
+                  - message: a module in a ConfigMap needs a digest
+                    rule: "!has(self.configMap) || has(self.digest)"
+                description: >-
+                  Further modules by name, for steps of pipelines. At most 16. They share the
+                  capabilities and limits, and have no canary.
+                maxProperties: 16
+                type: object
               parameters:
                 default: {}
                 description: Parameters that each call receives.
@@ -1436,6 +1587,29 @@ spec:
                       Runs the chain again whenever a member object or its status changes, at most once a second. Set this if a handler derives the status
                       of the owner from its members. By default, progress of a member calls no handler. Requires `spec.chain`.
                     type: boolean
+                  undo:
+                    description: >-
+                      Keeps earlier revisions of each set in the secret store, so that `configurator
+                      undo` can restore them.
+                    nullable: true
+                    properties:
+                      keep:
+                        default: 5
+                        description: The most earlier revisions.
+                        format: int64
+                        maximum: 100.0
+                        minimum: 1.0
+                        type: integer
+                      maxBytes:
+                        default: 262144
+                        description: >-
+                          The most bytes of all revisions of one set. A revision of more than half this
+                          size cannot be restored.
+                        format: int64
+                        maximum: 524288.0
+                        minimum: 1024.0
+                        type: integer
+                    type: object
                 type: object
               suspend:
                 default: false
@@ -2391,6 +2565,10 @@ spec:
                                 description: The handler of the step. Defaults to the name of the step.
                                 nullable: true
                                 type: string
+                              module:
+                                description: The key of the handler's module in `spec.modules`. Defaults to `spec.module`.
+                                nullable: true
+                                type: string
                               name:
                                 description: The name of the step, unique in its pipeline.
                                 maxLength: 253
@@ -2466,6 +2644,10 @@ spec:
                             properties:
                               handler:
                                 description: The handler of the step. Defaults to the name of the step.
+                                nullable: true
+                                type: string
+                              module:
+                                description: The key of the handler's module in `spec.modules`. Defaults to `spec.module`.
                                 nullable: true
                                 type: string
                               name:
@@ -2654,6 +2836,10 @@ spec:
                                       description: The handler of the step. Defaults to the name of the step.
                                       nullable: true
                                       type: string
+                                    module:
+                                      description: The key of the handler's module in `spec.modules`. Defaults to `spec.module`.
+                                      nullable: true
+                                      type: string
                                     name:
                                       description: The name of the step, unique in its pipeline.
                                       maxLength: 253
@@ -2760,6 +2946,10 @@ spec:
                                   properties:
                                     handler:
                                       description: The handler of the step. Defaults to the name of the step.
+                                      nullable: true
+                                      type: string
+                                    module:
+                                      description: The key of the handler's module in `spec.modules`. Defaults to `spec.module`.
                                       nullable: true
                                       type: string
                                     name:
@@ -2953,6 +3143,10 @@ spec:
                                       description: The handler of the step. Defaults to the name of the step.
                                       nullable: true
                                       type: string
+                                    module:
+                                      description: The key of the handler's module in `spec.modules`. Defaults to `spec.module`.
+                                      nullable: true
+                                      type: string
                                     name:
                                       description: The name of the step, unique in its pipeline.
                                       maxLength: 253
@@ -3021,6 +3215,10 @@ spec:
                             properties:
                               handler:
                                 description: The handler of the step. Defaults to the name of the step.
+                                nullable: true
+                                type: string
+                              module:
+                                description: The key of the handler's module in `spec.modules`. Defaults to `spec.module`.
                                 nullable: true
                                 type: string
                               name:
@@ -3104,6 +3302,10 @@ spec:
                                       description: The handler of the step. Defaults to the name of the step.
                                       nullable: true
                                       type: string
+                                    module:
+                                      description: The key of the handler's module in `spec.modules`. Defaults to `spec.module`.
+                                      nullable: true
+                                      type: string
                                     name:
                                       description: The name of the step, unique in its pipeline.
                                       maxLength: 253
@@ -3182,6 +3384,10 @@ spec:
                             properties:
                               handler:
                                 description: The handler of the step. Defaults to the name of the step.
+                                nullable: true
+                                type: string
+                              module:
+                                description: The key of the handler's module in `spec.modules`. Defaults to `spec.module`.
                                 nullable: true
                                 type: string
                               name:
@@ -3364,6 +3570,125 @@ spec:
                   rule: "[has(self.file), has(self.configMap), has(self.oci)].exists_one(named, named)"
                 - message: a module in a ConfigMap needs a digest
                   rule: "!has(self.configMap) || has(self.digest)"
+              modules:
+                additionalProperties:
+                  description: "The source of the module: one of `file`, `configMap` and `oci`."
+                  properties:
+                    configMap:
+                      description: A key of a ConfigMap.
+                      nullable: true
+                      properties:
+                        key:
+                          default: module.wasm
+                          description: The key in `binaryData`.
+                          minLength: 1
+                          type: string
+                        name:
+                          description: The name.
+                          minLength: 1
+                          type: string
+                        namespace:
+                          description: >-
+                            The namespace. Defaults to that of the Configurator. A ClusterConfigurator must
+                            state it.
+                          type: string
+                      required:
+                      - name
+                      type: object
+                    digest:
+                      description: "The digest that the module must have: `sha256:` and 64 hexadecimal digits."
+                      nullable: true
+                      pattern: ^sha256:[0-9a-f]{64}$
+                      type: string
+                    file:
+                      description: A file in the module directory of the host.
+                      nullable: true
+                      type: string
+                    oci:
+                      description: An artifact in an OCI registry.
+                      nullable: true
+                      properties:
+                        interval:
+                          default: 300s
+                          description: >-
+                            The time between two checks whether the tag has moved; at least 1s. A pinned
+                            reference is not checked.
+                          type: string
+                        pullSecret:
+                          description: >-
+                            A Secret of type `kubernetes.io/dockerconfigjson` with the credentials for the
+                            registry.
+                          nullable: true
+                          properties:
+                            name:
+                              description: The name.
+                              minLength: 1
+                              type: string
+                            namespace:
+                              description: >-
+                                The namespace. Defaults to that of the Configurator. A ClusterConfigurator must
+                                state it.
+                              type: string
+                          required:
+                          - name
+                          type: object
+                        reference:
+                          description: >-
+                            The reference of the artifact, such as `ghcr.io/team/greeter:1.2`, or
+                            `ghcr.io/team/greeter@sha256:…` to pin it.
+                          minLength: 1
+                          type: string
+                      required:
+                      - reference
+                      type: object
+                    rollout:
+                      description: How a new module takes over.
+                      properties:
+                        canary:
+                          description: The new module handles some of the objects first.
+                          nullable: true
+                          properties:
+                            duration:
+                              default: 600s
+                              description: The shortest time before a promotion.
+                              type: string
+                            maxFaults:
+                              default: 5
+                              description: >-
+                                The highest percentage of faulty runs. The canary is rolled back when it
+                                exceeds this.
+                              format: int64
+                              maximum: 100.0
+                              minimum: 0.0
+                              type: integer
+                            minRuns:
+                              default: 20
+                              description: >-
+                                The least number of finished runs before a promotion; in a machine, of entries
+                                of handlers. If it handles fewer objects, one run of each is enough.
+                              format: int64
+                              minimum: 0.0
+                              type: integer
+                            percent:
+                              default: 10
+                              description: The percentage of objects that it handles. A hash of their uids chooses them.
+                              format: int64
+                              maximum: 99.0
+                              minimum: 1.0
+                              type: integer
+                          type: object
+                      type: object
+                  type: object
+                  x-kubernetes-validations:
+                  - message: "a module needs one source: file, configMap or oci"
+                    rule: "[has(self.file), has(self.configMap), has(self.oci)].exists_one(named, named)"
+                  - message: a module in a ConfigMap needs a digest
+                    rule: "!has(self.configMap) || has(self.digest)"
+                description: >-
+                  Further modules by name, for steps of pipelines. At most 16. They share the
+                  capabilities and limits, and have no canary.
+                maxProperties: 16
+                type: object
               parameters:
                 default: {}
                 description: Parameters that each call receives.
@@ -3547,6 +3872,29 @@ spec:
                       Runs the chain again whenever a member object or its status changes, at most once a second. Set this if a handler derives the status
                       of the owner from its members. By default, progress of a member calls no handler. Requires `spec.chain`.
                     type: boolean
+                  undo:
+                    description: >-
+                      Keeps earlier revisions of each set in the secret store, so that `configurator
+                      undo` can restore them.
+                    nullable: true
+                    properties:
+                      keep:
+                        default: 5
+                        description: The most earlier revisions.
+                        format: int64
+                        maximum: 100.0
+                        minimum: 1.0
+                        type: integer
+                      maxBytes:
+                        default: 262144
+                        description: >-
+                          The most bytes of all revisions of one set. A revision of more than half this
+                          size cannot be restored.
+                        format: int64
+                        maximum: 524288.0
+                        minimum: 1024.0
+                        type: integer
+                    type: object
                 type: object
               suspend:
                 default: false
@@ -4315,6 +4663,10 @@ spec:
                             description: The handler of the step. Defaults to the name of the step.
                             nullable: true
                             type: string
+                          module:
+                            description: The key of the handler's module in `spec.modules`. Defaults to `spec.module`.
+                            nullable: true
+                            type: string
                           name:
                             description: The name of the step, unique in its pipeline.
                             maxLength: 253
@@ -4421,6 +4773,10 @@ spec:
                         properties:
                           handler:
                             description: The handler of the step. Defaults to the name of the step.
+                            nullable: true
+                            type: string
+                          module:
+                            description: The key of the handler's module in `spec.modules`. Defaults to `spec.module`.
                             nullable: true
                             type: string
                           name:
@@ -4594,6 +4950,10 @@ spec:
                             description: The handler of the step. Defaults to the name of the step.
                             nullable: true
                             type: string
+                          module:
+                            description: The key of the handler's module in `spec.modules`. Defaults to `spec.module`.
+                            nullable: true
+                            type: string
                           name:
                             description: The name of the step, unique in its pipeline.
                             maxLength: 253
@@ -4700,6 +5060,10 @@ spec:
                         properties:
                           handler:
                             description: The handler of the step. Defaults to the name of the step.
+                            nullable: true
+                            type: string
+                          module:
+                            description: The key of the handler's module in `spec.modules`. Defaults to `spec.module`.
                             nullable: true
                             type: string
                           name:
@@ -5417,6 +5781,9 @@ spec:
                 - name
                 - uid
                 type: object
+              hasHistory:
+                description: True if the secret store has earlier revisions of the set.
+                type: boolean
               members:
                 default: []
                 description: The members, including those that are yet to be created or deleted.
@@ -5574,7 +5941,7 @@ spec:
             properties:
               conditions:
                 default: []
-                description: "`Ready`, with the reason and a message."
+                description: "`Ready`, and `Held` while an undo is in effect."
                 items:
                   description: A condition of a set.
                   properties:
@@ -5592,7 +5959,7 @@ spec:
                       description: "`True` or `False`."
                       type: string
                     type:
-                      description: "`Ready`."
+                      description: "`Ready` or `Held`."
                       type: string
                   required:
                   - lastTransitionTime
@@ -5640,20 +6007,26 @@ spec:
                 format: int64
                 minimum: 0.0
                 type: integer
-              observedGeneration:
-                default: 0
-                description: The generation of the owner that the set was made for.
-                format: int64
-                type: integer
               owner:
                 default: ""
                 description: The owner, as `Kind namespace/name`.
                 type: string
+              ownerGeneration:
+                default: 0
+                description: The generation of the owner that the set was made for.
+                format: int64
+                type: integer
               ready:
                 default: 0
                 description: The number of entries that are ready.
                 format: int64
                 minimum: 0.0
+                type: integer
+              revision:
+                description: The latest revision of the set. Only set with `spec.sets.undo`.
+                format: int64
+                minimum: 0.0
+                nullable: true
                 type: integer
               state:
                 default: ""
