@@ -251,7 +251,7 @@ impl Loader {
         self.queue.waiting()
     }
 
-    fn find(&self, digest: &Digest) -> Option<Arc<Module>> {
+    pub(crate) fn find(&self, digest: &Digest) -> Option<Arc<Module>> {
         let loaded = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
         loaded.get(digest).and_then(Weak::upgrade)
     }

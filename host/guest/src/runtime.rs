@@ -181,6 +181,12 @@ impl GuestRuntime {
             .load(&self.inner.caller, Owner::default(), &bytes, name)
     }
 
+    /// Returns the module with this digest, such as `sha256:…`, if it is in use.
+    #[must_use]
+    pub fn loaded(&self, digest: &str) -> Option<Arc<Module>> {
+        self.inner.loader.find(&digest.parse().ok()?)
+    }
+
     /// The memory of all guests: linear memories and tables of calls that run and of instances that are kept.
     #[must_use]
     pub fn memory(&self) -> &MemoryBudget {

@@ -107,9 +107,10 @@ impl fmt::Display for PlanText<'_> {
 }
 
 fn lines(f: &mut fmt::Formatter<'_>, style: Style, label: &str, texts: &[String]) -> fmt::Result {
-    texts
-        .iter()
-        .try_for_each(|text| writeln!(f, "  {style}{label}:{style:#} {}", Escaped(text)))
+    texts.iter().try_for_each(|text| {
+        let lines: Vec<String> = text.lines().map(|line| Escaped(line).to_string()).collect();
+        writeln!(f, "  {style}{label}:{style:#} {}", lines.join("\n    "))
+    })
 }
 
 const fn appearance(action: ChangeAction) -> (Style, &'static str) {

@@ -57,7 +57,10 @@ fn each_call_is_replayed_and_explored_in_its_own_module() -> Result<()> {
     place
         .host("-f mixed.yaml -f owner.yaml --record runs --until-settled")
         .succeeds()?;
-    expect![""].assert_eq(&place.program("replay", "runs").succeeds()?);
+    expect![[r#"
+        ✓ 1 runs with 2 calls, 0 of them with a difference
+    "#]]
+    .assert_eq(&place.program("replay", "runs").succeeds()?);
     place.write(
         "scenario.yaml",
         "{configurator: mixed.yaml, manifests: [owner.yaml]}",

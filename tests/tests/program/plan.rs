@@ -53,12 +53,39 @@ fn a_change_of_a_cluster_is_planned_made_and_undone() -> Result<()> {
     place.write("shop.yaml", &manifest)?;
     cluster.kubectl("apply -f shop.yaml")?;
     ready(1)?;
-    check(place, "plan", "cluster -f shop.yaml", expect![""])?;
+    check(
+        place,
+        "plan",
+        "cluster -f shop.yaml",
+        expect![[r#"
+        Plan for 1 owner: no changes.
+        exit status: 0"#]],
+    )?;
 
     // A field that the manifest drops is removed, as by kubectl.
     let changed = manifest.replace("shards: 3", "shards: 4");
     place.write("shop.yaml", changed.split("  backup:").next().unwrap())?;
-    check(place, "plan", "cluster -f shop.yaml", expect![""])?;
+    check(
+        place,
+        "plan",
+        "cluster -f shop.yaml",
+        expect![[r#"
+        Cluster default/shop
+          create  Component.clusters.configurator.dev default/shop-data-3 (entry "Component shop-data-3")
+          wait    Component.clusters.configurator.dev default/shop-data-3 (it must become ready)
+          update  BackupPolicy.clusters.configurator.dev default/shop-data-store (entry "BackupPolicy shop-data-store")
+                    /spec/targets: ["shop-data-0","shop-data-1","shop-data-2"] → ["shop-data-0","shop-data-1","shop-data-2","shop-data-3"]
+          update  BackupSchedule.clusters.configurator.dev default/shop-data-store (entry "BackupSchedule shop-data-store")
+                    /spec/schedules/0/cronExpression: "0 3 * * *" → "0 0 * * *"
+                    /spec/schedules/0/enabled: true → false
+          update  the status of default/shop (phase "reconcile"; approximate: the server has not checked it)
+                    /status/conditions/0/message: "" → "waiting for the Component shop-data-3"
+                    /status/conditions/0/observedGeneration: 1 → 2
+                    /status/conditions/0/reason: "Running" → "ComponentNotReady"
+                    /status/conditions/0/status: "True" → "False"
+        Plan for 1 owner: 1 to create, 3 to update.
+        exit status: 2"#]],
+    )?;
     cluster.kubectl("apply -f shop.yaml")?;
     ready(2)?;
     let json = place
@@ -80,7 +107,14 @@ fn a_change_of_a_cluster_is_planned_made_and_undone() -> Result<()> {
 #[test]
 fn every_error_has_the_exit_code_1() -> Result<()> {
     let place = Place::new()?;
-    check(&place, "plan", "web", expect![""])?;
+    check(
+        &place,
+        "plan",
+        "web",
+        expect![[r#"
+        error: cannot reach a host at data/admin.sock; start it with `configurator run`: No such file or directory (os error 2)
+        exit status: 1"#]],
+    )?;
     assert_eq!(
         place.program("plan", "--colour").output()?.status.code(),
         Some(1)
@@ -95,7 +129,14 @@ fn every_error_has_the_exit_code_1() -> Result<()> {
         "-f empty.yaml",
     )?;
     let place = &cluster.place;
-    check(place, "plan", "web", expect![""])?;
+    check(
+        place,
+        "plan",
+        "web",
+        expect![[r#"
+        error: the ClusterConfigurator web does not exist
+        exit status: 1"#]],
+    )?;
     let declaration = configurator_tests::configurator::configurator(
         "web",
         "nothing.wasm",
@@ -103,16 +144,32 @@ fn every_error_has_the_exit_code_1() -> Result<()> {
     )
     .to_string();
     place.write("web.yaml", &declaration)?;
-    check(place, "plan", "-f web.yaml -f empty.yaml", expect![""])?;
+    check(
+        place,
+        "plan",
+        "-f web.yaml -f empty.yaml",
+        expect![[r#"
+        error: cannot plan a ConfigMap of v1: the Configurator watches the kind Secret of v1
+        exit status: 1"#]],
+    )?;
     check(
         place,
         "plan",
         "-f web.yaml --module empty.yaml",
-        expect![""],
+        expect![[r#"
+            error: the given module is not a WebAssembly file: it does not begin with \0asm. A module is a component of the world configurator:handler/configurator@0.1.0
+            exit status: 1"#]],
     )?;
     place.write(
         "web.yaml",
         &declaration.replace("\"file\"", "\"colour\":1,\"file\""),
     )?;
-    check(place, "plan", "-f web.yaml", expect![""])
+    check(
+        place,
+        "plan",
+        "-f web.yaml",
+        expect![[r#"
+        error: web.yaml: spec.module.colour: unknown field
+        exit status: 1"#]],
+    )
 }

@@ -92,7 +92,12 @@ async fn order(scene: Scene) -> Result<()> {
         ]))
         .await?;
     scene
-        .check_plan(scene.request(Subject::All), expect![""])
+        .check_plan(
+            scene.request(Subject::All),
+            expect![[r#"
+            Plan for 1 owner: no changes.
+        "#]],
+        )
         .await?;
     scene
         .world
@@ -113,7 +118,19 @@ async fn order(scene: Scene) -> Result<()> {
         with(entry("free", "1"), json!({"onExisting": "adopt"}))
     ]);
     scene
-        .check_plan(scene.applying(entries), expect![""])
+        .check_plan(scene.applying(entries), expect![[r#"
+            ConfigMap NS/web
+              create  ConfigMap NS/slow (entry "slow")
+              adopt   ConfigMap NS/free (entry "free")
+              delete  ConfigMap NS/frozen (entry "frozen" changes an immutable field)
+              create  ConfigMap NS/frozen (entry "frozen"; approximate: it follows another write to the object)
+              wait    ConfigMap NS/slow (it must become ready)
+              update  ConfigMap NS/a (entry "a")
+                        /data/text: "1" → "2"
+              release ConfigMap NS/kept (the set no longer has its entry)
+              delete  ConfigMap NS/old (the set no longer has its entry)
+            Plan for 1 owner: 2 to create, 1 to update, 1 to adopt, 2 to delete, 1 to release.
+        "#]])
         .await?;
     assert_eq!(scene.members().await?, members);
     scene.world.stop().await
@@ -142,7 +159,19 @@ async fn secrets(scene: Scene) -> Result<()> {
     let prefix = format!("basic/{}", scene.name);
     let before = scene.world.config.scan(&prefix).await?;
     let preview = scene
-        .check_plan(scene.applying(entries), expect![""])
+        .check_plan(scene.applying(entries), expect![[r#"
+            ConfigMap NS/web
+              create  secret-store secret NS-new (entry "new"; approximate: the store has not checked it)
+              update  Secret NS/login (entry "login")
+                        /data/password: "[redacted]" → "[redacted]"
+              update  secret-store secret NS-token (entry "token"; approximate: the store has not checked it)
+              update  ConfigMap NS/copy (entry "copy")
+                        /data/text: "[redacted]" → "[redacted]"
+              update  config-store key basic/NS-level (entry "level"; approximate: the store has not checked it)
+                        /value: "1" → "2"
+              delete  config-store key basic/NS-old (the set no longer has its entry; approximate: the store has not checked it)
+            Plan for 1 owner: 1 to create, 4 to update, 1 to delete.
+        "#]])
         .await?;
     assert!(!json!(preview).to_string().contains("hidden"));
     assert_eq!(scene.world.config.scan(&prefix).await?, before);
@@ -177,7 +206,16 @@ async fn prerequisites(scene: Scene) -> Result<()> {
         subject: scene.applying(json!(entries)).subject,
         ..scene.declaring(&json!({"capabilities": {"kubernetes": [rule]}}))
     };
-    scene.check_plan(request, expect![""]).await?;
+    scene.check_plan(request, expect![[r#"
+        ConfigMap NS/web
+          create  CustomResourceDefinition.apiextensions.k8s.io ideas.planned.example (entry "CustomResourceDefinition")
+          create  Namespace planned (entry "Namespace")
+          create  Service NS/front (entry "Service"; approximate: it has generated values)
+          create  Idea.planned.example NS/idea (entry "Idea"; approximate: it needs an earlier change of the plan)
+          create  ConfigMap planned/inside (entry "ConfigMap"; approximate: it needs an earlier change of the plan)
+          delete  ConfigMap NS/a (the set no longer has its entry)
+        Plan for 1 owner: 5 to create, 1 to delete.
+    "#]]).await?;
     assert!(scene.api("planned.example/v1", "Idea").await.is_err());
     assert!(scene.object("v1", "Namespace", "planned").await?.is_none());
     scene.world.stop().await
@@ -199,7 +237,21 @@ async fn phases(scene: Scene) -> Result<()> {
             "third": {"requests": [apply("never")]},
         },
     }));
-    scene.check_plan(request, expect![""]).await?;
+    scene
+        .check_plan(
+            request,
+            expect![[r#"
+        ConfigMap NS/web
+          create  ConfigMap NS/b (request "b")
+          wait    request "b" (its object must be ready)
+          create  ConfigMap NS/c (request "c")
+          create  ConfigMap NS/d (request "d"; approximate: it depends on simulated results)
+          send    POST https://hooks.example (request "hook"; approximate: a dry run is unsupported)
+          note: the plan ends before third, which needs the answer to a request that was not sent
+        Plan for 1 owner: 3 to create, 1 to send.
+    "#]],
+        )
+        .await?;
     assert!(scene.config_map("d").await?.is_none());
     scene.world.stop().await
 }
@@ -207,15 +259,22 @@ on_both!(later_phases_are_approximate_and_http_is_not_sent, phases);
 
 async fn requests(scene: Scene) -> Result<()> {
     let service = json!({"apiVersion": "v1", "kind": "Service", "metadata": {"name": "front"}, "spec": {"ports": [{"port": 80}]}});
-    scene
-        .ready(json!([entry("a", "1"), login("well-hidden"), {"name": "front", "object": service}]))
-        .await?;
+    scene.ready(json!([login("well-hidden")])).await?;
+    for object in [entry("a", "1")["object"].take(), service] {
+        scene
+            .world
+            .apply(&with(
+                object,
+                json!({"metadata": {"namespace": scene.name}}),
+            ))
+            .await?;
+    }
     let ask = |name: &str, verb: &str, (kind, object): (&str, &str), body: Value| {
         let plural = format!("{}s", kind.to_lowercase());
         json!({"name": name, "ask": {"verb": verb, "plural": plural, "kind": kind, "namespace": scene.name, "name": object, "body": body}})
     };
     let sending = |requests: Value| {
-        let rule = json!({"apiGroups": [""], "resources": ["configmaps", "secrets", "services"], "namespaces": ["*"], "verbs": ["get", "patch"]});
+        let rule = json!({"apiGroups": [""], "resources": ["configmaps", "secrets", "services"], "namespaces": ["*"], "verbs": ["get", "patch", "apply", "delete", "watch"]});
         scene.declaring(&json!({"capabilities": {"kubernetes": [rule]}, "parameters": {"root": {"serial": true, "requests": requests}}}))
     };
     let request = sending(json!([
@@ -233,7 +292,15 @@ async fn requests(scene: Scene) -> Result<()> {
             json!({"data": {"flag": null}})
         ),
     ]));
-    scene.check_plan(request, expect![""]).await?;
+    scene.check_plan(request, expect![[r#"
+        ConfigMap NS/web
+          update  ConfigMap NS/a (request "set")
+                    /data/copy: (absent) → "[redacted]"
+                    /data/flag: (absent) → "on"
+          update  ConfigMap NS/a (request "reset"; approximate: it follows another write to the object)
+                    /data/flag: "on" → (absent)
+        Plan for 1 owner: 2 to update.
+    "#]]).await?;
     let expose = ask(
         "expose",
         "patch",
@@ -242,6 +309,7 @@ async fn requests(scene: Scene) -> Result<()> {
     );
     let preview = scene.world.previewer.plan(sending(json!([expose]))).await?;
     let text = scene.show(&preview);
+    assert!(text.contains("NodePort"), "{text}");
     assert_eq!(
         text.contains("nodePort"),
         text.contains("generated values"),
@@ -299,7 +367,17 @@ async fn declarations(scene: Scene) -> Result<()> {
         subject: scene.applying(json!([entry("a", "plain")])).subject,
         ..scene.declaring(&json!({}))
     };
-    scene.check_plan(request, expect![""]).await?;
+    scene
+        .check_plan(
+            request,
+            expect![[r#"
+        ConfigMap NS/web
+          update  ConfigMap NS/a (entry "a")
+                    /data/text: "[redacted]" → "[redacted]"
+        Plan for 1 owner: 1 to update.
+    "#]],
+        )
+        .await?;
     let related =
         json!({"watch": {"related": [{"apiVersion": "policy/v1", "kind": "PodDisruptionBudget"}]}});
     let refusal = scene
@@ -324,13 +402,23 @@ async fn failures(scene: Scene) -> Result<()> {
     scene
         .check_plan(
             scene.applying(json!([key(&scene, "level", "1")])),
-            expect![""],
+            expect![[r#"
+                ConfigMap NS/web
+                  error: ResourcePermission: nothing of the set was written, because rules are missing: entry "level": spec.capabilities has no rule that allows configstore: {prefixes: [basic/NS-level], verbs: [get]}. The set needs:
+                    configstore:
+                    - {prefixes: ["basic/NS-level"], verbs: [create, delete, get, update]}
+                Plan for 1 owner: 1 failing.
+            "#]],
         )
         .await?;
     scene
         .check_plan(
             scene.applying(json!([after("a", "1", &["b"]), after("b", "1", &["a"])])),
-            expect![""],
+            expect![[r#"
+                ConfigMap NS/web
+                  error: ResourceGeneric: entries depend on one another in a circle: "a" → "b" → "a"
+                Plan for 1 owner: 1 failing.
+            "#]],
         )
         .await?;
     let invalid = with(entry("b", "1"), json!({"object": {"data": {"a b": ""}}}));
@@ -361,7 +449,10 @@ async fn failures(scene: Scene) -> Result<()> {
                 limit: 1,
                 ..scene.request(Subject::All)
             },
-            expect![""],
+            expect![[r#"
+                Plan for 1 owner: no changes.
+                There are more owners. Raise --limit to see them.
+            "#]],
         )
         .await?;
     scene.world.stop().await
@@ -390,7 +481,16 @@ async fn deletion(scene: Scene) -> Result<()> {
     scene
         .check_plan(
             scene.request(Subject::Deleted(vec![scene.key("web"), scene.key("safe")])),
-            expect![""],
+            expect![[r#"
+                ConfigMap NS/web
+                  create  ConfigMap NS/farewell (request "farewell")
+                  wait    request "farewell" (its object must be ready)
+                  delete  ConfigMap NS/b (the set ends with the policy Delete)
+                  delete  ConfigMap NS/a (the set ends with the policy Delete)
+                ConfigMap NS/safe
+                  note: the set stops here: the termination policy of the owner is DoNotTerminate
+                Plan for 2 owners: 1 to create, 2 to delete.
+            "#]],
         )
         .await?;
     assert!(
@@ -410,12 +510,24 @@ on_both!(a_planned_deletion_follows_the_policy, deletion);
 async fn machine(scene: Scene) -> Result<()> {
     comes_up(&scene, Some("root")).await?;
     scene
-        .check_plan(scene.applying(json!([entry("a", "1")])), expect![""])
+        .check_plan(scene.applying(json!([entry("a", "1")])), expect![[r#"
+            ConfigMap NS/web
+              create  ConfigMap NS/a (entry "a"; approximate: the real input of the handler may differ)
+            Plan for 1 owner: 1 to create.
+        "#]])
         .await?;
     scene.ready(json!([entry("a", "1")])).await?;
     until_phase(&scene, "web", "Running").await?;
     scene
-        .check_plan(scene.applying(json!([entry("a", "2")])), expect![""])
+        .check_plan(
+            scene.applying(json!([entry("a", "2")])),
+            expect![[r#"
+            ConfigMap NS/web
+              update  ConfigMap NS/a (entry "a")
+                        /data/text: "1" → "2"
+            Plan for 1 owner: 1 to update.
+        "#]],
+        )
         .await?;
     scene.world.stop().await
 }
@@ -442,6 +554,10 @@ async fn a_plan_as_a_user_names_each_missing_permission() -> Result<()> {
             Ok(scene.world.previewer.plan(request.clone()).await.is_ok())
         })
         .await?;
-    scene.check_plan(request, expect![""]).await?;
+    scene.check_plan(request, expect![[r#"
+        ConfigMap NS/web
+          error: ResourceGeneric: entry "a": apply configmaps NS/a: configmaps "a" is forbidden: User "ada" cannot patch resource "configmaps" in API group "" in the namespace "NS" (Forbidden); entry "login": apply secrets NS/login: secrets "login" is forbidden: User "ada" cannot patch resource "secrets" in API group "" in the namespace "NS" (Forbidden)
+        Plan for 1 owner: 1 failing.
+    "#]]).await?;
     scene.world.stop().await
 }

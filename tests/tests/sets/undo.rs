@@ -71,7 +71,19 @@ async fn hold(scene: Scene) -> Result<()> {
         )
         .await?;
     scene.until_revision(2, "Ready", false).await?;
-    let planned = scene.check_plan(scene.undoing(None), expect![""]).await?;
+    let planned = scene.check_plan(scene.undoing(None), expect![[r#"
+        ConfigMap NS/web
+          cannot be restored: ConfigMap NS/old is created again; the data in its volumes and its generated values do not come back
+          cannot be restored: the kubernetes request "flush" was sent and is not reversed
+          create  ConfigMap NS/old (entry "old")
+          update  ConfigMap NS/a (entry "a")
+                    /data/text: "2" → "1"
+          update  Secret NS/login (entry "login")
+                    /data/password: "[redacted]" → "[redacted]"
+          delete  ConfigMap NS/new (the set no longer has its entry)
+          note: the set goes from revision 2 back to revision 1
+        Plan for 1 owner: 1 to create, 2 to update, 1 to delete.
+    "#]]).await?;
     assert_eq!(
         scene.world.previewer.undo(scene.undoing(None)).await?,
         planned

@@ -42,11 +42,11 @@ impl ModuleLoader<'_> {
         spec: &ConfiguratorSpec,
         main: Option<ModuleBytes>,
     ) -> Result<LoadedModules, Refusal> {
-        let Fetched { bytes, mut copied } = match main {
-            Some(bytes) => bytes.into(),
-            None => self.fetch(spec.main_module()).await?,
+        let (Fetched { bytes, mut copied }, source) = match main {
+            Some(bytes) => (bytes.into(), "the given module".to_owned()),
+            None => (self.fetch(spec.main_module()).await?, spec.module.place()),
         };
-        let main = self.compile(spec.main_module(), bytes).await?;
+        let main = self.compile(spec.main_module(), bytes, &source).await?;
         let mut further = BTreeMap::new();
         for (key, spec) in &spec.modules {
             let declared = DeclaredModule {
@@ -60,7 +60,7 @@ impl ModuleLoader<'_> {
             let fetched = self.fetch(declared).await.map_err(located)?;
             copied = copied.or(fetched.copied);
             let module = self
-                .compile(declared, fetched.bytes)
+                .compile(declared, fetched.bytes, &spec.place())
                 .await
                 .map_err(located)?;
             further.insert(
@@ -91,18 +91,19 @@ impl ModuleLoader<'_> {
         &self,
         declared: DeclaredModule<'_>,
         bytes: ModuleBytes,
+        source: &str,
     ) -> Result<Arc<Module>, Refusal> {
         if let Some(recorder) = self.recorder {
             recorder.keep_module(bytes.clone()).await;
         }
-        let (guest, source) = (&self.shared.guest, declared.spec.place());
+        let guest = &self.shared.guest;
         let loaded = match &self.shared.call_mode {
             CallMode::Parallel => {
                 guest
-                    .load_for(owner_of(&self.configurator.limits), bytes, &source)
+                    .load_for(owner_of(&self.configurator.limits), bytes, source)
                     .await
             }
-            CallMode::Inline | CallMode::Charged(_) => guest.load_blocking(bytes, &source),
+            CallMode::Inline | CallMode::Charged(_) => guest.load_blocking(bytes, source),
         };
         let module = loaded.map_err(|error| Refusal::new("ModuleInvalid", error.to_string()))?;
         check_handlers(

@@ -13,7 +13,6 @@ use kube::core::Selector;
 use super::check::{Checked, check};
 use super::load::{check_state, select, watched_kinds};
 use super::modules::ModuleLoader;
-use crate::controller::earlier::Earlier;
 use crate::controller::namespaces::SelectedNamespaces;
 use crate::controller::parameters::SourcedParameters;
 use crate::controller::status::Refusal;
@@ -67,13 +66,7 @@ pub(crate) async fn load(
         && (status.canary.is_some() || status.rolled_back.is_some())
         && let Some(stable) = &status.module_digest
     {
-        let loaded = Earlier::new(shared, declared, None).load(stable).await;
-        modules.main = loaded.map_err(|why| {
-            Refusal::new(
-                "ModuleNotFound",
-                format!("the stable module {stable} is unavailable: {why}"),
-            )
-        })?;
+        modules.main = shared.guest.loaded(stable).ok_or_else(|| Refusal::new("ModuleNotFound", format!("this host has not loaded the stable module {stable}; name a module with --module")))?;
     }
     // The change may be the repair of a source that cannot be read.
     let replaced = SourcedParameters::read(&client, &policy.ceiling, &stored.parameters_from).await;
