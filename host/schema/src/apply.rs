@@ -12,6 +12,7 @@ use crate::{
         Id, Managed, Owned, Writer, managed_fields, set_managed_fields, stamp, system_fields,
     },
     schema::Node,
+    typed::Comparison,
 };
 
 /// One apply of a configuration.
@@ -108,7 +109,7 @@ pub fn apply(request: ApplyRequest<'_>) -> Result<Value, ApplyError> {
             "metadata.managedFields must be nil".to_owned(),
         ));
     }
-    root.check_config(&config, "")
+    root.check_config(&config, &"")
         .map_err(ApplyError::Malformed)?;
 
     let stored = live.and_then(managed_fields);
@@ -140,24 +141,11 @@ pub fn apply(request: ApplyRequest<'_>) -> Result<Value, ApplyError> {
         after = prune(root, after, &last.fields, &everybody);
     }
 
-    // That `live` has managed fields and `after` has none shows up as removed, and nobody owns them.
-    let nothing = Value::Object(Map::new());
-    let found = root.compare(live.unwrap_or(&nothing), &after);
-    let touched = found.added.union(&found.modified);
-    let mut conflicts = Vec::new();
-    for (other, owned) in &mut managed.entries {
-        let taken = owned.fields.intersection(&touched);
-        if !taken.is_empty() && !force {
-            let manager = other.shown(&owned.api_version);
-            conflicts.extend(taken.paths().into_iter().map(|field| Conflict {
-                field,
-                manager: manager.clone(),
-            }));
-        }
-        owned.fields = owned.fields.difference(&taken).difference(&found.removed);
-    }
-    if !conflicts.is_empty() {
-        return Err(ApplyError::Conflicts(Conflicts(conflicts)));
+    if !managed.entries.is_empty() {
+        // That `live` has managed fields and `after` has none shows up as removed, and nobody owns them.
+        let nothing = Value::Object(Map::new());
+        let found = root.compare(live.unwrap_or(&nothing), &after);
+        take_fields(&mut managed, &found, force)?;
     }
     managed.drop_empty();
     schema.canonicalize(&mut after);
@@ -192,6 +180,27 @@ pub fn apply(request: ApplyRequest<'_>) -> Result<Value, ApplyError> {
     }
     set_managed_fields(&mut after, managed.to_value());
     Ok(after)
+}
+
+/// Takes the fields that an apply changes from their managers. Without `force`, a field that another manager owns is a conflict.
+fn take_fields(managed: &mut Managed, found: &Comparison, force: bool) -> Result<(), ApplyError> {
+    let touched = found.added.union(&found.modified);
+    let mut conflicts = Vec::new();
+    for (other, owned) in &mut managed.entries {
+        let taken = owned.fields.intersection(&touched);
+        if !taken.is_empty() && !force {
+            let manager = other.shown(&owned.api_version);
+            conflicts.extend(taken.paths().into_iter().map(|field| Conflict {
+                field,
+                manager: manager.clone(),
+            }));
+        }
+        owned.fields = owned.fields.difference(&taken).difference(&found.removed);
+    }
+    match conflicts.is_empty() {
+        true => Ok(()),
+        false => Err(ApplyError::Conflicts(Conflicts(conflicts))),
+    }
 }
 
 /// Removes what was applied last time and is claimed by nobody now.

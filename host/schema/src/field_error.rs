@@ -192,13 +192,17 @@ impl std::error::Error for FieldError {}
 
 /// `prefix` and `path` as one path; either may be empty.
 pub(crate) fn joined(prefix: &str, path: &str) -> String {
-    if prefix.is_empty() {
-        path.to_owned()
-    } else if path.is_empty() || path.starts_with('[') {
-        format!("{prefix}{path}")
-    } else {
-        format!("{prefix}.{path}")
+    let mut joined = prefix.to_owned();
+    append(&mut joined, path);
+    joined
+}
+
+/// Appends the path of a field to that of its parent.
+pub(crate) fn append(parent: &mut String, path: &str) {
+    if !parent.is_empty() && !path.is_empty() && !path.starts_with('[') {
+        parent.push('.');
     }
+    parent.push_str(path);
 }
 
 fn join(head: &str, detail: &str) -> String {

@@ -4,6 +4,7 @@
 //! everything else is told apart field by field and item by item.
 
 use std::collections::{BTreeMap, HashMap, HashSet, VecDeque};
+use std::fmt::Display;
 
 use serde_json::{Map, Value};
 
@@ -344,14 +345,14 @@ impl Node {
     }
 
     /// Checks that `config` can be applied: known fields, right types, list items that can be told apart.
-    pub(crate) fn check_config(&self, config: &Value, path: &str) -> Result<(), String> {
+    pub(crate) fn check_config(&self, config: &Value, path: &dyn Display) -> Result<(), String> {
         if config.is_null() || self.kind == Kind::Any {
             return Ok(());
         }
         let expected = match (self.kind, config) {
             (Kind::Object, Value::Object(map)) => {
                 for (name, value) in map {
-                    let inner = format!("{path}.{name}");
+                    let inner = format_args!("{path}.{name}");
                     match self.field(name) {
                         Some(node) => node.check_config(value, &inner)?,
                         None if self.preserve_unknown => {}
@@ -378,29 +379,27 @@ impl Node {
         ))
     }
 
-    fn check_items(&self, items: &[Value], path: &str) -> Result<(), String> {
+    fn check_items(&self, items: &[Value], path: &dyn Display) -> Result<(), String> {
         let mut seen = HashSet::new();
         for (at, item) in items.iter().enumerate() {
             let unkeyed = matches!(self.list, ListType::Map(_))
                 && item.is_object()
                 && self.item_step(item).is_err();
-            let inner = if self.list == ListType::Atomic || unkeyed {
+            let key = if self.list == ListType::Atomic || unkeyed {
                 // An item without any key is the rules' to refuse: each key is required, or has a default.
-                format!("{path}[{at}]")
+                format!("[{at}]")
             } else {
                 let step = self
                     .item_step(item)
                     .map_err(|e| format!("{path}: element {at}: {e}"))?;
-                let inner = format!("{path}{}", crate::field_set::shown(&step));
+                let key = crate::field_set::shown(&step);
                 if !seen.insert(step) {
-                    return Err(format!(
-                        "{path}: duplicate entries for key {}",
-                        inner.get(path.len()..).unwrap_or_default()
-                    ));
+                    return Err(format!("{path}: duplicate entries for key {key}"));
                 }
-                inner
+                key
             };
-            self.item().check_config(item, &inner)?;
+            self.item()
+                .check_config(item, &format_args!("{path}{key}"))?;
         }
         Ok(())
     }

@@ -1,6 +1,6 @@
 //! Validation of objects of custom kinds against their schema, with the messages of Kubernetes.
 
-use std::{cmp::Ordering, collections::HashSet, sync::Arc};
+use std::{cmp::Ordering, collections::HashSet, fmt::Write as _, sync::Arc};
 
 use regex::Regex;
 use serde_json::{Number, Value};
@@ -47,7 +47,7 @@ pub(crate) struct Bound {
 /// What is wrong with an object.
 pub(crate) fn object(root: &Node, object: &Value, old: Option<&Value>) -> Vec<FieldError> {
     let mut errors = Vec::new();
-    root.validate(object, old, "", &mut errors);
+    root.validate(object, old, &mut String::new(), &mut errors);
     errors.truncate(ERRORS_MAX);
     // Rules may rely on what the schema says, so they are asked last.
     if root.has_rules {
@@ -69,7 +69,7 @@ pub(crate) fn object(root: &Node, object: &Value, old: Option<&Value>) -> Vec<Fi
 /// What is wrong with a value that stands at `path`.
 pub(crate) fn part(node: &Node, value: &Value, path: &str) -> Vec<FieldError> {
     let mut errors = Vec::new();
-    node.validate(value, None, path, &mut errors);
+    node.validate(value, None, &mut path.to_owned(), &mut errors);
     if errors.is_empty() {
         node.evaluate(value, None, path, &mut Budget::default(), &mut errors);
     }
@@ -78,12 +78,12 @@ pub(crate) fn part(node: &Node, value: &Value, path: &str) -> Vec<FieldError> {
 
 impl Node {
     /// What is wrong with `value`, apart from rules. A value that an update leaves alone is not checked again, so that a
-    /// schema can be made stricter while objects exist.
+    /// schema can be made stricter while objects exist. `path` is that of `value`, and is restored.
     fn validate(
         &self,
         value: &Value,
         old: Option<&Value>,
-        path: &str,
+        path: &mut String,
         errors: &mut Vec<FieldError>,
     ) {
         if old == Some(value) || errors.len() >= ERRORS_MAX {
@@ -95,7 +95,7 @@ impl Node {
         if !self.has_type(value) {
             let (have, want) = (type_name(value), self.kind.name());
             let detail = format!("{} in body must be of type {want}: {have:?}", named(path));
-            errors.push(FieldError::type_invalid(path, &Value::from(have), detail));
+            errors.push(FieldError::type_invalid(&*path, &Value::from(have), detail));
             return;
         }
         if let Some(checks) = &self.checks {
@@ -113,12 +113,14 @@ impl Node {
                 }
             }
         }
+        let length = path.len();
         match value {
             Value::Object(map) => {
                 for (name, value) in map {
                     if let Some(node) = self.field(name) {
-                        let path = crate::field_error::joined(path, name);
-                        node.validate(value, old.and_then(|o| o.get(name)), &path, errors);
+                        crate::field_error::append(path, name);
+                        node.validate(value, old.and_then(|o| o.get(name)), path, errors);
+                        path.truncate(length);
                     }
                 }
             }
@@ -126,7 +128,9 @@ impl Node {
                 if let Some(node) = &self.items {
                     for (at, item) in items.iter().enumerate() {
                         let before = self.counterpart(item, old);
-                        node.validate(item, before, &format!("{path}[{at}]"), errors);
+                        let _ = write!(path, "[{at}]");
+                        node.validate(item, before, path, errors);
+                        path.truncate(length);
                     }
                 }
                 self.check_unique(items, path, errors);
@@ -185,7 +189,7 @@ impl Node {
     /// Whether a nested validation holds.
     fn holds(&self, value: &Value, path: &str) -> bool {
         let mut errors = Vec::new();
-        self.validate(value, None, path, &mut errors);
+        self.validate(value, None, &mut path.to_owned(), &mut errors);
         errors.is_empty()
     }
 }
@@ -328,7 +332,7 @@ impl Checks {
         }
         if !self.all_of.iter().all(|n| n.holds(value, path)) {
             for nested in &self.all_of {
-                nested.validate(value, None, path, errors);
+                nested.validate(value, None, &mut path.to_owned(), errors);
             }
             errors.push(FieldError::invalid(
                 "<nil>",
