@@ -9,8 +9,8 @@ use crate::kubernetes_call::KubernetesCall;
 use crate::layers;
 use crate::partition;
 use crate::request::{
-    ConfigOperation, ConfigVerb, ExtensionRequest, HttpRequest, KubernetesRequest, KubernetesVerb,
-    ObjectKey, ObjectRef, SecretRequest, SecretVerb,
+    ConfigOperation, ConfigVerb, ExtensionRequest, HttpRequest, KubernetesVerb, ObjectKey,
+    ObjectRef, SecretRequest, SecretVerb,
 };
 
 /// How names of secrets begin that no rule reaches: those of the host itself, and those of the partitions of namespaces.
@@ -293,34 +293,44 @@ impl Capabilities {
             true => "",
             false => request.name.as_str(),
         };
+        let resource = (&*request.plural, request.subresource.as_deref());
+        self.check_verb(&request.group, resource, &request.namespace, name, verb)
+    }
+
+    /// Checks that a rule allows this verb on an object.
+    ///
+    /// # Errors
+    /// As [`check_kubernetes`](Self::check_kubernetes).
+    pub(crate) fn check_object(&self, key: &ObjectKey, verb: KubernetesVerb) -> Result<(), Fault> {
+        let resource = (&*key.plural, None);
+        self.check_verb(&key.group, resource, &key.namespace, &key.name, verb)
+    }
+
+    fn check_verb(
+        &self,
+        group: &str,
+        (plural, subresource): (&str, Option<&str>),
+        namespace: &str,
+        name: &str,
+        verb: KubernetesVerb,
+    ) -> Result<(), Fault> {
         let allowed = self.kubernetes.iter().any(|rule| {
-            let subresource = request.subresource.as_deref();
-            let KubernetesRequest {
-                group,
-                plural,
-                namespace,
-                ..
-            } = request;
-            rule.covers(group, plural, subresource, namespace, name) && rule.verbs.contains(&verb)
+            rule.verbs.contains(&verb) && rule.covers(group, plural, subresource, namespace, name)
         });
         if allowed {
             return Ok(());
         }
-        let subresource = request
-            .subresource
-            .as_ref()
+        let subresource = subresource
             .map(|subresource| format!(", subresources: [{subresource}]"))
             .unwrap_or_default();
-        let namespace = or_all(&request.namespace);
+        let namespace = or_all(namespace);
         let names = if name.is_empty() {
             String::new()
         } else {
             format!(", names: [{name}]")
         };
         Err(missing(&format!(
-            "kubernetes: {{apiGroups: [{:?}], resources: [{}]{subresource}, namespaces: [{namespace}]{names}, verbs: [{}]}}",
-            request.group,
-            request.plural,
+            "kubernetes: {{apiGroups: [{group:?}], resources: [{plural}]{subresource}, namespaces: [{namespace}]{names}, verbs: [{}]}}",
             verb.name()
         )))
     }
@@ -508,7 +518,8 @@ mod tests {
     use crate::ceiling::Ceiling;
     use crate::document::Document;
     use crate::request::{
-        ConfigBasic, ConfigRequest, ConfigResource, ConfigType, Operation, SecretRequest,
+        ConfigBasic, ConfigRequest, ConfigResource, ConfigType, KubernetesRequest, Operation,
+        SecretRequest,
     };
 
     fn rules() -> Capabilities {

@@ -8,7 +8,7 @@ use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::graph::entry::Provides;
 use configurator_core::graph::member::MemberKey;
-use configurator_core::request::{ObjectKey, SinkName};
+use configurator_core::request::{KubernetesVerb, ObjectKey, SinkName};
 use configurator_core::run::Run;
 
 use super::kinds::{KindName, ServedKind};
@@ -54,18 +54,16 @@ pub(super) fn check(run: &Run, wanted: &Wanted) -> Result<(), Fault> {
             None => KindName::of(entry).and_then(|name| defined.find(&name)),
         };
         let asked = match &kind {
-            Some(kind) => vec![
-                (
-                    "apply",
-                    requests.apply_unmarked((key, kind), entry).map(drop),
-                ),
-                (
-                    "delete",
-                    requests.delete((key, kind), "uid", None).map(drop),
-                ),
-                ("get", requests.get(key, kind).map(drop)),
-                ("watch", run.check_watch(&object_key(key, kind))),
-            ],
+            Some(kind) => {
+                let object = object_key(key, kind);
+                let apply = requests.apply_unmarked((key, kind), entry);
+                vec![
+                    ("apply", apply.map(drop)),
+                    ("delete", run.check_member(&object, KubernetesVerb::Delete)),
+                    ("get", run.check_member(&object, KubernetesVerb::Get)),
+                    ("watch", run.check_watch(&object)),
+                ]
+            }
             None => stores.asked(key),
         };
         for (verb, asked) in asked {

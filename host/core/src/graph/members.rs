@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use indexmap::IndexMap;
 use indexmap::map::Entry as At;
+use indexmap::map::raw_entry_v1::{RawEntryApiV1 as _, RawEntryMut};
 
 use super::Graph;
 use super::entry::OnDelete;
@@ -73,7 +74,10 @@ impl Members {
 
     /// Returns what is known of a member, to change it. A member that was not known is from now on.
     pub fn get_mut(&mut self, key: &MemberKey) -> &mut KnownMember {
-        self.known.entry(key.clone()).or_default()
+        match self.known.raw_entry_mut_v1().from_key(key) {
+            RawEntryMut::Occupied(known) => known.into_mut(),
+            RawEntryMut::Vacant(place) => place.insert(key.clone(), KnownMember::default()).1,
+        }
     }
 
     /// All members that the host knows, with or without a record in the inventory.

@@ -9,7 +9,7 @@ use crate::authorization::{
 use crate::fault::Fault;
 use crate::handler::Wake;
 use crate::plan::{EntryId, InvalidRequest, Kept, Plan, PlanRules, PlannedAction, PlannedStep};
-use crate::request::{KubernetesRequest, ObjectKey, Operation, Request, Requests};
+use crate::request::{KubernetesRequest, KubernetesVerb, ObjectKey, Operation, Request, Requests};
 
 impl Run {
     pub(super) fn plan_rules(&self) -> PlanRules<'_> {
@@ -102,6 +102,16 @@ impl Run {
             partition: &self.configurator.key.namespace,
             effect: &self.id,
         }
+    }
+
+    /// Checks that the rules allow a verb on a member of a set. This authorizes nothing: each request is checked again when it is sent.
+    ///
+    /// # Errors
+    /// As [`check_watch`](Self::check_watch).
+    pub fn check_member(&self, key: &ObjectKey, verb: KubernetesVerb) -> Result<(), Fault> {
+        held_by(&self.configurator.capabilities, &self.ceiling, |rules| {
+            rules.check_object(key, verb)
+        })
     }
 
     /// Checks that the members of a set may be watched that are of the same kind and in the same namespace as this object.
