@@ -1,6 +1,6 @@
 //! Objects of kinds that are known only at run time.
 
-use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+use std::hash::{DefaultHasher, Hash, Hasher as _};
 use std::time::Duration;
 
 pub use configurator_core::field::text;
@@ -195,8 +195,8 @@ pub fn key_of(object: &impl ResourceExt) -> ObjectRef {
     }
 }
 
-/// A hash of a value, or of there being none. It is another one in each release of the standard library, so it is not stored.
-pub(crate) fn hash(value: Option<&Value>) -> u64 {
+/// Hashes a value. Do not store the result: it may change with each release of the standard library.
+pub(crate) fn hash(value: impl Hash) -> u64 {
     let mut hasher = DefaultHasher::new();
     value.hash(&mut hasher);
     hasher.finish()

@@ -178,7 +178,7 @@ pub fn definitions() -> Vec<serde_json::Value> {
         counterpart::definition::<flow::Flow, flow::ClusterFlow>(),
         command::Command::crd(),
         policy::ConfiguratorPolicy::crd(),
-        object_set::ObjectSet::crd(),
+        object_set::definition(),
     ];
     let definitions = definitions.into_iter().map(|definition| {
         let mut definition = serde_json::to_value(definition).unwrap_or_default();

@@ -261,7 +261,6 @@ impl Rights {
                 let beside = beside(&scope, watched);
                 let verbs = ["create", "delete", "get", "patch", "update"];
                 self.grant(&beside, &group, "objectsets", &[], &verbs);
-                self.grant(&beside, &group, "objectsets/status", &[], &["patch"]);
             }
             self.events(&scope);
         }

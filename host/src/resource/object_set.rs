@@ -3,13 +3,14 @@
 use std::fmt;
 
 use configurator_core::graph::member::MemberKey;
-use kube::{CustomResource, KubeSchema};
+use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
+use kube::{CustomResource, CustomResourceExt as _, KubeSchema};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The inventory of one desired set: the members that a Configurator has created for one owner. The host writes it; do not edit it. It is the
 /// parent of an ApplySet, so `kubectl apply --prune` leaves its members alone.
-#[derive(CustomResource, KubeSchema, Serialize, Deserialize, Clone, Debug, PartialEq)]
+#[derive(CustomResource, KubeSchema, Serialize, Deserialize, Clone, Debug, PartialEq, Hash)]
 #[kube(
     group = "configurator.dev",
     version = "v1alpha1",
@@ -54,14 +55,23 @@ pub struct ObjectSetSpec {
     /// True if the secret store has earlier revisions of the set.
     #[serde(default, skip_serializing_if = "is_default")]
     pub has_history: bool,
-    /// The number of times that the inventory was written.
+    /// The number of changes of the inventory. Recording the uid of a member does not count.
     pub sequence: u64,
     /// Proves that a host wrote the inventory.
     pub seal: String,
 }
 
+/// Returns the definition of the kind. It has no status subresource: only the host writes an ObjectSet, and it writes both parts in one request.
+pub(super) fn definition() -> CustomResourceDefinition {
+    let mut definition = ObjectSet::crd();
+    for version in &mut definition.spec.versions {
+        version.subresources = None;
+    }
+    definition
+}
+
 /// The object that a set belongs to.
-#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq, Eq, Hash)]
 #[serde(rename_all = "camelCase")]
 pub struct SetOwner {
     /// The API version, such as `apps/v1`.
@@ -89,7 +99,7 @@ impl fmt::Display for SetOwner {
 }
 
 /// The Configurator that a set belongs to.
-#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq, Eq, Hash)]
 #[serde(rename_all = "camelCase")]
 pub struct SetConfigurator {
     /// The namespace. Empty for a ClusterConfigurator.
@@ -102,7 +112,7 @@ pub struct SetConfigurator {
 }
 
 /// One member of a set.
-#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq)]
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq, Hash)]
 #[serde(rename_all = "camelCase")]
 pub struct MemberSpec {
     /// The server that has the member.
@@ -139,7 +149,7 @@ pub struct MemberSpec {
 }
 
 /// The server that has a member.
-#[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum StoreSpec {
     /// The Kubernetes API.
     #[default]
@@ -151,7 +161,7 @@ pub enum StoreSpec {
 }
 
 /// A request that was sent because the owner is being deleted, and that has succeeded.
-#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq)]
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq, Hash)]
 #[serde(rename_all = "camelCase")]
 pub struct SentRequest {
     /// The name of the request.
@@ -164,7 +174,7 @@ pub struct SentRequest {
 }
 
 /// The fate of a member when its owner or its entry is gone.
-#[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum OnDeleteSpec {
     /// The host deletes it.
     #[default]

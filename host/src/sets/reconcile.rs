@@ -40,7 +40,7 @@ use crate::events::{Publisher, Subject};
 use crate::executor::Executor;
 use crate::metrics::Metrics;
 use crate::redaction::Redactor;
-use crate::resource::object_set::SetOwner;
+use crate::resource::object_set::{ObjectSetStatus, SetOwner};
 use crate::shards::Permit;
 
 /// How many digits of a digest name a change.
@@ -313,6 +313,15 @@ impl<'a> SetRun<'a> {
     }
 
     pub(super) async fn save(self, set: &mut LiveSet) -> Result<(), Fault> {
+        self.save_with(set, None).await
+    }
+
+    /// Writes the inventory, and `status` too if that takes no further request.
+    pub(super) async fn save_with(
+        self,
+        set: &mut LiveSet,
+        status: Option<&ObjectSetStatus>,
+    ) -> Result<(), Fault> {
         if self.journal.is_some() {
             return Ok(());
         }
@@ -323,7 +332,7 @@ impl<'a> SetRun<'a> {
         } = set;
         self.sets
             .inventories
-            .save(stored, members.inventory(), fences)
+            .save(stored, members.inventory(), status, fences)
             .await
     }
 

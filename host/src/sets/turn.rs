@@ -133,9 +133,6 @@ impl SetRun<'_> {
                 false => parallel.saturating_sub((parallel / 4).max(1)),
             };
             if under_way.is_empty() {
-                if is_dirty {
-                    self.save(set).await?;
-                }
                 self.watch(set).await?;
                 let (mut rest, mut status) = at_rest(&planned.state, &set.members);
                 match (hold, goal) {
@@ -149,6 +146,10 @@ impl SetRun<'_> {
                 }
                 if hold.is_some() && !matches!(rest, Rest::Complete) {
                     rest = Rest::Waiting(None);
+                }
+                self.complete(set, &mut status);
+                if is_dirty {
+                    self.save_with(set, Some(&status)).await?;
                 }
                 self.publish(set, status, counts(&planned.state)).await?;
                 return Ok(rest);
@@ -186,7 +187,8 @@ impl SetRun<'_> {
 
     /// Shows how far an attempt is. It goes on if that cannot be written.
     async fn publish_progress(self, set: &mut LiveSet, state: &PlannedState<'_>) {
-        let (_, status) = at_rest(state, &set.members);
+        let (_, mut status) = at_rest(state, &set.members);
+        self.complete(set, &mut status);
         if let Err(fault) = self.publish(set, status, counts(state)).await {
             tracing::debug!(object_set = %set.stored.object_set, %fault, "the progress of the set could not be published");
         }
@@ -331,34 +333,32 @@ impl SetRun<'_> {
         }
     }
 
+    /// Adds the owner, the revisions and the conditions to a status.
+    fn complete(self, set: &LiveSet, status: &mut ObjectSetStatus) {
+        let generation = self.run.members().first().and_then(generation_of);
+        status::complete(
+            status,
+            &set.stored.owner,
+            generation.unwrap_or_default(),
+            set.revisions,
+            set.stored.status(),
+            self.clock.now(),
+        );
+    }
+
     async fn publish(
         self,
         set: &mut LiveSet,
-        mut said: ObjectSetStatus,
+        status: ObjectSetStatus,
         members: MemberCounts,
     ) -> Result<(), Fault> {
         self.write_ready().await;
-        let generation = self
-            .run
-            .members()
-            .first()
-            .and_then(generation_of)
-            .unwrap_or_default();
-        let stored = &mut set.stored;
-        status::complete(
-            &mut said,
-            &stored.owner,
-            generation,
-            set.revisions,
-            stored.status(),
-            self.clock.now(),
-        );
         let counts = SetCounts {
-            state: said.state.clone(),
+            state: status.state.clone(),
             members,
         };
-        self.sets.count(&stored.owner.uid, counts);
-        self.sets.inventories.publish(stored, said).await
+        self.sets.count(&set.stored.owner.uid, counts);
+        self.sets.inventories.publish(&mut set.stored, status).await
     }
 
     /// Watches the kinds of all members, unless they are watched. First looks up the kinds that the API did not serve before, because the set

@@ -81,7 +81,7 @@ impl Replay {
         })
     }
 
-    /// Creates an empty owner with a finalizer, records the members, applies them, records their uids, and writes the status.
+    /// Creates an empty owner with a finalizer, records the members, applies them, and records their uids with the status.
     pub async fn play(&self, name: &str) -> Result<()> {
         let (post, patch) = (PostParams::default(), PatchParams::default());
         let owner = json!({"metadata": {"name": name, "labels": {LABEL: ""}}});
@@ -96,12 +96,13 @@ impl Replay {
         self.config.get(&key).await?;
         let mut inventory = self.inventory.clone();
         inventory["metadata"] = json!({"name": name});
+        let status = inventory["status"].take();
         let created: PartialObjectMeta = self
             .client
             .request(inventories().create(&post, serde_json::to_vec(&inventory)?)?)
             .await?;
         self.config
-            .write(vec![Write::Put(key.clone(), "1".into())], &[])
+            .write(vec![Write::Put(key, "1".into())], &[])
             .await?;
         let applies = stream::iter(0..self.members).map(async |number| {
             let name = format!("{name}-{number}");
@@ -117,15 +118,9 @@ impl Replay {
             .await?;
         inventory["metadata"]["resourceVersion"] = json!(created.metadata.resource_version);
         inventory["spec"]["sequence"] = json!(0);
+        inventory["status"] = status;
         self.client
             .request_text(inventories().replace(name, &post, serde_json::to_vec(&inventory)?)?)
-            .await?;
-        self.config
-            .write(vec![Write::Put(key, "2".into())], &[])
-            .await?;
-        let status = Patch::Merge(json!({"status": inventory["status"]}));
-        self.client
-            .request_text(inventories().patch_subresource("status", name, &patch, &status)?)
             .await?;
         Ok(())
     }

@@ -106,6 +106,25 @@ on_both!(
 );
 
 on_both!(
+    /// Row 57: an earlier inventory has a valid seal, but an old sequence number.
+    an_inventory_that_is_rolled_back_blocks,
+    async |scene: Scene| {
+        scene.ready(json!([entry("a", "1")])).await?;
+        let earlier = scene.object_set("web").await?.unwrap();
+        assert!(earlier.spec.members[0].uid.is_some());
+        assert_eq!(earlier.spec.sequence, 1, "recording a uid does not count");
+        scene.owner("web", json!([entry("a", "1"), entry("b", "1")])).await?;
+        scene.until_status("web", "both are ready", |status| status.ready == 2).await?;
+        let name = earlier.metadata.name.unwrap();
+        scene.meddle("configurator.dev/v1alpha1", "ObjectSet", &name, json!({"spec": earlier.spec})).await?;
+        let scene = scene.restart().await?;
+        let failure = scene.failure("web").await?;
+        assert!(failure.contains("it is older than the newest"), "{failure}");
+        scene.world.stop().await
+    }
+);
+
+on_both!(
     /// Row 57: what somebody else has written into an inventory is not believed.
     an_altered_inventory_blocks,
     async |scene: Scene| {

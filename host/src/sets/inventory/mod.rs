@@ -228,12 +228,15 @@ impl InventoryStore {
 
     /// Writes the pages of an inventory that have changed. On success, `stored` is what is stored now.
     ///
+    /// If the inventory has one page and it has changed, the same request writes `status`. Otherwise the status stays as it is.
+    ///
     /// # Errors
     /// When a server cannot be asked, or somebody else has written the inventory meanwhile: then it is to be read again.
     pub(crate) async fn save<'a>(
         &self,
         stored: &mut Stored,
         members: impl Iterator<Item = (&'a MemberKey, &'a Member)>,
+        status: Option<&ObjectSetStatus>,
         fences: &[Fence],
     ) -> Result<(), Fault> {
         let mut members: Vec<(&MemberKey, &Member)> = members.collect();
@@ -257,6 +260,8 @@ impl InventoryStore {
             stored.pages.push(page);
         }
         let number = u32::try_from(stored.pages.len()).unwrap_or(u32::MAX);
+        // A status must not be ahead of a page.
+        let status = status.filter(|_| number == 1);
         for (index, (page, members)) in stored.pages.iter_mut().zip(distributed).enumerate() {
             let members = members.into_iter();
             let members: Vec<MemberSpec> = members
@@ -281,8 +286,17 @@ impl InventoryStore {
                 seal: String::new(),
             };
             let set = is_first.then(|| SetId::of(&stored.object_set));
-            let metadata = self.metadata(set.as_ref(), &kinds, &namespaces);
-            self.write_page(page, spec, metadata, fences).await?;
+            let object = ObjectSet {
+                metadata: self.metadata(set.as_ref(), &kinds, &namespaces),
+                spec,
+                status: status
+                    .or(stored.status.as_ref())
+                    .filter(|_| is_first)
+                    .cloned(),
+            };
+            if self.write_page(page, object, fences).await? && status.is_some() {
+                stored.status = status.cloned();
+            }
         }
         Ok(())
     }
@@ -364,8 +378,7 @@ impl InventoryStore {
         }
         let patch = json!({"metadata": {"uid": head.uid}, "status": status});
         let requests = Request::new(self.api(&head.object_set.namespace).resource_url());
-        let request = requests.patch_subresource(
-            "status",
+        let request = requests.patch(
             &head.object_set.name,
             &PatchParams::default(),
             &Patch::Merge(&patch),

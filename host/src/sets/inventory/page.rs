@@ -1,7 +1,5 @@
 //! One page of an inventory: an `ObjectSet`, and its sequence number in the config store.
 
-use std::hash::{DefaultHasher, Hash as _, Hasher as _};
-
 use configurator_core::desired::marks;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::layers::Write;
@@ -13,7 +11,7 @@ use serde_json::json;
 
 use super::InventoryStore;
 use crate::kubernetes_faults::fault_of;
-use crate::objects::Written;
+use crate::objects::{Written, hash};
 use crate::resource::object_set::{ObjectSet, ObjectSetSpec};
 use crate::sinks::configstore::{Condition, Fence};
 
@@ -30,13 +28,22 @@ pub(super) struct Page {
     /// `None`: it has not been created.
     pub(super) resource_version: Option<String>,
     pub(super) uid: String,
-    /// The hash of the page that was read or written last, without its sequence number and seal.
-    content: u64,
+    /// The content that was read or written last.
+    content: Content,
+}
+
+/// The hashes of a page, without its sequence number and seal.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+struct Content {
+    /// Covers the uids of the members.
+    uids: u64,
+    /// Covers everything else.
+    records: u64,
 }
 
 impl Page {
     /// A page that has not been created.
-    pub(super) const fn new(object_set: ObjectRef, sequence_key: String) -> Self {
+    pub(super) fn new(object_set: ObjectRef, sequence_key: String) -> Self {
         Self {
             object_set,
             sequence_key,
@@ -44,7 +51,7 @@ impl Page {
             booked: 0,
             resource_version: None,
             uid: String::new(),
-            content: 0,
+            content: Content::default(),
         }
     }
 
@@ -86,7 +93,7 @@ impl InventoryStore {
         };
         let spec = &found.spec;
         let key = self.key.get().await?;
-        let mut unsealed = ObjectSetSpec {
+        let unsealed = ObjectSetSpec {
             seal: String::new(),
             ..spec.clone()
         };
@@ -107,43 +114,45 @@ impl InventoryStore {
         page.sequence = spec.sequence;
         page.resource_version = found.resource_version();
         page.uid = found.uid().unwrap_or_default();
-        unsealed.sequence = 0;
-        page.content = content_of(&unsealed);
+        page.content = Content::of(spec);
         Ok(Some(found))
     }
 
-    /// Writes a page, unless it is stored like this. `spec` has neither a sequence number nor a seal. On success, `page` is what is stored now.
+    /// Writes a page unless its spec is stored already, and returns whether it did. The spec has neither a sequence number nor a seal. On success,
+    /// `page` is what is stored now.
     ///
     /// # Errors
     /// When a server cannot be asked, or somebody else has written the page meanwhile: then the inventory is to be read again.
     pub(super) async fn write_page(
         &self,
         page: &mut Page,
-        mut spec: ObjectSetSpec,
-        metadata: ObjectMeta,
+        mut object: ObjectSet,
         fences: &[Fence],
-    ) -> Result<(), Fault> {
-        let content = content_of(&spec);
-        if page.resource_version.is_some() && page.content == content {
-            return Ok(());
+    ) -> Result<bool, Fault> {
+        let spec = &mut object.spec;
+        let content = Content::of(spec);
+        let stored = page.resource_version.is_some().then_some(page.content);
+        if stored == Some(content) {
+            return Ok(false);
         }
         // A host may have stopped before it wrote the number of the page that is stored.
-        if page.sequence > page.booked {
-            self.book(page, fences).await?;
-        }
-        spec.sequence = page.sequence + 1;
+        self.book(page, fences).await?;
+        // Rolling back only uids is harmless: it equals a crash before they were recorded, and the nonces still identify the members.
+        spec.sequence = match stored {
+            Some(stored) if stored.records == content.records => page.sequence,
+            _ => page.sequence + 1,
+        };
         let key = self.key.get().await?;
-        let text = sealed_text(&page.object_set, &spec)?;
+        let text = sealed_text(&page.object_set, spec)?;
         spec.seal = key.seal(&[b"inventory", text.as_bytes()]);
         let sequence = spec.sequence;
         let name = &page.object_set.name;
-        let mut object = ObjectSet::new(name, spec);
         object.metadata = ObjectMeta {
             name: Some(name.clone()),
             namespace: Some(page.object_set.namespace.clone()),
             uid: (!page.uid.is_empty()).then(|| page.uid.clone()),
             resource_version: page.resource_version.clone(),
-            ..metadata
+            ..object.metadata
         };
         let what = format!("the ObjectSet {}", page.object_set);
         let object = serde_json::to_vec(&object)
@@ -160,7 +169,8 @@ impl InventoryStore {
         page.uid = written.uid;
         page.content = content;
         page.sequence = sequence;
-        self.book(page, fences).await
+        self.book(page, fences).await?;
+        Ok(true)
     }
 
     /// Deletes a page without members.
@@ -215,8 +225,11 @@ impl InventoryStore {
         Ok(number.and_then(|number| number.parse().ok()).unwrap_or(0))
     }
 
-    /// Writes the sequence number of what is stored.
+    /// Writes the sequence number of the stored page, unless the config store has it.
     async fn book(&self, page: &mut Page, fences: &[Fence]) -> Result<(), Fault> {
+        if page.sequence <= page.booked {
+            return Ok(());
+        }
         let key = page.sequence_key.as_str();
         let condition = match page.booked {
             0 => Condition::is_absent(key),
@@ -241,10 +254,18 @@ fn sealed_text(object_set: &ObjectRef, unsealed: &ObjectSetSpec) -> Result<Strin
     text.map_err(|error| Fault::new(FaultKind::ResourceGeneric, error.to_string()))
 }
 
-/// The hash of a page that has neither a sequence number nor a seal.
-fn content_of(spec: &ObjectSetSpec) -> u64 {
-    let mut hasher = DefaultHasher::new();
-    let text = serde_json::to_string(spec).unwrap_or_default();
-    text.hash(&mut hasher);
-    hasher.finish()
+impl Content {
+    fn of(spec: &ObjectSetSpec) -> Self {
+        let mut records = ObjectSetSpec {
+            sequence: 0,
+            seal: String::new(),
+            ..spec.clone()
+        };
+        let members = records.members.iter_mut();
+        let uids: Vec<_> = members.map(|member| member.uid.take()).collect();
+        Self {
+            uids: hash(uids),
+            records: hash(records),
+        }
+    }
 }
