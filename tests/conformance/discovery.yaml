@@ -6,6 +6,7 @@ cases:
   steps:
   - {GET: /apis/apps}
   - {GET: /apis/batch}
+  - {GET: /apis/apiregistration.k8s.io, show: [/name, /versions, /preferredVersion]}
 - name: A group that does not exist is not told
   steps: [{GET: /apis/nothing.example.com}]
 - name: The resources of a version that does not exist are not told

@@ -53,6 +53,14 @@ cases:
   - {DELETE: "{cms}/a?propagationPolicy=Orphan", show: [/metadata/finalizers]}
   - {GET: "{cms}/a", until: gone}
   - {GET: "{secrets}/b", until: {metadata: {ownerReferences: null}}, show: [/metadata/name, /metadata/ownerReferences]}
+- name: A Job and a ReplicationController orphan their dependents by default
+  steps:
+  - {POST: "/apis/batch/v1/namespaces/{ns}/jobs", body: {metadata: {name: a}, spec: {suspend: true, template: {spec: {restartPolicy: Never, containers: [{name: main, image: nginx}]}}}}, show: [/kind]}
+  - {DELETE: "/apis/batch/v1/namespaces/{ns}/jobs/a", show: [/metadata/finalizers]}
+  - {GET: "/apis/batch/v1/namespaces/{ns}/jobs/a", until: gone}
+  - {POST: "/api/v1/namespaces/{ns}/replicationcontrollers", body: {metadata: {name: a}, spec: {replicas: 0, template: {metadata: {labels: {app: a}}, spec: {containers: [{name: main, image: nginx}]}}}}, show: [/kind]}
+  - {DELETE: "/api/v1/namespaces/{ns}/replicationcontrollers/a", show: [/metadata/finalizers]}
+  - {GET: "/api/v1/namespaces/{ns}/replicationcontrollers/a", until: gone}
 - name: A dependent with two owners stays as long as one is there
   steps:
   - {POST: "{cms}", body: "{cm}", as: x}

@@ -161,6 +161,10 @@ pub(crate) fn resources() -> Vec<Arc<Resource>> {
         .short("hpa")
         .all()
         .status(),
+        Row::new("networking.k8s.io", "v1", "IPAddress", "ipaddresses")
+            .short("ip")
+            .cluster()
+            .names(NameRule::PathSegment),
         Row::new("networking.k8s.io", "v1", "IngressClass", "ingressclasses")
             .cluster()
             .generation(),
@@ -176,6 +180,9 @@ pub(crate) fn resources() -> Vec<Arc<Resource>> {
         )
         .short("netpol")
         .generation(),
+        Row::new("networking.k8s.io", "v1", "ServiceCIDR", "servicecidrs")
+            .cluster()
+            .status(),
         Row::new(
             "policy",
             "v1",
@@ -205,6 +212,10 @@ pub(crate) fn resources() -> Vec<Arc<Resource>> {
         storage("VolumeAttachment", "volumeattachments")
             .cluster()
             .status()
+            .returns_deleted(),
+        storage("VolumeAttributesClass", "volumeattributesclasses")
+            .short("vac")
+            .cluster()
             .returns_deleted(),
         Row::new(
             "scheduling.k8s.io",

@@ -48,6 +48,14 @@ enum Propagation {
 }
 
 impl Propagation {
+    /// Applies the default policy of a resource. For backward compatibility, Jobs and ReplicationControllers orphan their Pods.
+    fn or_default(self, resource: &Resource, live: &Value) -> Self {
+        let orphans = self == Self::Unstated
+            && (resource.is("batch", "jobs") || resource.is("", "replicationcontrollers"))
+            && object::finalizers(live).all(|finalizer| finalizer != FOREGROUND);
+        if orphans { Self::Orphan } else { self }
+    }
+
     /// Returns the finalizers that an object has after a deletion.
     fn finalizers(&self, live: &Value) -> Vec<String> {
         let (removed, added): (&[&str], _) = match self {
@@ -72,6 +80,8 @@ impl Propagation {
 pub(crate) const FOREGROUND: &str = "foregroundDeletion";
 /// While it is there, the object waits for its dependents to be let go.
 pub(crate) const ORPHAN: &str = "orphan";
+const JOB_WARNING: &str = "child pods are preserved by default when jobs are deleted; \
+    set propagationPolicy=Background to remove them or set propagationPolicy=Orphan to suppress this warning";
 
 /// A checked request to delete an object.
 pub(crate) struct Deletion {
@@ -216,9 +226,17 @@ impl Deletion {
         Ok(())
     }
 
+    /// Adds the warning that Kubernetes gives when a Job is deleted without a policy.
+    fn warn(&self, resource: &Resource, mut reply: Reply) -> Reply {
+        if self.propagation == Propagation::Unstated && resource.is("batch", "jobs") {
+            reply.warnings.push(JOB_WARNING.to_owned());
+        }
+        reply
+    }
+
     fn next(&self, resource: &Resource, live: &Value, now: Timestamp) -> Result<Next> {
         self.check(resource, live)?;
-        let finalizers = self.propagation.finalizers(live);
+        let finalizers = self.propagation.or_default(resource, live).finalizers(live);
         if object::finalizers(live).eq(finalizers.iter().map(String::as_str)) {
             return Ok(deletion(resource, live, now));
         }
@@ -294,7 +312,8 @@ pub(crate) async fn one(server: &Arc<Inner>, call: &Call, name: &str) -> Result<
         let value = object::parse_stored(&outcome.object)?;
         return Reply::value(&Status::success(resource, name, object::uid(&value)));
     }
-    call.output.one(resource, &outcome.object).map(Reply::ok)
+    let reply = Reply::ok(call.output.one(resource, &outcome.object)?);
+    Ok(deletion.warn(resource, reply))
 }
 
 pub(crate) async fn delete(
@@ -355,7 +374,7 @@ pub(crate) async fn collection(server: &Arc<Inner>, call: &Call) -> Result<Reply
                 ..ListMeta::default()
             },
         )
-        .map(Reply::ok)
+        .map(|list| deletion.warn(&call.resource, Reply::ok(list)))
 }
 
 /// The object at a key of the store.

@@ -305,3 +305,43 @@ async fn a_namespace_deletes_its_pods_first() {
     api.put(&format!("{SHOP}/pods/a"), pod).await.ok();
     api.gone(SHOP).await;
 }
+
+#[tokio::test]
+async fn jobs_and_replication_controllers_orphan_by_default() {
+    let api = Api::new().await;
+    for (group, kind, restart_policy) in [
+        ("/apis/batch/v1", "Job", "Never"),
+        ("/api/v1", "ReplicationController", "Always"),
+    ] {
+        let owners = format!("{group}/namespaces/default/{}s", kind.to_lowercase());
+        let pod = json!({"restartPolicy": restart_policy, "containers": [{"name": "main", "image": "nginx"}]});
+        let template = json!({"metadata": {"labels": {"app": "a"}}, "spec": pod});
+        for (query, finalizers, orphans) in [
+            ("", json!([]), true),
+            ("", json!(["foregroundDeletion"]), false),
+            ("?propagationPolicy=Background", json!([]), false),
+            ("?orphanDependents=false", json!([]), false),
+        ] {
+            let owner = json!({"metadata": {"name": "a", "finalizers": finalizers}, "spec": {"template": template}});
+            let owner = api.post(&owners, owner).await.ok();
+            let reference = json!({"apiVersion": owner["apiVersion"], "kind": kind, "name": "a", "uid": owner["metadata"]["uid"]});
+            create(
+                &api,
+                json!({"metadata": {"name": "child", "ownerReferences": [reference]}}),
+            )
+            .await;
+            let deleted = api.delete(&format!("{owners}/a{query}")).await;
+            let warns = kind == "Job" && query.is_empty();
+            assert_eq!(deleted.warnings.len(), usize::from(warns), "{kind}{query}");
+            deleted.ok();
+            api.gone(&format!("{owners}/a")).await;
+            let child = format!("{MAPS}/child");
+            if orphans {
+                let orphan = api.get(&child).await.ok();
+                assert_eq!(orphan["metadata"]["ownerReferences"], Value::Null, "{kind}");
+                api.delete(&child).await.ok();
+            }
+            api.gone(&child).await;
+        }
+    }
+}

@@ -9,6 +9,7 @@
 
 mod support;
 
+use std::io::Write as _;
 use std::path::PathBuf;
 use std::process::Stdio;
 
@@ -108,7 +109,12 @@ fn data(name: &str) -> Option<PathBuf> {
     // Below the package, where cargo runs tests.
     let path = PathBuf::from("../../../shared/data").join(name);
     if !path.exists() {
-        println!("no data: {} is absent", path.display());
+        // Unlike `eprintln!`, a direct write is shown for a test that passes.
+        let _ = writeln!(
+            std::io::stderr(),
+            "SKIPPED: a test needs {}, which is missing",
+            path.display()
+        );
         return None;
     }
     Some(path)
@@ -332,6 +338,40 @@ async fn the_usual_commands_work() {
     c.kubectl("delete namespace team --timeout=20s").await;
     let (fine, text) = c.output("get deploy web -n team").await;
     assert!(!fine && text.contains("NotFound"), "{text}");
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn get_prints_json_paths_and_templates_from_files() {
+    let cluster = Cluster::start().await;
+    cluster
+        .kubectl("create configmap web --from-literal=a=b")
+        .await;
+    let printed = async |output: &str| {
+        let text = cluster.kubectl(&format!("get cm web -o {output}")).await;
+        Vec::from_iter(text.split_whitespace()).join(" ")
+    };
+    assert_eq!(printed("jsonpath-as-json={.data.a}").await, r#"[ "b" ]"#);
+    for (format, template, expected) in [
+        ("jsonpath-file", "{.metadata.name}={.data.a}", "web=b"),
+        (
+            "go-template-file",
+            "{{.metadata.name}}:{{.data.a}}",
+            "web:b",
+        ),
+        (
+            "custom-columns-file",
+            "NAME A\n.metadata.name .data.a\n",
+            "NAME A web b",
+        ),
+    ] {
+        let file = cluster.folder.path().join(format);
+        std::fs::write(&file, template).unwrap();
+        assert_eq!(
+            printed(&format!("{format}={}", file.display())).await,
+            expected
+        );
+    }
     cluster.stop().await;
 }
 

@@ -570,6 +570,100 @@ async fn discovery_names_everything() {
     );
 }
 
+/// Returns the entries of the aggregated discovery, each with the path of its group and version.
+async fn served_resources(api: &Api) -> Vec<(String, Value)> {
+    let accept = [(
+        "accept",
+        "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList",
+    )];
+    let mut served = Vec::new();
+    for root in ["/api", "/apis"] {
+        let groups = api.request("GET", root, &accept, "").await.ok();
+        for group in groups["items"].as_array().unwrap() {
+            for version in group["versions"].as_array().unwrap() {
+                let (group, name) = (&group["metadata"]["name"], &version["version"]);
+                let parts = [Some(root), group.as_str(), name.as_str()];
+                let path = Vec::from_iter(parts.into_iter().flatten()).join("/");
+                for resource in version["resources"].as_array().unwrap() {
+                    served.push((path.clone(), resource.clone()));
+                }
+            }
+        }
+    }
+    served
+}
+
+#[tokio::test]
+async fn every_served_kind_is_in_openapi_and_lists_as_table_and_protobuf() {
+    const PROTOBUF: &str = "application/vnd.kubernetes.protobuf";
+    const TABLE: &str = "application/json;as=Table;v=v1;g=meta.k8s.io";
+    let api = Api::new().await;
+    let v2 = api.get("/openapi/v2").await.ok();
+    let mut default_columns = Vec::new();
+    for (path, resource) in served_resources(&api).await {
+        let kind = &resource["responseKind"];
+        let v3 = api.get(&format!("/openapi/v3{path}")).await.ok();
+        for schemas in [&v2["definitions"], &v3["components"]["schemas"]] {
+            let mut schemas = schemas.as_object().unwrap().values();
+            let found =
+                schemas.find(|schema| schema["x-kubernetes-group-version-kind"][0] == *kind);
+            assert!(
+                found.is_some_and(|schema| schema["properties"].is_object()),
+                "{kind}"
+            );
+        }
+        // Reviews have no list.
+        if resource["verbs"] == json!(["create"]) {
+            continue;
+        }
+        let plural = resource["resource"].as_str().unwrap();
+        let path = format!("{path}/{plural}");
+        let list = api.send("GET", &path, &[("accept", PROTOBUF)], "").await;
+        assert_eq!(list.status(), 200, "{path}");
+        assert_eq!(list.headers()["content-type"], PROTOBUF, "{path}");
+        let table = api
+            .request("GET", &path, &[("accept", TABLE)], "")
+            .await
+            .ok();
+        assert_eq!(table["kind"], "Table", "{path}");
+        if table["columnDefinitions"][1]["name"] == "Created At" {
+            default_columns.push(plural.to_owned());
+        }
+    }
+    default_columns.sort();
+    assert_eq!(
+        default_columns,
+        [
+            "clusterroles",
+            "customresourcedefinitions",
+            "limitranges",
+            "roles"
+        ]
+    );
+}
+
+#[tokio::test]
+async fn a_local_api_service_is_created_read_and_deleted() {
+    const GROUP: &str = "/apis/apiregistration.k8s.io/v1";
+    let api = Api::new().await;
+    let discovered = served_resources(&api).await;
+    let (_, resource) = discovered.iter().find(|(path, _)| path == GROUP).unwrap();
+    assert_eq!(resource["resource"], "apiservices");
+    assert_eq!(resource["scope"], "Cluster");
+    let spec = json!({"group": "example.com", "version": "v1", "groupPriorityMinimum": 100, "versionPriority": 10});
+    let service = json!({"metadata": {"name": "v1.example.com"}, "spec": spec});
+    let created = api
+        .post(&format!("{GROUP}/apiservices"), service)
+        .await
+        .ok();
+    assert_eq!(created["spec"], spec);
+    let path = format!("{GROUP}/apiservices/v1.example.com");
+    assert_eq!(api.get(&path).await.ok(), created);
+    assert_eq!(served_resources(&api).await, discovered);
+    api.delete(&path).await.ok();
+    api.get(&path).await.refused(404);
+}
+
 #[tokio::test]
 async fn rights_are_answered() {
     let api = Api::new().await;

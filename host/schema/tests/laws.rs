@@ -7,6 +7,7 @@
     reason = "tests"
 )]
 
+use std::io::Write as _;
 use std::path::Path;
 
 use configurator_schema::{
@@ -282,7 +283,12 @@ fn a_real_application_is_valid_and_applies_once() {
     // Below the package, where cargo runs tests.
     let path = Path::new("../../../shared/data/online-boutique.yaml");
     let Ok(text) = std::fs::read_to_string(path) else {
-        println!("no data at {}: nothing was tried", path.display());
+        // Unlike `eprintln!`, a direct write is shown for a test that passes.
+        let _ = writeln!(
+            std::io::stderr(),
+            "SKIPPED: a test needs {}, which is missing",
+            path.display()
+        );
         return;
     };
     let mut count = 0;

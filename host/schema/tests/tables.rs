@@ -291,6 +291,142 @@ fn kinds() {
     );
 }
 
+/// Compares the cells after the name, in one line.
+#[track_caller]
+fn check_row(group: &str, kind: &str, mut object: Value, expected: &str) {
+    object["metadata"] = json!({"name": "x", "creationTimestamp": "2026-01-01T00:00:00Z"});
+    let text = shown(&Table::builtin(group, "v1", kind), &object);
+    assert_eq!(
+        text.trim_end().replace('\n', " | "),
+        format!("Name: x | {expected}")
+    );
+}
+
+#[test]
+fn certificate_signing_requests() {
+    let check = |object: Value, expected: &str| {
+        check_row(
+            "certificates.k8s.io",
+            "CertificateSigningRequest",
+            object,
+            expected,
+        )
+    };
+    check(
+        json!({"spec": {"signerName": "example.com/ca", "username": "ada", "expirationSeconds": 3600},
+            "status": {"conditions": [{"type": "Approved"}], "certificate": "YQ=="}}),
+        "Age: 24h | SignerName: example.com/ca | Requestor: ada | RequestedDuration: 60m | Condition: Approved,Issued",
+    );
+    for (conditions, state) in [
+        (json!([]), "Pending"),
+        (
+            json!([{"type": "Failed"}, {"type": "Approved"}, {"type": "Denied"}]),
+            "Denied,Failed",
+        ),
+    ] {
+        check(
+            json!({"spec": {"username": "ada"}, "status": {"conditions": conditions}}),
+            &format!(
+                "Age: 24h | SignerName: <none> | Requestor: ada | RequestedDuration: <none> | Condition: {state}"
+            ),
+        );
+    }
+}
+
+#[test]
+fn storage_drivers() {
+    let check = |kind: &str, object: Value, expected: &str| {
+        check_row("storage.k8s.io", kind, object, expected)
+    };
+    check(
+        "CSIDriver",
+        json!({}),
+        "AttachRequired: true | PodInfoOnMount: false | StorageCapacity: false | TokenRequests: <unset> | RequiresRepublish: false | Modes: <none> | Age: 24h",
+    );
+    check(
+        "CSIDriver",
+        json!({"spec": {"attachRequired": false, "podInfoOnMount": true, "storageCapacity": true, "requiresRepublish": true,
+            "tokenRequests": [{"audience": "a"}, {"audience": "b"}], "volumeLifecycleModes": ["Persistent", "Ephemeral"]}}),
+        "AttachRequired: false | PodInfoOnMount: true | StorageCapacity: true | TokenRequests: a,b | RequiresRepublish: true | Modes: Persistent,Ephemeral | Age: 24h",
+    );
+    check(
+        "CSINode",
+        json!({"spec": {"drivers": [{"name": "a"}]}}),
+        "Drivers: 1 | Age: 24h",
+    );
+    check(
+        "CSIStorageCapacity",
+        json!({"storageClassName": "fast", "capacity": "1Gi"}),
+        "StorageClassName: fast | Capacity: 1Gi",
+    );
+    check(
+        "VolumeAttachment",
+        json!({"spec": {"attacher": "a", "nodeName": "n", "source": {"persistentVolumeName": "v"}}, "status": {"attached": true}}),
+        "Attacher: a | PV: v | Node: n | Attached: true | Age: 24h",
+    );
+    check(
+        "VolumeAttributesClass",
+        json!({"driverName": "a"}),
+        "DriverName: a | Age: 24h",
+    );
+}
+
+#[test]
+fn addresses() {
+    let check = |kind: &str, spec: Value, expected: &str| {
+        check_row("networking.k8s.io", kind, json!({"spec": spec}), expected)
+    };
+    check(
+        "IPAddress",
+        json!({"parentRef": {"resource": "services", "namespace": "n", "name": "a"}}),
+        "ParentRef: services/n/a | Age: 24h",
+    );
+    check(
+        "IPAddress",
+        json!({"parentRef": {"group": "example.com", "resource": "gateways", "name": "a"}}),
+        "ParentRef: gateways.example.com/a | Age: 24h",
+    );
+    check(
+        "ServiceCIDR",
+        json!({"cidrs": ["10.0.0.0/24", "fd00::/112"]}),
+        "CIDRs: 10.0.0.0/24,fd00::/112 | Age: 24h",
+    );
+}
+
+#[test]
+fn admission_policies() {
+    let check = |kind: &str, spec: Value, expected: &str| {
+        check_row(
+            "admissionregistration.k8s.io",
+            kind,
+            json!({"spec": spec}),
+            expected,
+        )
+    };
+    check(
+        "ValidatingAdmissionPolicy",
+        json!({}),
+        "Validations: 0 | ParamKind: <unset> | Age: 24h",
+    );
+    check(
+        "ValidatingAdmissionPolicy",
+        json!({"validations": [{"expression": "true"}], "paramKind": {"apiVersion": "v1", "kind": "ConfigMap"}}),
+        "Validations: 1 | ParamKind: v1/ConfigMap | Age: 24h",
+    );
+    for (reference, cell) in [
+        (json!({}), "<unset>"),
+        (json!({"name": "a"}), "*/a"),
+        (json!({"name": "a", "namespace": "n"}), "n/a"),
+        (json!({"selector": {"matchLabels": {"a": "b"}}}), "a=b"),
+    ] {
+        check(
+            "ValidatingAdmissionPolicyBinding",
+            json!({"policyName": "p", "paramRef": reference}),
+            &format!("PolicyName: p | ParamRef: {cell} | Age: 24h"),
+        );
+    }
+}
+
 #[test]
 fn custom_columns() {
     let table = Table::from_crd(Some(&json!([

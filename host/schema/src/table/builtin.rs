@@ -3,7 +3,7 @@
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
-use super::{age::since, network, workload};
+use super::{age::since, cluster, network, workload};
 
 /// Makes the cells of a row.
 pub(super) type Cells = fn(&Value, Timestamp) -> Vec<Value>;
@@ -133,7 +133,7 @@ pub(super) fn of(group: &str, kind: &str) -> Option<(&'static str, Cells)> {
         ) => ("Name|Webhooks#|Age", |o, now| {
             vec![name(o), json!(count(o, "/webhooks")), age(o, now)]
         }),
-        _ => return None,
+        _ => return cluster::of(group, kind),
     };
     Some(found)
 }
@@ -522,7 +522,7 @@ pub(super) fn or_none(text: String) -> String {
     }
 }
 
-fn or_unset(o: &Value, pointer: &str) -> Value {
+pub(super) fn or_unset(o: &Value, pointer: &str) -> Value {
     json!(
         o.pointer(pointer)
             .and_then(Value::as_str)

@@ -7,6 +7,7 @@ use crate::FieldError;
 
 mod age;
 mod builtin;
+mod cluster;
 pub(crate) mod jsonpath;
 mod network;
 mod workload;
