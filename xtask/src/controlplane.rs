@@ -225,6 +225,8 @@ fn program(source: &Path, folder: &Path, flags: &str) -> Result<PathBuf> {
     let aside = folder.join(format!(".{name}.{}", std::process::id()));
     let mut go = Command::new("go")
         .args(["build", "-v", "-trimpath", "-buildvcs=false", "-mod=readonly"])
+        // The linker would discard the debug information.
+        .arg("-gcflags=all=-dwarf=false")
         .arg(format!("-ldflags={flags}"))
         .arg("-o")
         .arg(&aside)
