@@ -213,12 +213,7 @@ fn backoff_end(pods: &[Pod]) -> Option<Timestamp> {
     let ends = |phase: &'static str| {
         pods.iter()
             .filter(move |pod| pod.status.phase == phase)
-            .map(|pod| {
-                let ready = pod.status.conditions.get("Ready");
-                ready
-                    .and_then(|ready| ready.last_transition_time)
-                    .unwrap_or(pod.metadata.creation_timestamp)
-            })
+            .map(Pod::finish_time)
     };
     let success = ends("Succeeded").max();
     let failures = ends("Failed").filter(|end| Some(*end) > success);

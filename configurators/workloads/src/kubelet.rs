@@ -8,7 +8,7 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
-use self::script::{Script, State};
+use self::script::{Reported, Script, State};
 use crate::api::{Condition, Conditions, Container, Node, Object, PodSpec, after, is_default};
 use crate::node;
 use crate::reconcile::{Reconcile, read};
@@ -74,13 +74,13 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
         }
     }
     let started = *status.start_time.get_or_insert(reconcile.now);
-    let (state, restarts) = script.state(&mut reconcile, started);
+    let (state, restarts) = script.state(&mut reconcile, started, &old.reported());
     if state != State::Creating {
         status.set_address("podIP", metadata.address(NETWORK).into());
     }
     status.phase = match state {
         State::Creating => "Pending",
-        State::Running { .. } | State::BackOff => "Running",
+        State::Running { .. } | State::BackOff { .. } => "Running",
         State::Exited { code: 0, .. } => "Succeeded",
         State::Exited { .. } => "Failed",
     }
@@ -112,6 +112,17 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
 }
 
 impl Status {
+    /// Reads the first container, because all containers have the same state.
+    fn reported(&self) -> Reported {
+        let field = |pointer: &str| self.container_statuses.first()?.pointer(pointer);
+        Reported {
+            is_running: self.phase == "Running",
+            restarts: field("/restartCount").and_then(Value::as_i64).unwrap_or(0),
+            exited_at: field("/lastState/terminated/finishedAt")
+                .and_then(|time| time.as_str()?.parse().ok()),
+        }
+    }
+
     /// Sets `podIP` or `hostIP` and its list, unless the Pod has that address already.
     fn set_address(&mut self, field: &str, address: Value) {
         let list = json!([{"ip": self.others.entry(field).or_insert(address)}]);
@@ -153,14 +164,19 @@ fn container_status(
     started: Timestamp,
     restarts: i64,
 ) -> Value {
+    let terminated = |code: i64, at: Timestamp| {
+        let reason = if code == 0 { "Completed" } else { "Error" };
+        json!({"terminated": {"exitCode": code, "reason": reason, "startedAt": started, "finishedAt": at}})
+    };
     let details = match state {
         State::Creating => json!({"waiting": {"reason": "ContainerCreating"}}),
-        State::BackOff => json!({"waiting": {"reason": "CrashLoopBackOff"}}),
+        State::BackOff { .. } => json!({"waiting": {"reason": "CrashLoopBackOff"}}),
         State::Running { .. } => json!({"running": {"startedAt": started}}),
-        State::Exited { code, at } => {
-            let reason = if code == 0 { "Completed" } else { "Error" };
-            json!({"terminated": {"exitCode": code, "reason": reason, "startedAt": started, "finishedAt": at}})
-        }
+        State::Exited { code, at } => terminated(code, at),
+    };
+    let last_state = match state {
+        State::BackOff { code, at } => terminated(code, at),
+        _ => json!({}),
     };
     json!({
         "name": container.name,
@@ -170,6 +186,6 @@ fn container_status(
         "started": matches!(state, State::Running { .. }),
         "restartCount": restarts,
         "state": details,
-        "lastState": {},
+        "lastState": last_state,
     })
 }

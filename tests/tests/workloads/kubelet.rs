@@ -29,23 +29,67 @@ async fn check(step: Value, kind: &str, seconds: &[u64], expected: Expect) -> Re
             .iter()
             .filter(|(key, _)| key.0 == kind)
         {
-            let details = match object.pointer("/status/containerStatuses/0") {
-                Some(status) => format!(
-                    "restarts={} {}",
-                    status["restartCount"],
-                    text(status, "/state/waiting/reason")
-                ),
-                None => object["metadata"]["annotations"][SCHEDULED]
-                    .as_str()
-                    .unwrap_or_default()
-                    .to_owned(),
+            let line = match object.pointer("/status/containerStatuses/0") {
+                Some(_) => restarts(object),
+                None => {
+                    let scheduled = object["metadata"]["annotations"][SCHEDULED].as_str();
+                    format!(
+                        "{} {}",
+                        summary::line(kind, object),
+                        scheduled.unwrap_or_default()
+                    )
+                }
             };
-            lines += format!("{second}s: {} {details}", summary::line(kind, object)).trim_end();
+            lines += format!("{second}s: {line}").trim_end();
             lines += "\n";
         }
     }
     expected.assert_eq(&lines);
     Ok(())
+}
+
+/// Performs each step, lets its seconds of virtual time pass, and shows the Pod `web`.
+async fn check_steps(
+    steps: &[(Value, u64)],
+    show: fn(&Value) -> String,
+    expected: &[&str],
+) -> Result<()> {
+    let world = workloads::simulated().await?;
+    let pods = world.objects("v1", "Pod", "default").await?;
+    let mut lines = Vec::new();
+    for (step, seconds) in steps {
+        serde_json::from_value::<Step>(step.clone())?
+            .perform(&world.client, "default")
+            .await?;
+        tokio::time::sleep(Duration::from_secs(*seconds)).await;
+        lines.push(show(&serde_json::to_value(pods.get("web").await?)?));
+    }
+    assert_eq!(lines, expected);
+    Ok(())
+}
+
+/// Shows the restarts of the first container, and why it waits.
+fn restarts(pod: &Value) -> String {
+    let status = &pod["status"]["containerStatuses"][0];
+    let (line, reason) = (
+        summary::line("Pod", pod),
+        text(status, "/state/waiting/reason"),
+    );
+    format!("{line} restarts={} {reason}", status["restartCount"])
+        .trim_end()
+        .to_owned()
+}
+
+/// Shows the phase of a Pod, and its Node or whether the scheduler found none.
+fn placement(pod: &Value) -> String {
+    let is_unschedulable =
+        summary::conditions(pod).contains(&"PodScheduled=False/Unschedulable".to_owned());
+    let node = match text(pod, "/spec/nodeName") {
+        "" if is_unschedulable => "unschedulable",
+        "" => "unscheduled",
+        node => node,
+    };
+    format!("{} {node}", text(pod, "/status/phase"))
 }
 
 fn annotated(annotations: &[(&str, &str)]) -> Value {
@@ -125,6 +169,84 @@ async fn a_failing_pod_restarts_with_backoff() -> Result<()> {
 }
 
 #[tokio::test(start_paused = true)]
+async fn changed_annotations_continue_from_the_status_of_a_running_pod() -> Result<()> {
+    let change =
+        |behavior: &str| json!({"do": "patch Pod", "with": annotated(&[("behavior", behavior)])});
+    let steps = [
+        (pod(&[]), 600),
+        (change("fail"), 5),
+        // The containers restart 10 s and 30 s after the first change.
+        (change("fail"), 30),
+        (change("run"), 5),
+        (change("hang"), 5),
+    ];
+    let expected = [
+        "Pod web v1 Running Ready=True restarts=0",
+        "Pod web v1 Running restarts=0 CrashLoopBackOff",
+        "Pod web v1 Running restarts=2 CrashLoopBackOff",
+        "Pod web v1 Running Ready=True restarts=3",
+        "Pod web v1 Running restarts=3",
+    ];
+    check_steps(&steps, restarts, &expected).await
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_pod_is_unschedulable_until_a_node_fits() -> Result<()> {
+    let steps = [
+        (
+            json!({"do": "create Pod", "spec": {"nodeSelector": {"disk": "fast"}}}),
+            5,
+        ),
+        (
+            json!({"do": "patch Node node-1", "with": {"metadata": {"labels": {"disk": "fast"}}}}),
+            5,
+        ),
+    ];
+    check_steps(
+        &steps,
+        placement,
+        &["Pending unschedulable", "Running node-1"],
+    )
+    .await
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_taint_repels_a_pod_unless_the_pod_tolerates_it() -> Result<()> {
+    for (tolerated, on_tainted) in [("other", "Pending unschedulable"), ("gpu", "Running new")] {
+        let spec = json!({"nodeSelector": {"case": "default"}, "tolerations": [{"key": tolerated, "operator": "Exists"}]});
+        let steps = [
+            (json!({"do": "create Pod", "spec": spec}), 5),
+            (
+                json!({"do": "create Node new", "spec": {"taints": [{"key": "gpu", "effect": "NoSchedule"}]}}),
+                5,
+            ),
+            (json!({"do": "patch Node new", "spec": {"taints": null}}), 5),
+        ];
+        let expected = ["Pending unschedulable", on_tainted, "Running new"];
+        check_steps(&steps, placement, &expected).await?;
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_scheduling_gate_holds_a_pod_until_it_is_removed() -> Result<()> {
+    let spec = json!({"nodeSelector": {"kubernetes.io/hostname": "node-2"}, "schedulingGates": [{"name": "example.com/wait"}]});
+    let steps = [
+        (json!({"do": "create Pod", "spec": spec}), 60),
+        (
+            json!({"do": "patch Pod", "spec": {"schedulingGates": null}}),
+            5,
+        ),
+    ];
+    check_steps(
+        &steps,
+        placement,
+        &["Pending unscheduled", "Running node-2"],
+    )
+    .await
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_pod_with_an_invalid_annotation_does_not_start() -> Result<()> {
     let step = pod(&[("behavior", "explode")]);
     check(
@@ -178,6 +300,25 @@ async fn a_job_retries_with_backoff_up_to_its_limit() -> Result<()> {
         15s: Job failed=2
         25s: Job failed=2
         35s: Job failed=3 Failed=True/BackoffLimitExceeded FailureTarget=True/BackoffLimitExceeded
+    "#]],
+    )
+    .await
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_job_backs_off_after_a_pod_that_was_never_ready() -> Result<()> {
+    let template = annotated(&[
+        ("behavior", "fail"),
+        ("exit-after", "30s"),
+        ("ready-after", "1m"),
+    ]);
+    check(
+        json!({"do": "create Job", "spec": {"template": template}}),
+        "Job",
+        &[35, 45],
+        expect![[r#"
+        35s: Job failed=1
+        45s: Job active=1 failed=1
     "#]],
     )
     .await

@@ -58,11 +58,34 @@ pub struct PodStatus {
 #[serde(default, rename_all = "camelCase")]
 struct ContainerStatus {
     restart_count: i64,
+    state: ContainerState,
+}
+
+#[derive(Clone, Default, Deserialize)]
+#[serde(default)]
+struct ContainerState {
+    terminated: Option<Terminated>,
+}
+
+#[derive(Clone, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct Terminated {
+    finished_at: Option<Timestamp>,
 }
 
 impl Pod {
     pub fn has_finished(&self) -> bool {
         matches!(self.status.phase.as_str(), "Succeeded" | "Failed")
+    }
+
+    /// Returns the time at which the last container of a finished Pod exited. Falls back to the last change of `Ready`, then to the creation.
+    pub fn finish_time(&self) -> Timestamp {
+        let containers = self.status.container_statuses.iter();
+        containers
+            .filter_map(|container| container.state.terminated.as_ref()?.finished_at)
+            .max()
+            .or_else(|| self.status.conditions.get("Ready")?.last_transition_time)
+            .unwrap_or(self.metadata.creation_timestamp)
     }
 
     /// Returns whether the Pod has neither finished nor is being deleted.

@@ -44,8 +44,16 @@ impl FromStr for Behavior {
 pub enum State {
     Creating,
     Running { is_ready: bool },
-    BackOff,
+    BackOff { code: i64, at: Timestamp },
     Exited { code: i64, at: Timestamp },
+}
+
+/// The last reported status of a Pod. A change of the annotations continues from it.
+pub struct Reported {
+    pub is_running: bool,
+    pub restarts: i64,
+    /// The time of the last exit, while the containers wait for a restart.
+    pub exited_at: Option<Timestamp>,
 }
 
 pub struct Script<'a> {
@@ -81,38 +89,47 @@ impl<'a> Script<'a> {
     }
 
     /// Returns the current state and the number of restarts, and schedules a reconcile for their next change.
-    pub fn state(&self, reconcile: &mut Reconcile, started: Timestamp) -> (State, i64) {
-        let mut restarts = i64::from(self.restarts);
+    pub fn state(
+        &self,
+        reconcile: &mut Reconcile,
+        started: Timestamp,
+        reported: &Reported,
+    ) -> (State, i64) {
+        let mut restarts = reported.restarts.max(self.restarts.into());
         let exit = after(started, self.exit_after.as_secs());
         let state = match self.behavior {
-            Behavior::Hang => State::Creating,
-            Behavior::Unready => State::Running { is_ready: false },
+            Behavior::Hang if !reported.is_running => State::Creating,
+            Behavior::Hang | Behavior::Unready => State::Running { is_ready: false },
             Behavior::Succeed | Behavior::Fail if reconcile.has_reached(exit) => {
                 let code = i64::from(self.behavior == Behavior::Fail);
                 if matches!((self.restart_policy, code), ("Never", _) | ("OnFailure", 0)) {
-                    State::Exited { code, at: exit }
+                    State::Exited {
+                        code,
+                        at: reconcile.now,
+                    }
                 } else {
-                    restarts += restarts_since(reconcile, exit.max(started));
-                    State::BackOff
+                    // The containers exit at once after each restart.
+                    let mut at = reported.exited_at.unwrap_or(reconcile.now);
+                    while reconcile.has_reached(after(at, self.backoff(restarts))) {
+                        at = after(at, self.backoff(restarts));
+                        restarts += 1;
+                    }
+                    return (State::BackOff { code, at }, restarts);
                 }
             }
             _ => State::Running {
                 is_ready: reconcile.has_reached(after(started, self.ready_after.as_secs())),
             },
         };
-        (state, restarts)
+        // Leaving the backoff takes one more restart.
+        (state, restarts + i64::from(reported.exited_at.is_some()))
     }
-}
 
-/// Counts the restarts of a container that has exited at once after each of them.
-fn restarts_since(reconcile: &mut Reconcile, mut exit: Timestamp) -> i64 {
-    let (mut restarts, mut backoff) = (0, FIRST_BACKOFF);
-    while reconcile.has_reached(after(exit, backoff)) {
-        exit = after(exit, backoff);
-        backoff = (backoff * 2).min(MAX_BACKOFF);
-        restarts += 1;
+    /// Returns the seconds until the next restart. The restarts of the annotation do not lengthen the wait.
+    fn backoff(&self, restarts: i64) -> i64 {
+        let doublings = (restarts - i64::from(self.restarts)).clamp(0, 5);
+        (FIRST_BACKOFF << doublings).min(MAX_BACKOFF)
     }
-    restarts
 }
 
 fn annotation<T: FromStr<Err: std::fmt::Display>>(
