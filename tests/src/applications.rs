@@ -1,4 +1,4 @@
-//! Real applications come up, roll out, roll back and survive a drain, in virtual time.
+//! Real applications come up, roll out, roll back and survive a drain, in virtual or in real time.
 
 #![allow(
     clippy::unwrap_used,
@@ -6,10 +6,13 @@
     reason = "a test that a benchmark shares"
 )]
 
+use std::collections::BTreeSet;
+use std::fmt::Debug;
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
 use configurator_host::objects::text;
+use configurator_host::workloads::install;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt as _;
 use kube::api::{
@@ -17,7 +20,7 @@ use kube::api::{
 };
 use serde_json::{Value, json};
 
-use crate::world::{World, read};
+use crate::world::{World, read, until};
 use crate::{guests, workloads};
 
 /// Virtual time in which any rollout of these applications ends.
@@ -47,20 +50,76 @@ pub const KUBE_PROMETHEUS: Application = Application {
     workloads: 6,
 };
 
-/// Applies the application, and returns the real time of everything after that. `None` if this machine lacks the data. The clock must be paused.
+/// The clock of the simulated cluster.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Time {
+    /// Virtual time. The clock of the runtime must be paused.
+    Virtual,
+    /// The time of the machine.
+    Real,
+}
+
+impl Time {
+    async fn start(self) -> Result<World> {
+        if self == Self::Virtual {
+            return workloads::simulated().await;
+        }
+        let world = World::start().await?;
+        install(&world.client).await?;
+        Ok(world)
+    }
+
+    /// Waits until `observe` returns the wanted value. In virtual time, it must do so after exactly [`SETTLE`].
+    async fn reach<T, F>(self, wanted: T, observe: impl Fn() -> F) -> Result<()>
+    where
+        T: PartialEq + Debug,
+        F: Future<Output = Result<T>>,
+    {
+        if self == Self::Real {
+            let what = format!("{wanted:?}");
+            return until(&what, || async { Ok(observe().await? == wanted) }).await;
+        }
+        tokio::time::sleep(SETTLE).await;
+        let found = observe().await?;
+        ensure!(found == wanted, "expected {wanted:?}, found {found:?}");
+        Ok(())
+    }
+}
+
+/// The real time that [`exercise`] took.
+pub struct Elapsed {
+    /// The time to start the cluster and apply the manifests.
+    pub setup: Duration,
+    /// The time of the setup, the rollouts and the drain.
+    pub total: Duration,
+}
+
+/// The numbers of workloads in each state.
+#[derive(Debug, Default, PartialEq)]
+struct Rollouts {
+    /// Their controller has seen the current generation.
+    observed: usize,
+    /// All their Pods are up to date and available.
+    complete: usize,
+    /// At least one of their Pods is in `CrashLoopBackOff`.
+    crashing: usize,
+}
+
+/// Starts a cluster, applies the application, rolls it out three times, and drains a Node. Returns `None` if this machine lacks the data.
 ///
 /// # Errors
-/// When the API refuses a request, or a drain does not end.
-pub async fn exercise(application: &Application) -> Result<Option<Duration>> {
+/// When the API refuses a request, or a rollout or the drain does not end as expected.
+pub async fn exercise(application: &Application, time: Time) -> Result<Option<Elapsed>> {
     let expected = application.workloads;
     let Some(objects) = manifests(application.paths)? else {
         return Ok(None);
     };
-    let world = workloads::simulated().await?;
+    let start = Instant::now();
+    let world = time.start().await?;
     for object in &objects {
         world.apply(object).await?;
     }
-    let start = Instant::now();
+    let setup = start.elapsed();
     let is_workload = |object: &&Value| {
         matches!(
             text(object, "/kind"),
@@ -68,10 +127,14 @@ pub async fn exercise(application: &Application) -> Result<Option<Duration>> {
         )
     };
     let all: Vec<&Value> = objects.iter().filter(is_workload).collect();
-    assert_eq!(
-        (all.len(), rolled_out(&world, &all).await?),
-        (expected, expected)
-    );
+    assert_eq!(all.len(), expected);
+    let observe = || rollouts(&world, &all);
+    let wanted = |complete: usize| Rollouts {
+        observed: expected,
+        complete,
+        crashing: expected - complete,
+    };
+    time.reach(wanted(expected), observe).await?;
     for (behavior, complete) in [("run", expected), ("fail", 0), ("run", expected)] {
         let patch = json!({"spec": {"template": {"metadata": {"annotations": {"workloads.configurator.dev/behavior": behavior}}}}});
         for object in &all {
@@ -83,11 +146,12 @@ pub async fn exercise(application: &Application) -> Result<Option<Duration>> {
             )
             .await?;
         }
-        assert_eq!(rolled_out(&world, &all).await?, complete, "{behavior}");
+        time.reach(wanted(complete), observe).await?;
     }
-    drain(&world).await?;
-    assert_eq!(rolled_out(&world, &all).await?, expected);
-    Ok(Some(start.elapsed()))
+    drain(&world, time).await?;
+    time.reach(wanted(expected), observe).await?;
+    let total = start.elapsed();
+    Ok(Some(Elapsed { setup, total }))
 }
 
 fn api_of(world: &World, workload: &Value) -> Api<DynamicObject> {
@@ -135,18 +199,14 @@ fn manifests(paths: &[&str]) -> Result<Option<Vec<Value>>> {
     Ok(Some(objects))
 }
 
-/// Counts the workloads whose Pods are all up to date and available.
-async fn rolled_out(world: &World, workloads: &[&Value]) -> Result<usize> {
-    tokio::time::sleep(SETTLE).await;
-    let mut complete = 0;
+async fn rollouts(world: &World, workloads: &[&Value]) -> Result<Rollouts> {
+    let mut counts = Rollouts::default();
     for object in workloads {
         let api = api_of(world, object);
         let live = api.get(text(object, "/metadata/name")).await?;
         let status = &live.data["status"];
-        ensure!(
-            status["observedGeneration"].as_i64() == live.metadata.generation,
-            "{status}"
-        );
+        counts.observed +=
+            usize::from(status["observedGeneration"].as_i64() == live.metadata.generation);
         let (wanted, fields) = match text(object, "/kind") {
             "DaemonSet" => (
                 &json!(3),
@@ -161,37 +221,56 @@ async fn rolled_out(world: &World, workloads: &[&Value]) -> Result<usize> {
                 ["replicas", "updatedReplicas", "availableReplicas"],
             ),
         };
-        complete += usize::from(fields.iter().all(|field| status[field] == *wanted));
+        counts.complete += usize::from(fields.iter().all(|field| status[field] == *wanted));
     }
-    Ok(complete)
+    let mut crashing = pods(world, "").await?;
+    crashing.retain(|pod| {
+        text(
+            &pod.data,
+            "/status/containerStatuses/0/state/waiting/reason",
+        ) == "CrashLoopBackOff"
+    });
+    let owners = crashing.iter().map(|pod| &pod.owner_references()[0].uid);
+    counts.crashing = BTreeSet::from_iter(owners).len();
+    Ok(counts)
+}
+
+async fn pods(world: &World, fields: &str) -> Result<Vec<DynamicObject>> {
+    let api = Api::<DynamicObject>::all_with(world.client.clone(), &ApiResource::erase::<Pod>(&()));
+    Ok(api.list(&ListParams::default().fields(fields)).await?.items)
+}
+
+/// Returns the Pods that no DaemonSet owns.
+async fn movable(world: &World, fields: &str) -> Result<Vec<DynamicObject>> {
+    let mut found = pods(world, fields).await?;
+    found.retain(|pod| pod.owner_references()[0].kind != "DaemonSet");
+    Ok(found)
 }
 
 /// Drains the Node of the first Pod that no DaemonSet owns.
-async fn drain(world: &World) -> Result<()> {
-    let movable = async |fields: &str| {
-        let mut pods = Api::<Pod>::all(world.client.clone())
-            .list(&ListParams::default().fields(fields))
-            .await?
-            .items;
-        pods.retain(|pod| pod.owner_references()[0].kind != "DaemonSet");
-        anyhow::Ok(pods)
-    };
-    let node = movable("")
-        .await?
-        .remove(0)
-        .spec
-        .unwrap()
-        .node_name
-        .unwrap();
+async fn drain(world: &World, time: Time) -> Result<()> {
+    let before = movable(world, "").await?;
+    let node = text(&before[0].data, "/spec/nodeName");
     world.apply(&json!({"apiVersion": "v1", "kind": "Node", "metadata": {"name": node}, "spec": {"unschedulable": true}})).await?;
     let on_node = format!("spec.nodeName={node}");
-    for pod in movable(&on_node).await? {
-        let pods: Api<Pod> = Api::namespaced(world.client.clone(), &pod.namespace().unwrap());
-        pods.evict(&pod.name_any(), &EvictParams::default()).await?;
-        tokio::time::sleep(SETTLE).await;
+    for pod in movable(world, &on_node).await? {
+        let api: Api<Pod> = Api::namespaced(world.client.clone(), &pod.namespace().unwrap());
+        until("the eviction is allowed", || async {
+            match api.evict(&pod.name_any(), &EvictParams::default()).await {
+                Ok(_) => Ok(true),
+                // In real time, the disruption budget may not yet count the replacement of the previous Pod.
+                Err(kube::Error::Api(status)) if status.code == 429 && time == Time::Real => {
+                    Ok(false)
+                }
+                Err(error) => Err(error.into()),
+            }
+        })
+        .await?;
+        let running = || async { anyhow::Ok(movable(world, "status.phase=Running").await?.len()) };
+        time.reach(before.len(), running).await?;
     }
     ensure!(
-        movable(&on_node).await?.is_empty(),
+        movable(world, &on_node).await?.is_empty(),
         "Pods came back to {node}"
     );
     Ok(())

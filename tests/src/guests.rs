@@ -1,6 +1,7 @@
 //! Where the modules are that `cargo xtask guests` builds.
 
 use std::env;
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
@@ -57,13 +58,18 @@ pub fn workspace() -> PathBuf {
         .unwrap_or_default()
 }
 
-/// Real input that lies beside the checkout, where it does. Says on standard output when it does not.
+/// Returns the path of third-party manifests beside the checkout. If they are missing, reports the skipped test on standard error.
 #[must_use]
 pub fn shared_data(name: &str) -> Option<PathBuf> {
     let file = workspace().join("../shared/data").join(name);
     if file.exists() {
         return Some(file);
     }
-    println!("no data: {name} does not lie beside the checkout, so this test checked nothing");
+    // Unlike `eprintln!`, a direct write is shown for a test that passes.
+    let _ = writeln!(
+        std::io::stderr(),
+        "SKIPPED: a test needs {}, which is missing",
+        file.display()
+    );
     None
 }

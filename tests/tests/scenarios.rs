@@ -313,3 +313,57 @@ fn with_workloads_the_seed_decides_which_of_two_runs_writes_last() -> Result<()>
     assert_eq!(winners.len(), 2, "{winners:?}");
     Ok(())
 }
+
+#[test]
+fn an_http_request_without_a_scripted_answer_fails_the_scenario() -> Result<()> {
+    let told = mistakes(|text| {
+        text.replace(
+            r#"put: {key: "made-{name}", value: "1"}"#,
+            r#"http: {method: GET, url: "https://api.example/sites"}"#,
+        )
+        .replace(
+            r#"configstore: [{prefixes: [""], verbs: [update]}]"#,
+            "http: [{hosts: [api.example], methods: [GET]}]",
+        )
+    })?;
+    let failure = told
+        .lines()
+        .find(|line| line.starts_with("default/web was given up: "));
+    let reason = "the scenario has no answer for GET https://api.example/sites";
+    assert!(failure.is_some_and(|line| line.contains(reason)), "{told}");
+    Ok(())
+}
+
+#[test]
+fn a_stage_that_keeps_matching_fails_the_scenario_at_its_limit() -> Result<()> {
+    const LOOP: &str = r#"
+  - {apiVersion: v1, kind: Pod, metadata: {name: web, namespace: default}, spec: {schedulerName: none, containers: [{name: main, image: web}]}}
+  - apiVersion: kwok.x-k8s.io/v1alpha1
+    kind: Stage
+    metadata: {name: loop}
+    spec:
+      resourceRef: {apiGroup: v1, kind: Pod}
+      selector: SELECTOR
+      next: {statusTemplate: 'message: x{{ or .status.message "" }}'}
+workloads: true
+limit: 40s
+"#;
+    let folder = tempfile::tempdir()?;
+    let file = folder.path().join("loop.yaml");
+    let simulator = simulator()?;
+    let play = |selector: &str| -> Result<()> {
+        std::fs::write(
+            &file,
+            SMALL.to_owned() + &LOOP.replace("SELECTOR", selector),
+        )?;
+        simulator.play(&read(&file)?)?;
+        Ok(())
+    };
+    play("{matchLabels: {never: set}}")?;
+    let error = play("{}").unwrap_err().to_string();
+    assert!(
+        error.ends_with("it did not settle within 40s of virtual time"),
+        "{error}"
+    );
+    Ok(())
+}

@@ -332,7 +332,12 @@ fn shared(name: &str) -> Option<PathBuf> {
     let found = workspace.parent()?.join("shared/data").join(name);
     let exists = found.exists();
     if !exists {
-        println!("not checked: {} is not there", found.display());
+        // Unlike `eprintln!`, a direct write is shown for a test that passes.
+        let _ = writeln!(
+            std::io::stderr(),
+            "SKIPPED: a test needs {}, which is missing",
+            found.display()
+        );
     }
     exists.then_some(found)
 }

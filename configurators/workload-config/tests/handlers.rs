@@ -7,6 +7,8 @@
     reason = "tests"
 )]
 
+use std::io::Write as _;
+
 use configurator_sdk::{
     ErrorKind, HandlerError, Input, InputBuilder, ObjectRef, Output, RequestResult, RequestSink,
 };
@@ -213,7 +215,11 @@ fn a_real_application_is_summarised() {
     // Below the package, where cargo runs tests.
     let path = "../../../shared/data/online-boutique.yaml";
     let Ok(text) = std::fs::read_to_string(path) else {
-        println!("skipped: there is no {path}");
+        // Unlike `eprintln!`, a direct write is shown for a test that passes.
+        let _ = writeln!(
+            std::io::stderr(),
+            "SKIPPED: a test needs {path}, which is missing"
+        );
         return;
     };
     let documents: Vec<Value> = serde_saphyr::from_multiple(&text).unwrap();

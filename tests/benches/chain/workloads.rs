@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
 use configurator_host::workloads::install;
-use configurator_tests::applications::{KUBE_PROMETHEUS, ONLINE_BOUTIQUE, exercise};
+use configurator_tests::applications::{KUBE_PROMETHEUS, ONLINE_BOUTIQUE, Time, exercise};
 use configurator_tests::workloads;
 use configurator_tests::world::World;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
@@ -51,26 +51,27 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
     world.kill().await
 }
 
-/// Measures the start, three rollouts and a drain of real applications.
+/// Measures real applications, from the start of the cluster through the applies and three rollouts to the end of a drain.
 pub fn in_virtual_time(figures: &mut Vec<(String, f64)>) -> Result<()> {
     for application in [ONLINE_BOUTIQUE, KUBE_PROMETHEUS] {
-        let mut times = Vec::new();
+        let (mut setups, mut totals) = (Vec::new(), Vec::new());
         for _ in 0..ROUNDS {
             let runtime = tokio::runtime::Builder::new_current_thread()
                 .enable_all()
                 .start_paused(true)
                 .build()?;
-            times.extend(
-                runtime
-                    .block_on(exercise(&application))?
-                    .map(|time| time.as_secs_f64()),
-            );
+            if let Some(elapsed) = runtime.block_on(exercise(&application, Time::Virtual))? {
+                setups.push(elapsed.setup.as_secs_f64());
+                totals.push(elapsed.total.as_secs_f64());
+            }
         }
-        if !times.is_empty() {
-            figures.push((
-                format!("{} in virtual time, s", application.name),
-                median(times),
-            ));
+        if !totals.is_empty() {
+            let (name, setup, total) = (application.name, median(setups), median(totals));
+            row(
+                &format!("{name} in virtual time"),
+                &format!("{total:.2} s, including {setup:.2} s to start and apply"),
+            );
+            figures.push((format!("{name} in virtual time, s"), total));
         }
     }
     Ok(())

@@ -468,12 +468,16 @@ fn the_example_for_a_shell_works() -> Result<()> {
         .arg("example.sh")
         .env("PATH", format!("{folder}:{path}"))
         .env("HOME", place.folder())
+        .env(
+            "XDG_CACHE_HOME",
+            guests::cache()?.parent().context("a folder")?,
+        )
         .current_dir(place.folder())
         .output()?;
     let printed = String::from_utf8_lossy(&output.stdout);
     ensure!(output.status.success(), "{output:?}");
     assert!(printed.contains("deployment.apps/web created"), "{printed}");
-    assert!(printed.contains("0/1"), "{printed}");
+    assert!(printed.contains("1/1"), "{printed}");
     Ok(())
 }
 

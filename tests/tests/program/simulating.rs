@@ -164,6 +164,21 @@ fn one_that_cannot_be_read_or_played_holds_up_no_others() -> Result<()> {
 }
 
 #[test]
+fn a_scenario_with_workloads_prints_its_seed() -> Result<()> {
+    let place = Place::new()?;
+    let file = guests::workspace().join("tests/scenarios/a-set-waits-for-simulated-workloads.yaml");
+    place.write(
+        "seeded.yaml",
+        &(std::fs::read_to_string(file)? + "seed: 42\n"),
+    )?;
+    let printed = place
+        .program("simulate", "seeded.yaml --modules modules --update")
+        .succeeds()?;
+    assert!(printed.contains(" (seed 42)\n"), "{printed}");
+    Ok(())
+}
+
+#[test]
 fn a_junit_report_says_the_same() -> Result<()> {
     let place = place()?;
     let golden = place.read(GOLDEN)?;

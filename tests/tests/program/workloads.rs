@@ -135,9 +135,17 @@ fn kills_during_rollouts_do_not_change_the_end_state() -> Result<()> {
             cluster.kubectl(&format!("set image -f workloads.yaml main=v{round}"))?;
             // A whole rollout has about 40 changes of new Pods. The kill follows one of the first ten.
             pods.until_stdout("new Pods", |lines| {
-                lines.matches(&format!(" v{round} ")).count() > round % 10
+                lines.matches(&format!(" v{round} ")).count() > (round + round / 10) % 10
             })?;
             cluster = Cluster::at(cluster.kill()?, "--workloads")?;
+            // Every tenth interrupted rollout must finish by itself. Each of them was killed after a different change.
+            if round.is_multiple_of(10) || round == kills {
+                let counts = rolled_out(&cluster)?;
+                for (owner, count) in [("DaemonSet", 3), ("ReplicaSet", 8), ("StatefulSet", 3)] {
+                    let expected = format!(r#""{owner} v{round} Running": {count}"#);
+                    assert!(counts.contains(&expected), "{counts}");
+                }
+            }
         }
         cluster.kubectl("set image -f workloads.yaml main=last")?;
         cluster.kubectl("wait job/batch --for=condition=Complete --timeout=60s")?;

@@ -1,14 +1,24 @@
-//! Real applications come up, roll out, roll back and survive a drain, in virtual time.
+//! Real applications come up, roll out, roll back and survive a drain, in virtual and in real time.
 
 use anyhow::Result;
-use configurator_tests::applications::{KUBE_PROMETHEUS, ONLINE_BOUTIQUE, exercise};
+use configurator_tests::applications::{KUBE_PROMETHEUS, ONLINE_BOUTIQUE, Time, exercise};
 
 #[tokio::test(start_paused = true)]
 async fn online_boutique() -> Result<()> {
-    exercise(&ONLINE_BOUTIQUE).await.map(drop)
+    exercise(&ONLINE_BOUTIQUE, Time::Virtual).await.map(drop)
 }
 
 #[tokio::test(start_paused = true)]
 async fn kube_prometheus() -> Result<()> {
-    exercise(&KUBE_PROMETHEUS).await.map(drop)
+    exercise(&KUBE_PROMETHEUS, Time::Virtual).await.map(drop)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn online_boutique_in_real_time() -> Result<()> {
+    exercise(&ONLINE_BOUTIQUE, Time::Real).await.map(drop)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn kube_prometheus_in_real_time() -> Result<()> {
+    exercise(&KUBE_PROMETHEUS, Time::Real).await.map(drop)
 }
