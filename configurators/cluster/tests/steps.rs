@@ -43,13 +43,18 @@ fn answer(read: &Request, objects: &[Value]) -> RequestResult {
     }
 }
 
-/// Returns the argument `groups` after the last step, or the error of the first step that fails.
 fn groups(cluster: &Value, more: &[&str]) -> Result<Value, String> {
+    run(cluster, more).map(|(groups, _)| groups)
+}
+
+/// Returns the argument `groups` after the last step and the names of all entries, or the error of the first step that fails.
+fn run(cluster: &Value, more: &[&str]) -> Result<(Value, Vec<String>), String> {
     let mut objects: Vec<Value> =
         serde_saphyr::from_multiple(include_str!("../example/definitions.yaml")).unwrap();
     objects.extend(more.iter().map(|text| yaml(text)));
     let declared = yaml(include_str!("../configurator.yaml"));
     let mut args: BTreeMap<String, String> = BTreeMap::new();
+    let mut entries = Vec::new();
     for step in declared["spec"]["chain"]["phases"][0]["pipeline"]
         .as_array()
         .unwrap()
@@ -77,8 +82,10 @@ fn groups(cluster: &Value, more: &[&str]) -> Result<Value, String> {
             ));
         }
         args.extend(output.pass_through_args);
+        let planned = output.desired.into_iter().flat_map(|set| set.entries);
+        entries.extend(planned.map(|entry| entry.name));
     }
-    Ok(serde_json::from_str(&args["groups"]).unwrap())
+    Ok((serde_json::from_str(&args["groups"]).unwrap(), entries))
 }
 
 /// Checks the spec of the first group, or the error.
@@ -203,6 +210,22 @@ fn a_pattern_must_select_one_definition() {
 }
 
 #[test]
+fn a_pattern_must_select_one_sharding_definition() {
+    check(
+        "shardings: [{name: a, shardingDef: other}]",
+        &[],
+        expect![[r#"normalization: ReferenceMissing: no ShardingDefinition matches "other""#]],
+    );
+    check(
+        "shardings: [{name: a, shardingDef: 'store.*'}]",
+        &["{kind: ShardingDefinition, metadata: {name: store-x}, spec: {componentDef: proxy}}"],
+        expect![[
+            r#"normalization: Invalid: "store.*" matches both store and store-x; name one of them"#
+        ]],
+    );
+}
+
+#[test]
 fn names_and_counts_are_checked() {
     check(
         "",
@@ -229,6 +252,11 @@ fn names_and_counts_are_checked() {
         "shardings: [{name: a, shardingDef: store, shards: 9}]",
         &[],
         expect!["normalization: Invalid: a: shards is 9; its definition allows 2 to 8"],
+    );
+    check(
+        "shardings: [{name: a, shardingDef: store, shards: 1}]",
+        &[],
+        expect!["normalization: Invalid: a: shards is 1; its definition allows 2 to 8"],
     );
     check(
         "clusterDef: store, componentSpecs: [{name: data, replicas: 6}]",
@@ -261,6 +289,21 @@ fn backup_settings_must_fit_one_default_template() {
         expect![[
             r#"backup-policy: Invalid: the template has no schedule for "log"; set spec.backup.cronExpression"#
         ]],
+    );
+}
+
+#[test]
+fn each_template_gives_a_policy_and_only_the_default_gives_a_schedule() {
+    let second = "{kind: BackupPolicyTemplate, metadata: {name: second}, spec: {componentDefs: [store-7], default: true, schedules: [{method: full}]}}";
+    let (_, mut entries) = run(&cluster("clusterDef: store"), &[second]).unwrap();
+    entries.retain(|name| name.starts_with("Backup"));
+    assert_eq!(
+        entries,
+        [
+            "BackupPolicy shop-data-store",
+            "BackupPolicy shop-data-second",
+            "BackupSchedule shop-data-second"
+        ]
     );
 }
 

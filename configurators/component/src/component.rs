@@ -48,9 +48,10 @@ pub struct Spec {
 }
 
 #[derive(Default, Deserialize)]
-#[serde(default)]
+#[serde(default, rename_all = "camelCase")]
 pub struct Status {
     pub phase: Option<Phase>,
+    pub has_run: bool,
 }
 
 impl Component {

@@ -128,7 +128,10 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
         }
     }
     let phase = phase::next(status.phase, spec.stop, rollout);
-    let output = output.status(json!({"phase": phase, "observedGeneration": metadata.generation}));
+    let has_run = status.has_run || phase == Phase::Running;
+    let output = output.status(
+        json!({"phase": phase, "hasRun": has_run, "observedGeneration": metadata.generation}),
+    );
     Ok(match rollout {
         Rollout::Complete => output,
         Rollout::Progressing | Rollout::Failing => output.again_after(POLL),

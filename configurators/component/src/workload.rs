@@ -100,6 +100,8 @@ fn environment(component: &Component) -> DesiredEntry {
             .metadata
             .annotations
             .get(RESTORE_TARGET)
+            // An undo can bring the annotation back. A second restore would overwrite live data.
+            .filter(|_| !component.status.has_run)
             .map(|target| ("RESTORE_TARGET", target.clone())),
     );
     component.entry(&CONFIG_MAP, &component.child("env"), "data", &json!(data))

@@ -4,7 +4,7 @@ use anyhow::Result;
 use configurator_tests::guests;
 use configurator_tests::world::{SCENE, manifest, read};
 use kube::ResourceExt as _;
-use kube::api::{DeleteParams, ListParams};
+use kube::api::{DeleteParams, DynamicObject, ListParams, PostParams};
 use serde_json::{Value, json};
 
 use crate::scene::{Scene, on_both};
@@ -12,6 +12,7 @@ use crate::scene::{Scene, on_both};
 const VERSION: &str = "clusters.configurator.dev/v1alpha1";
 const CLUSTER: (&str, &str) = (VERSION, "Cluster");
 const COMPONENT: (&str, &str) = (VERSION, "Component");
+const SERVICE: (&str, &str) = ("v1", "Service");
 const SHARDS: [&str; 3] = ["shop-data-0", "shop-data-1", "shop-data-2"];
 
 /// Installs the configurator with the definitions of its example.
@@ -116,6 +117,56 @@ async fn backup(scene: &Scene, name: &str, cluster_uid: &str, policy: &str) -> R
     scene.set_status(VERSION, "Backup", name, status).await
 }
 
+/// Checks the labels of the example's Cluster and BackupPolicy, and the resolved definition and version.
+async fn check_labels_and_versions(scene: &Scene) -> Result<()> {
+    let label = |name: &str| format!("/metadata/labels/clusters.configurator.dev~1{name}");
+    let cluster = scene
+        .until_field(
+            CLUSTER,
+            "shop",
+            &label("cluster-definition"),
+            json!("store"),
+        )
+        .await?;
+    let uid = cluster["metadata"]["uid"].clone();
+    scene
+        .until_field(
+            (VERSION, "BackupPolicy"),
+            "shop-data-store",
+            &label("cluster-uid"),
+            uid,
+        )
+        .await?;
+    until_status(scene, "components/data/componentDef", json!("store-7")).await?;
+    until_status(scene, "components/data/serviceVersion", json!("7.10.0"))
+        .await
+        .map(drop)
+}
+
+/// Changes the port of the example's Service, and then its name.
+async fn check_services(scene: &Scene) -> Result<()> {
+    let selector =
+        json!({"app.kubernetes.io/instance": "shop", "app.kubernetes.io/component": "data"});
+    let before = scene
+        .until_field(SERVICE, "shop-client", "/spec/selector", selector)
+        .await?;
+    assert_eq!(before["spec"]["ports"][0]["port"], 6379);
+    let services = |name: &str| json!({"services": [{"name": name, "componentSelector": "data", "spec": {"ports": [{"port": 6380}]}}]});
+    edit(scene, services("client")).await?;
+    let after = scene
+        .until_field(SERVICE, "shop-client", "/spec/ports/0/port", json!(6380))
+        .await?;
+    assert_eq!(after["metadata"]["uid"], before["metadata"]["uid"]);
+    edit(scene, services("front")).await?;
+    until_names(scene, "Service", &["shop-front"]).await
+}
+
+#[track_caller]
+fn assert_refused(result: Result<()>, message: &str) {
+    let error = format!("{:#}", result.expect_err(message));
+    assert!(error.contains(message), "{error}");
+}
+
 fn annotation<'a>(object: &'a Value, name: &str) -> &'a Value {
     &object["metadata"]["annotations"][format!("clusters.configurator.dev/{name}")]
 }
@@ -137,6 +188,8 @@ on_both!(
         let merged = json!([{"method": "full", "enabled": true, "cronExpression": "0 3 * * *", "retentionPeriod": "7d"}]);
         scene.until_field((VERSION, "BackupSchedule"), "shop-data-store", "/spec/schedules", merged).await?;
         assert_eq!(names(&scene, "BackupPolicy").await?, ["shop-data-store"]);
+        check_labels_and_versions(&scene).await?;
+        check_services(&scene).await?;
         scale(&scene, 4, 2).await?;
         report(&scene, "shop-data-3", 1, "Running").await?;
         scale(&scene, 2, 2).await?;
@@ -284,3 +337,84 @@ on_both!(
         scene.world.stop().await
     }
 );
+
+async fn leftover(scene: Scene) -> Result<()> {
+    install(&scene).await?;
+    let labels = json!({"clusters.configurator.dev/cluster-uid": "earlier", "app.kubernetes.io/instance": "shop"});
+    scene.world.apply(&json!({
+        "apiVersion": VERSION, "kind": "Component", "metadata": {"name": "shop-data-3", "namespace": scene.name, "labels": labels},
+        "spec": {"componentDef": "store-7", "serviceVersion": "7.2.0", "replicas": 1},
+    })).await?;
+    // Without a count, a sharding keeps the shards that it has.
+    create(&scene, |cluster| cluster["spec"]["shardings"] = json!([])).await?;
+    for name in &SHARDS[..2] {
+        report(&scene, name, 1, "Running").await?;
+    }
+    until_status(&scene, "phase", json!("Running")).await?;
+    assert_eq!(
+        names(&scene, "Component").await?,
+        ["shop-data-0", "shop-data-1", "shop-data-3"]
+    );
+    scene.world.stop().await
+}
+on_both!(a_component_of_an_earlier_cluster_adds_no_shards, leftover);
+
+async fn validation(scene: Scene) -> Result<()> {
+    create(&scene, |_| ()).await?;
+    for (field, value) in [("clusterDef", "other"), ("topology", "replicated")] {
+        assert_refused(
+            edit(&scene, json!({field: value})).await,
+            &format!("{field} is immutable"),
+        );
+    }
+    let post = async |kind: &str, name: &str, spec: Value| {
+        let object: DynamicObject = serde_json::from_value(
+            json!({"apiVersion": VERSION, "kind": kind, "metadata": {"name": name}, "spec": spec}),
+        )?;
+        scene
+            .api(VERSION, kind)
+            .await?
+            .create(&PostParams::default(), &object)
+            .await?;
+        anyhow::Ok(())
+    };
+    let limit = json!({"min": 3, "max": 2});
+    let defaults = json!([{"name": "a", "default": true}, {"name": "b", "default": true}]);
+    for (kind, spec, message) in [
+        (
+            "Cluster",
+            json!({"terminationPolicy": "Delete", "topology": "sharded"}),
+            "topology needs clusterDef",
+        ),
+        (
+            "Cluster",
+            json!({"terminationPolicy": "Delete", "componentSpecs": [{"name": "a"}, {"name": "a"}]}),
+            "spec.componentSpecs[1]: Duplicate value",
+        ),
+        (
+            "ClusterDefinition",
+            json!({"topologies": defaults}),
+            "at most one topology may be the default",
+        ),
+        (
+            "ComponentDefinition",
+            json!({"serviceVersion": "1.0.0", "replicasLimit": limit}),
+            "min must not exceed max",
+        ),
+        (
+            "ShardingDefinition",
+            json!({"componentDef": "proxy", "shardsLimit": limit}),
+            "min must not exceed max",
+        ),
+    ] {
+        assert_refused(post(kind, "invalid", spec).await, message);
+    }
+    let spec = json!({"terminationPolicy": "Delete"});
+    assert_refused(
+        post("Cluster", &"a".repeat(31), spec.clone()).await,
+        "at most 30 characters",
+    );
+    post("Cluster", &"a".repeat(30), spec).await?;
+    scene.world.stop().await
+}
+on_both!(the_api_refuses_invalid_clusters_and_definitions, validation);

@@ -7,8 +7,8 @@ use crate::api::cluster::Cluster;
 use crate::api::component::Component;
 use crate::api::definition::{ClusterDefinition, Definitions, Topology};
 use crate::api::{
-    CLUSTER_DEFINITION, COMPONENT, COMPONENT_DEFINITION, COMPONENT_VERSION, INSTANCE, Object,
-    SHARDING_DEFINITION,
+    CLUSTER_DEFINITION, CLUSTER_UID, COMPONENT, COMPONENT_DEFINITION, COMPONENT_VERSION, INSTANCE,
+    Object, SHARDING_DEFINITION,
 };
 use crate::context::{DEFINITIONS, EXISTING, Existing, answer, is_first_call};
 use crate::refusal::{invalid, missing, reported};
@@ -53,7 +53,11 @@ fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {
 }
 
 fn reads(cluster: &Cluster) -> Output {
-    let own = format!("{INSTANCE}={}", cluster.metadata.name);
+    // A name is not enough: an earlier Cluster of the same name may have left Components.
+    let own = format!(
+        "{INSTANCE}={},{CLUSTER_UID}={}",
+        cluster.metadata.name, cluster.metadata.uid
+    );
     let components = COMPONENT.list(&cluster.metadata.namespace).labels(own);
     let mut output = Output::new().read(Request::new(COMPONENT.plural, components));
     for kind in [

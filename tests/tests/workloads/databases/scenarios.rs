@@ -185,6 +185,32 @@ async fn a_backup_is_restored(scene: &Scene) -> Result<()> {
             .await?,
         "1"
     );
+    let target = "/metadata/annotations/clusters.configurator.dev~1restore-target";
+    scene
+        .until_field("Component", "db-proxy", target, "")
+        .await?;
+    // An undo brings the annotation back. It must start no second restore, even after the Component has left the phase Running.
+    scene
+        .patch(
+            "Component",
+            "db-proxy",
+            "metadata: {annotations: {clusters.configurator.dev/restore-target: night/old-0}}",
+        )
+        .await?;
+    scene
+        .patch(
+            "Cluster",
+            "db",
+            "spec: {componentSpecs: [{name: proxy, componentDef: proxy, stop: true}]}",
+        )
+        .await?;
+    scene.until_phase("Stopped").await?;
+    assert_eq!(
+        scene
+            .field("ConfigMap", "db-proxy-env", "/data/RESTORE_TARGET")
+            .await?,
+        ""
+    );
     Ok(())
 }
 
