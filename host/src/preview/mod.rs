@@ -149,9 +149,9 @@ async fn preview_owner(
         Subject::Released(_) => None,
         _ => return Ok(runner.run(&owner).await),
     };
-    let preview = undo::preview(&runner, &owner, annotation).await?;
+    let preview = undo::preview(&runner, &owner, annotation.as_ref()).await?;
     if executes && preview.errors.is_empty() {
-        undo::annotate(client, &previewed.resource, &owner, annotation).await?;
+        undo::annotate(client, &previewed.resource, &owner, annotation.as_ref()).await?;
     }
     Ok(preview)
 }

@@ -22,6 +22,8 @@ const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
 #[derive(Clone)]
 pub(super) struct Owner {
     pub(super) object: Value,
+    /// The stored object, if a manifest has changed it.
+    pub(super) replaced: Option<Value>,
     pub(super) event: WatchEvent,
     pub(super) origin: Origin,
 }
@@ -170,7 +172,10 @@ impl Owners<'_> {
             (Err(error), _) => return Err(error.into()),
         };
         match self.selects(&object) {
-            true => Ok(self.owner(object, stored.map_or(Origin::New, |_| origin))),
+            true => Ok(Owner {
+                replaced: stored.as_ref().map(|stored| json!(stored)),
+                ..self.owner(object, stored.as_ref().map_or(Origin::New, |_| origin))
+            }),
             false => Err(self.unwatched(&key)),
         }
     }
@@ -215,6 +220,7 @@ impl Owners<'_> {
         };
         Owner {
             object: json!(object),
+            replaced: None,
             event,
             origin,
         }

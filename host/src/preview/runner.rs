@@ -176,7 +176,9 @@ impl<'a> Runner<'a> {
                     .chain(&self.previewed.replaced_secrets),
             );
             if resource.group.is_empty() && resource.plural == "secrets" {
-                redactor.learn_secret(&owner.object);
+                for secret in owner.replaced.iter().chain([&owner.object]) {
+                    redactor.learn_secret(secret);
+                }
             }
         });
         if self.previewed.has_other_module {

@@ -12,12 +12,19 @@ use super::runner::Runner;
 use super::{ChangeAction, OwnerPreview, PreviewError};
 use crate::objects;
 
-/// Returns the annotation that restores a revision.
+/// An undo that the host has authorized.
+pub(super) struct SignedUndo {
+    undo: Undo,
+    /// The value of the annotation, with the token.
+    annotation: String,
+}
+
+/// Returns the request that restores a revision.
 pub(super) async fn request(
     runner: &Runner<'_>,
     owner: &Owner,
     to: Option<u64>,
-) -> Result<Undo, PreviewError> {
+) -> Result<SignedUndo, PreviewError> {
     let configurator = &runner.previewed.configurator;
     if configurator.undo().is_none() {
         return Err(PreviewError::Invalid(format!(
@@ -25,7 +32,7 @@ pub(super) async fn request(
             configurator.key
         )));
     }
-    let mut seen = patch(owner, Some(Undo { from: 1, to: None }));
+    let mut seen = json!({"metadata": {"annotations": {marks::UNDO: "1"}}});
     configurator.watch.fields.apply(&mut seen);
     if marks::annotation(&seen, marks::UNDO).is_none() {
         return Err(PreviewError::Invalid(format!(
@@ -33,17 +40,17 @@ pub(super) async fn request(
             configurator.key
         )));
     }
-    let history = runner
-        .sets
-        .history(configurator, owner.uid())
-        .await?
-        .history;
-    let restorable = history.restorable();
+    let stored = runner.sets.history(configurator, owner.uid()).await?;
+    let restorable = stored.history.restorable();
     match to.or(restorable.last().copied()) {
-        Some(to) if restorable.contains(&to) => Ok(Undo {
-            from: history.latest(),
-            to: Some(to),
-        }),
+        Some(to) if restorable.contains(&to) => {
+            let undo = Undo {
+                from: stored.history.latest(),
+                to: Some(to),
+            };
+            let annotation = stored.annotation(runner.key.get().await?, undo);
+            Ok(SignedUndo { undo, annotation })
+        }
         Some(to) => Err(PreviewError::Invalid(format!(
             "revision {to} of {} is unavailable; choose one of {restorable:?}",
             owner.key()
@@ -59,7 +66,7 @@ pub(super) async fn request(
 pub(super) async fn preview(
     runner: &Runner<'_>,
     owner: &Owner,
-    undo: Option<Undo>,
+    undo: Option<&SignedUndo>,
 ) -> Result<OwnerPreview, PreviewError> {
     let mut annotated = Owner {
         event: WatchEvent::Modified,
@@ -72,7 +79,7 @@ pub(super) async fn preview(
         .history(&runner.previewed.configurator, owner.uid())
         .await?
         .history;
-    let Some(undo @ Undo { from, to }) = undo else {
+    let Some(signed) = undo else {
         if history.held().is_some() {
             preview
                 .notes
@@ -80,13 +87,14 @@ pub(super) async fn preview(
         }
         return Ok(preview);
     };
+    let Undo { from, to } = signed.undo;
     let Some((held, _)) = history.held().filter(|(held, _)| Some(*held) == to) else {
         let is_cut_short = preview
             .changes
             .drain(..)
             .any(|change| change.action == ChangeAction::Send);
         preview.errors.push(match is_cut_short {
-            true => format!("cannot preview the undo, because the set depends on an unsent request; to undo without a preview, annotate the owner with {}={undo}", marks::UNDO),
+            true => format!("cannot preview the undo, because the set depends on an unsent request; to undo without a preview, annotate the owner with {}={}", marks::UNDO, signed.annotation),
             false => format!("cannot undo revision {from}, because the handlers do not return it now; retry when the owner has settled in a phase that returns the set"),
         });
         return Ok(preview);
@@ -108,7 +116,7 @@ pub(super) async fn annotate(
     client: &Client,
     resource: &ApiResource,
     owner: &Owner,
-    undo: Option<Undo>,
+    undo: Option<&SignedUndo>,
 ) -> Result<(), PreviewError> {
     let key = owner.key();
     let params = PatchParams {
@@ -121,6 +129,6 @@ pub(super) async fn annotate(
     Ok(())
 }
 
-fn patch(owner: &Owner, undo: Option<Undo>) -> Value {
-    json!({"metadata": {"uid": owner.uid(), "annotations": {marks::UNDO: undo.map(|undo| undo.to_string())}}})
+fn patch(owner: &Owner, undo: Option<&SignedUndo>) -> Value {
+    json!({"metadata": {"uid": owner.uid(), "annotations": {marks::UNDO: undo.map(|undo| &undo.annotation)}}})
 }

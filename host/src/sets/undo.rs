@@ -14,6 +14,7 @@ use super::reconcile::{SetRun, invalid};
 use super::registry::Sets;
 use super::status::Revisions;
 use crate::cipher::Cipher;
+use crate::seal::StateKey;
 
 /// A history, with its place in the secret store.
 pub(crate) struct StoredHistory {
@@ -24,6 +25,31 @@ pub(crate) struct StoredHistory {
 }
 
 impl StoredHistory {
+    /// Returns the value of the annotation that requests this undo: `FROM:TO:TOKEN`.
+    pub(crate) fn annotation(&self, key: &StateKey, undo: Undo) -> String {
+        let request = undo.to_string();
+        format!("{request}:{}", key.seal(&self.token_parts(&request)))
+    }
+
+    /// Returns the request in the owner's annotation, if its token is valid. Otherwise a tenant could revert the operator's module or parameters.
+    fn requested(&self, key: &StateKey, owner: &Value) -> Option<Undo> {
+        let (request, token) = marks::annotation(owner, marks::UNDO)?.rsplit_once(':')?;
+        // An empty history has nothing to restore. It only skips the numbers of an annotation that is left over.
+        let is_empty = self.history.latest() == 0;
+        Undo::parse(request).filter(|_| is_empty || key.is_seal(&self.token_parts(request), token))
+    }
+
+    /// The name binds a token to the Configurator and the owner. The digest voids it in a new history that reuses the numbers.
+    fn token_parts<'a>(&'a self, request: &'a str) -> [&'a [u8]; 4] {
+        [
+            "undo",
+            self.name.as_str(),
+            self.history.latest_digest(),
+            request,
+        ]
+        .map(str::as_bytes)
+    }
+
     /// Returns the request with the entries of the held revision. The termination policy stays, so that an undo cannot lift a protection.
     pub(super) fn restored(&self, request: &SetRequest) -> Option<SetRequest> {
         let (_, held) = self.history.held()?;
@@ -110,12 +136,13 @@ impl SetRun<'_> {
         if let Some(journal) = self.journal {
             journal.learn(|redactor| redactor.learn_needles(stored.history.secrets()));
         }
+        let undo = stored.requested(self.sets.key.get().await?, owner);
         let returned = Returned {
             set: (!request.is_partial).then_some(&request.set),
             requests: &requests,
             secrets: self.redactor.needles(),
             inputs: &inputs_digest(self.run, owner),
-            undo: marks::annotation(owner, marks::UNDO).and_then(Undo::parse),
+            undo,
         };
         self.update_history(&mut stored, |history| history.advance(returned, options))
             .await?;

@@ -84,7 +84,8 @@ fn further_modules_are_checked_like_the_main_one() -> Result<()> {
     let place = place("nothing.wasm")?;
     let check = |from: &str, to: &str, expected: Expect| {
         place.write("mixed.yaml", &MIXED.replace(from, to))?;
-        let output = place.program("validate", "-f mixed.yaml").output()?;
+        let output = place.program("validate", "mixed.yaml").output()?;
+        assert_eq!(output.status.code(), Some(1), "{output:?}");
         expected.assert_eq(
             String::from_utf8(output.stdout)?
                 .lines()
@@ -96,6 +97,13 @@ fn further_modules_are_checked_like_the_main_one() -> Result<()> {
     };
     check("module: extra", "module: other", expect![""])?;
     check("handler: root", "handler: other", expect![""])?;
+    check(
+        "chain: {phases: [{name: root, pipeline: [{name: root}, {name: second, module: extra, handler: root}]}]}",
+        "machine: {moduleUpgrade: Pinned, state: {in: ConfigStore}, phases: [{name: root, handler: root, onDone: Done}, {name: Done, terminal: true}]}",
+        expect![
+            "spec.modules: is not valid with `moduleUpgrade: Pinned`, which can pin only spec.module"
+        ],
+    )?;
     check(
         "extra.wasm",
         "extra.wasm, rollout: {canary: {}}",

@@ -23,6 +23,18 @@ fn check(place: &Place, command: &str, arguments: &str, expected: Expect) -> Res
     Ok(())
 }
 
+/// Checks that a plan has changes, and contains this text.
+fn check_contains(place: &Place, arguments: &str, expected: &str) -> Result<()> {
+    let output = place
+        .program("plan", arguments)
+        .args("--data-dir data")
+        .output()?;
+    assert_eq!(output.status.code(), Some(2), "{output:?}");
+    let text = String::from_utf8(output.stdout)?;
+    assert!(text.contains(expected), "{text}");
+    Ok(())
+}
+
 #[test]
 fn a_change_of_a_cluster_is_planned_made_and_undone() -> Result<()> {
     let place = Place::new()?;
@@ -86,6 +98,16 @@ fn a_change_of_a_cluster_is_planned_made_and_undone() -> Result<()> {
         Plan for 1 owner: 1 to create, 3 to update.
         exit status: 2"#]],
     )?;
+    check_contains(
+        place,
+        "cluster -f shop.yaml -o wide",
+        r#"/spec/componentDef: (absent) → "store-7""#,
+    )?;
+    check_contains(
+        place,
+        "cluster shop --delete",
+        "delete  Component.clusters.configurator.dev default/shop-data-0 (the set ends with the policy Delete)",
+    )?;
     cluster.kubectl("apply -f shop.yaml")?;
     ready(2)?;
     let json = place
@@ -101,6 +123,11 @@ fn a_change_of_a_cluster_is_planned_made_and_undone() -> Result<()> {
         .program("undo", "cluster shop --data-dir data --yes")
         .succeeds()?;
     cluster.kubectl("wait component/shop-data-3 --for=delete --timeout=60s")?;
+    cluster.kubectl("wait objectsets --all --for=condition=Ready --timeout=60s")?;
+    place
+        .program("undo", "cluster shop --data-dir data --release --yes")
+        .succeeds()?;
+    cluster.kubectl("wait component/shop-data-3 --for=create --timeout=60s")?;
     Ok(())
 }
 

@@ -22,14 +22,18 @@ pub async fn comes_up(scene: &Scene, upkeep: Option<&str>) -> Result<()> {
 
 /// Declares a machine with these phases.
 pub async fn declare(scene: &Scene, phases: Value, parameters: Value) -> Result<()> {
-    let change = |object: &mut Value| {
-        let spec = object["spec"].as_object_mut().unwrap();
-        spec.remove("chain");
-        let machine = json!({"state": {"in": "ConfigMap"}, "phases": phases, "requeueAfter": "1s"});
-        spec.insert("machine".into(), machine);
-        spec.insert("parameters".into(), parameters);
-    };
-    scene.configure(change).await
+    scene
+        .configure(|object| make_machine(object, phases, parameters))
+        .await
+}
+
+/// Replaces the chain of a Configurator with a machine.
+pub fn make_machine(object: &mut Value, phases: Value, parameters: Value) {
+    let spec = object["spec"].as_object_mut().unwrap();
+    spec.remove("chain");
+    let machine = json!({"state": {"in": "ConfigMap"}, "phases": phases, "requeueAfter": "1s"});
+    spec.insert("machine".into(), machine);
+    spec.insert("parameters".into(), parameters);
 }
 
 /// Returns when an owner is in this phase.

@@ -3,7 +3,7 @@
 use anyhow::Result;
 use serde_json::{Value, json};
 
-use crate::machines::{declare, until_phase};
+use crate::machines::{make_machine, until_phase};
 use crate::scene::{CONFIG_MAP, Scene, after, entry, on_both};
 
 /// Returns a pipeline with one step for each script. A list has one script for each call of its step.
@@ -120,10 +120,23 @@ on_both!(a_step_that_traps_discards_the_plan, async |scene: Scene| {
 on_both!(
     a_leaf_and_an_upkeep_can_be_pipelines,
     async |scene: Scene| {
-        let steps = pipeline(&[desires(entry("a", "1")), desires(after("b", "1", &["a"]))]);
+        let mut steps = pipeline(&[
+            desires(entry("a", "1")),
+            desires(after("b", "1", &["a"])),
+            desires(entry("c", "1")),
+        ]);
+        steps[1]["module"] = json!("extra");
+        // This module ignores its script, so `c` appears only if the host calls another one.
+        steps[2]["module"] = json!("idle");
         let creating = json!({"name": "Creating", "serial": [{"name": "build", "pipeline": steps}], "onDone": "Running"});
         let running = json!({"name": "Running", "stable": true, "upkeepPipeline": steps});
-        declare(&scene, json!([creating, running]), json!({})).await?;
+        scene
+            .configure(|object| {
+                make_machine(object, json!([creating, running]), json!({}));
+                object["spec"]["modules"] =
+                    json!({"extra": {"file": "scripted.wasm"}, "idle": {"file": "nothing.wasm"}});
+            })
+            .await?;
         scene.owner("web", json!([])).await?;
         until_phase(&scene, "web", "Running").await?;
         assert_eq!(scene.members().await?, ["a", "b"]);

@@ -185,6 +185,37 @@ async fn secrets(scene: Scene) -> Result<()> {
 }
 on_both!(a_plan_simulates_stores_and_hides_secrets, secrets);
 
+async fn secret_owner(scene: Scene) -> Result<()> {
+    scene
+        .configure(|object| {
+            object["spec"]["watch"]["kind"] = json!("Secret");
+            object["spec"]["parameters"]["root"]["desiredAt"] = json!("/metadata/annotations/set");
+        })
+        .await?;
+    let owner = |password: &str, copy: &str| {
+        let set = json!({"entries": [entry("a", copy)]}).to_string();
+        let patch = json!({"kind": "Secret", "metadata": {"annotations": {"set": set}}, "data": null, "stringData": {"password": password}});
+        with(scene.manifest("web", &Value::Null), patch)
+    };
+    scene
+        .world
+        .apply(&owner("first-hidden", "first-hidden"))
+        .await?;
+    scene.until_state("web", "Ready").await?;
+    let request = scene.request(Subject::Applied(vec![owner("second-hidden", "plain")]));
+    let text = scene.show(&scene.world.previewer.plan(request).await?);
+    assert!(
+        text.contains(r#"/data/text: "[redacted]" → "[redacted]""#),
+        "{text}"
+    );
+    assert!(!text.contains("hidden"), "{text}");
+    scene.world.stop().await
+}
+on_both!(
+    the_old_data_of_an_owner_that_is_a_secret_stays_hidden,
+    secret_owner
+);
+
 async fn prerequisites(scene: Scene) -> Result<()> {
     scene.ready(json!([entry("a", "1")])).await?;
     let version = json!({"name": "v1", "served": true, "storage": true, "schema": {"openAPIV3Schema": {"type": "object"}}});

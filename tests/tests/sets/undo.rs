@@ -1,6 +1,10 @@
 //! Sets that go back to an earlier revision.
 
 use anyhow::Result;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use configurator_core::desired::marks;
+use configurator_core::document::Document;
 use configurator_host::preview::{PreviewRequest, Subject};
 use expect_test::expect;
 use serde_json::{Value, json};
@@ -121,7 +125,7 @@ async fn release(scene: Scene) -> Result<()> {
             json!([with(entry("a", "stuck"), json!({"readyWhen": "false"}))]),
         )
         .await?;
-    for revision in [2, 4] {
+    for revision in [2, 4, 6] {
         scene.until_revision(revision, "Progressing", false).await?;
         scene.world.previewer.undo(scene.undoing(None)).await?;
         scene.until_revision(revision, "Ready", true).await?;
@@ -139,6 +143,9 @@ async fn release(scene: Scene) -> Result<()> {
                     .configure(|object| {
                         keep_history(object);
                         object["spec"]["parameters"]["other"] = json!({});
+                        if revision == 6 {
+                            object["spec"]["modules"] = json!({"extra": {"file": "nothing.wasm"}});
+                        }
                     })
                     .await?
             }
@@ -148,7 +155,7 @@ async fn release(scene: Scene) -> Result<()> {
     scene.world.stop().await
 }
 on_both!(
-    a_release_or_a_parameter_ends_the_undo_of_a_stuck_rollout,
+    a_release_a_parameter_or_a_module_ends_the_undo_of_a_stuck_rollout,
     release
 );
 
@@ -175,7 +182,27 @@ async fn refusals(scene: Scene) -> Result<()> {
     }
     expect!["revision 1 of NS/web is unavailable; choose one of [2, 3]"]
         .assert_eq(&refusal(Some(1)).await);
+
     let history = scene.history_name().await?;
+    let secrets = &scene.world.secrets;
+    scene
+        .world
+        .until("one bit of the history is flipped", || async {
+            let stored = secrets.get(&history).await?.unwrap();
+            let mut sealed = STANDARD.decode(stored.value.read::<String>()?)?;
+            assert!(!String::from_utf8_lossy(&sealed).contains("ConfigMap"));
+            *sealed.last_mut().unwrap() ^= 1;
+            let value = Document::of(&STANDARD.encode(sealed))?;
+            // The host may still be marking the revision as ready.
+            Ok(secrets
+                .update(&history, stored.version, value)
+                .await
+                .is_ok())
+        })
+        .await?;
+    let damaged = refusal(Some(3)).await;
+    assert!(damaged.ends_with("choose one of []"), "{damaged}");
+
     scene.configure(|_| ()).await?;
     expect!["NS keeps no earlier revisions; set spec.sets.undo"].assert_eq(&refusal(None).await);
     scene
@@ -187,3 +214,50 @@ async fn refusals(scene: Scene) -> Result<()> {
     scene.world.stop().await
 }
 on_both!(only_kept_revisions_can_be_restored, refusals);
+
+async fn tokens(scene: Scene) -> Result<()> {
+    let check_ignored = async |annotation: &str| {
+        scene.annotate("web", marks::UNDO, Some(annotation)).await?;
+        let preview = scene
+            .world
+            .previewer
+            .plan(scene.request(Subject::All))
+            .await?;
+        assert_eq!(
+            scene.show(&preview),
+            "Plan for 1 owner: no changes.\n",
+            "{annotation}"
+        );
+        anyhow::Ok(())
+    };
+    scene.configure(keep_history).await?;
+    for (revision, policy) in [(1, "Delete"), (2, "Delete"), (3, "DoNotTerminate")] {
+        let set =
+            json!({"entries": [entry("a", &revision.to_string())], "terminationPolicy": policy});
+        scene.owner_of_set("web", set).await?;
+        scene.until_revision(revision, "Ready", false).await?;
+    }
+    scene.world.settled(&[&scene.name]).await?;
+    for forged in ["3", "3:2", "3:2:", "3:2:AAAA"] {
+        check_ignored(forged).await?;
+    }
+
+    scene.world.previewer.undo(scene.undoing(None)).await?;
+    scene.until_revision(3, "Ready", true).await?;
+    scene.until_a("2").await?;
+    let set = scene.object_set("web").await?.unwrap();
+    assert_eq!(set.spec.termination_policy, "DoNotTerminate");
+
+    // The token does not fit another revision, so the hold ends.
+    let owner = scene.config_map("web").await?.unwrap();
+    let signed = marks::annotation(&owner, marks::UNDO).unwrap();
+    let altered = signed.replace("3:2:", "3:1:");
+    scene.annotate("web", marks::UNDO, Some(&altered)).await?;
+    scene.until_revision(5, "Ready", false).await?;
+    scene.until_a("3").await?;
+    scene.world.stop().await
+}
+on_both!(
+    an_undo_needs_a_token_and_keeps_the_termination_policy,
+    tokens
+);

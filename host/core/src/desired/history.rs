@@ -31,7 +31,7 @@ pub struct Undo {
 }
 
 impl Undo {
-    /// Parses the value of the annotation. Returns `None` if it is malformed.
+    /// Parses the value of the annotation, without its token. Returns `None` if it is malformed.
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         let (from, to) = match text.split_once(':') {
@@ -63,7 +63,7 @@ pub struct Returned<'a> {
     pub secrets: &'a BTreeSet<String>,
     /// A digest of the owner's content, the parameters and the modules. A hold ends when it changes.
     pub inputs: &'a str,
-    /// The request of the owner's annotation.
+    /// The request of the owner's annotation. The caller must authenticate it.
     pub undo: Option<Undo>,
 }
 
@@ -99,6 +99,12 @@ impl History {
     #[must_use]
     pub const fn latest(&self) -> u64 {
         self.latest.number
+    }
+
+    /// Returns the digest of the latest revision's set.
+    #[must_use]
+    pub fn latest_digest(&self) -> &str {
+        &self.latest.digest
     }
 
     /// Returns the numbers of the revisions that can be restored, oldest first.

@@ -36,7 +36,7 @@ pub const CONFIRM_PRUNE: &str = "configurator.dev/confirm-prune";
 /// The annotation of an owner that gives up its set: the host deletes the inventory, and leaves the members alone. Its value is the reason.
 pub const ABANDON: &str = "configurator.dev/abandon-set";
 
-/// The annotation of an owner that restores an earlier revision of its set. Its value is an [`Undo`](super::history::Undo).
+/// The annotation of an owner that restores an earlier revision of its set. Its value is an [`Undo`](super::history::Undo), a colon, and a token of the host.
 pub const UNDO: &str = "configurator.dev/undo";
 
 /// Labels and annotations that entries may not have.
