@@ -68,8 +68,8 @@ end:
   sets:
   - members: []
     objects: 2
-    observedGeneration: 0
     owner: ConfigMap default/books
+    ownerGeneration: 0
     ready: 2
     state: Ready
     waitingFor: ""

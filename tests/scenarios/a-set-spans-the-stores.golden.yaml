@@ -19,8 +19,8 @@ end:
   sets:
   - members: []
     objects: 4
-    observedGeneration: 0
     owner: ConfigMap default/books
+    ownerGeneration: 0
     ready: 4
     state: Ready
     waitingFor: ""

@@ -69,8 +69,8 @@ end:
   sets:
   - members: []
     objects: 2
-    observedGeneration: 0
     owner: ConfigMap default/shop
+    ownerGeneration: 0
     ready: 2
     state: Ready
     waitingFor: ""

@@ -126,8 +126,8 @@ end:
       reason: 1 of 3 replicas are available
       state: Waiting
     objects: 3
-    observedGeneration: 1
     owner: Application shop/shop
+    ownerGeneration: 1
     ready: 2
     state: Progressing
     waitingFor: "Deployment.apps shop/basket: 1 of 3 replicas are available"

@@ -95,8 +95,18 @@ fn further_modules_are_checked_like_the_main_one() -> Result<()> {
         );
         anyhow::Ok(())
     };
-    check("module: extra", "module: other", expect![""])?;
-    check("handler: root", "handler: other", expect![""])?;
+    check(
+        "module: extra",
+        "module: other",
+        expect![[r#"spec.modules: lacks "other", which a step of phase "root" names"#]],
+    )?;
+    check(
+        "handler: root",
+        "handler: other",
+        expect![[
+            r#"phase "root" names the handler "other", which the module lacks; it has: root"#
+        ]],
+    )?;
     check(
         "chain: {phases: [{name: root, pipeline: [{name: root}, {name: second, module: extra, handler: root}]}]}",
         "machine: {moduleUpgrade: Pinned, state: {in: ConfigStore}, phases: [{name: root, handler: root, onDone: Done}, {name: Done, terminal: true}]}",
@@ -107,11 +117,13 @@ fn further_modules_are_checked_like_the_main_one() -> Result<()> {
     check(
         "extra.wasm",
         "extra.wasm, rollout: {canary: {}}",
-        expect![""],
+        expect!["spec.modules.extra.rollout: only spec.module can have a canary"],
     )?;
     check(
         "file: extra.wasm",
         "oci: {reference: a.example/b, pullSecret: {namespace: other, name: c}}",
-        expect![""],
+        expect![[
+            r#"spec.modules.extra.oci.pullSecret.namespace: a Configurator reaches only its namespace, default, not "other": leave it out, or use a ClusterConfigurator"#
+        ]],
     )
 }
