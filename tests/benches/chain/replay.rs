@@ -81,10 +81,11 @@ impl Replay {
         })
     }
 
-    /// Creates an empty owner with a finalizer, records the members, applies them, and records their uids with the status.
-    pub async fn play(&self, name: &str) -> Result<()> {
+    /// Creates the owner, adds a finalizer, records the members, applies them, and records their uids with the status.
+    pub async fn play(&self, name: &str, owner: &Value) -> Result<()> {
         let (post, patch) = (PostParams::default(), PatchParams::default());
-        let owner = json!({"metadata": {"name": name, "labels": {LABEL: ""}}});
+        let mut owner = owner.clone();
+        owner["metadata"]["labels"][LABEL] = json!("");
         self.client
             .request_text(maps().create(&post, serde_json::to_vec(&owner)?)?)
             .await?;

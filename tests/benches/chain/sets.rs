@@ -98,15 +98,34 @@ enum Side {
     Host,
     Bare,
     Replay,
+    /// Creates only an owner that no host watches. That is the work of a user, so it is subtracted from the host and the replay.
+    Owner,
 }
 
 /// Returns each side [`ROUNDS`] times, in a rotating order, with a unique name.
 fn turns(members: usize) -> impl Iterator<Item = (Side, String)> {
     (0..ROUNDS).flat_map(move |round| {
-        let mut sides = [Side::Host, Side::Bare, Side::Replay];
-        sides.rotate_left(round % 3);
+        let mut sides = [Side::Host, Side::Bare, Side::Replay, Side::Owner];
+        sides.rotate_left(round % 4);
         sides.map(|side| (side, format!("{side:?}-{members}-{round}").to_lowercase()))
     })
+}
+
+impl Side {
+    /// Returns the owner that this side creates.
+    fn owner(self, name: &str, members: usize) -> Value {
+        match self {
+            Self::Host => owner_of(name, WATCHED, members),
+            Self::Bare | Self::Replay | Self::Owner => owner_of(name, "nobody", members),
+        }
+    }
+}
+
+/// Returns the costs of the host, the bare client and the replay, without the creation of the owner.
+fn without_owner([host, bare, replay, owner]: [Vec<f64>; 4]) -> [Vec<f64>; 3] {
+    let owner = median(owner);
+    let subtract = |costs: Vec<f64>| costs.iter().map(|cost| cost - owner).collect();
+    [subtract(host), bare, subtract(replay)]
 }
 
 fn median_ratio(dividends: &[f64], divisors: &[f64]) -> f64 {
@@ -250,19 +269,27 @@ pub async fn embedded(figures: &mut Vec<(String, f64)>) -> Result<()> {
     let host = Host::start(world, runs).await?;
     let maps = host.maps();
     let replay = Replay::of(&host.world, "warm", MEMBERS).await?;
-    let mut times: [Vec<f64>; 3] = Default::default();
+    let mut times: [Vec<f64>; 4] = Default::default();
     for (side, name) in turns(MEMBERS) {
-        let owner = owner_of(&name, WATCHED, MEMBERS);
+        let owner = side.owner(&name, MEMBERS);
         let since = Instant::now();
         match side {
             Side::Host => host.create_owner(&name, &owner).await?,
             Side::Bare => send(&name, MEMBERS, async |object| create(&maps, &object).await).await?,
-            Side::Replay => replay.play(&name).await?,
+            Side::Replay => replay.play(&name, &owner).await?,
+            Side::Owner => create(&maps, &owner).await?,
         }
         times[side as usize].push(since.elapsed().as_secs_f64());
     }
     drop(replay);
-    let [by_set, plain, replayed] = times;
+    row(
+        "the creation of an owner, which is subtracted",
+        &format!(
+            "{:.2} ms",
+            median(times[Side::Owner as usize].clone()) * 1e3
+        ),
+    );
+    let [by_set, plain, replayed] = without_owner(times);
     let ratio = median_ratio(&plain, &by_set);
     figures.push((
         "replayed set traffic ratio to plain creates".into(),
@@ -337,25 +364,33 @@ pub async fn real(figures: &mut Vec<(String, f64)>) -> Result<()> {
         let model = format!("model-{members}");
         host.set(&model, members).await?;
         let replay = Replay::of(&host.world, &model, members).await?;
-        let mut costs: [Vec<f64>; 3] = Default::default();
+        let mut costs: [Vec<f64>; 4] = Default::default();
         let requests = host.requests();
         for (side, name) in turns(members) {
-            let owner = owner_of(&name, WATCHED, members);
+            let owner = side.owner(&name, members);
             let (wall, cpu) = (Instant::now(), cpu_time());
             match side {
                 Side::Host => host.create_owner(&name, &owner).await?,
                 Side::Bare => apply_bare(&host.maps(), &name, members).await?,
-                Side::Replay => replay.play(&name).await?,
+                Side::Replay => replay.play(&name, &owner).await?,
+                Side::Owner => create(&host.maps(), &owner).await?,
             }
             tokio::time::sleep(REST).await;
             let idle_host = match side {
                 Side::Host => 0.0,
-                Side::Bare | Side::Replay => rest * wall.elapsed().as_secs_f64(),
+                Side::Bare | Side::Replay | Side::Owner => rest * wall.elapsed().as_secs_f64(),
             };
             costs[side as usize]
                 .push(((cpu_time() - cpu).as_secs_f64() - idle_host) * 1e6 / members as f64);
         }
-        let [by_host, bare, replayed] = costs;
+        row(
+            "the creation of an owner, which is subtracted",
+            &format!(
+                "{:.0} CPU-µs a member",
+                median(costs[Side::Owner as usize].clone())
+            ),
+        );
+        let [by_host, bare, replayed] = without_owner(costs);
         let sent = (host.requests() - requests) as f64 / (ROUNDS * members) as f64;
         let ratio = median_ratio(&by_host, &bare);
         figures.push((
