@@ -7,7 +7,8 @@ spec:
     apiVersion: apps/v1
     kind: Deployment
     related:
-      - {apiVersion: apps/v1, kind: ReplicaSet, relation: Adoptable, interval: 20ms}
+      # Longer than a batch of the scheduler. As on a cluster, the Pods of two steps of a rollout then become ready one after the other.
+      - {apiVersion: apps/v1, kind: ReplicaSet, relation: Adoptable, interval: 30ms}
       - {apiVersion: apps/v1, kind: Deployment, relation: SameName, interval: 1s}  # a new generation may have the same content
   module: {file: workloads.wasm}
   chain:
@@ -315,7 +316,7 @@ spec:
   chain:
     phases:
       - {name: reconcile, pipeline: [{name: scheduler}]}
-    batch: {maxSize: 500, maxDelay: 50ms}  # as on a cluster, a Pod starts more slowly than a controller reacts
+    batch: {maxSize: 500, maxDelay: 25ms}  # as on a cluster, a Pod starts more slowly than a controller reacts
   concurrency: 2
   limits: {deadline: 10s, memory: 256Mi, inputSize: 64Mi, outputSize: 32Mi, requests: 20000}
   retry: {maxAttempts: 1000, initialDelay: 20ms, maxDelay: 10s}
