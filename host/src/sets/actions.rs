@@ -4,9 +4,9 @@ use std::fmt::Display;
 use std::sync::Arc;
 
 use configurator_core::authorization::AuthorizedOperation;
-use configurator_core::desired::DesiredEntry;
 use configurator_core::desired::check::CheckedSet;
 use configurator_core::desired::marks::{Marks, SetId};
+use configurator_core::desired::{DesiredEntry, OnConflict};
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::graph::member::MemberKey;
@@ -239,7 +239,7 @@ impl MemberActions<'_> {
         match &prepared.step {
             PreparedStep::Observe => self.look(at).await,
             PreparedStep::Create(entry) => {
-                let operation = self.apply(at, entry, Target::Absent, false)?;
+                let operation = self.apply(at, entry, Target::Absent, entry.forces())?;
                 match self.send(key, &operation).await {
                     // It exists. Servers may say so by its fields that others have.
                     Err(fault) if fault.kind == FaultKind::ResourceConflict => self.look(at).await,
@@ -275,7 +275,8 @@ impl MemberActions<'_> {
                 }
                 let live = live.filter(|_| ignores);
                 let target = Target::Present(uid, live.as_ref());
-                let operation = self.apply(at, entry, target, false)?;
+                // A repair is first sent without force, because only a conflict names the other field manager.
+                let operation = self.apply(at, entry, target, entry.forces() && !is_drift)?;
                 match self.send(key, &operation).await {
                     Err(fault) if is_of_others(&fault) && *is_drift => {
                         let operation = self.apply(at, entry, target, true)?;
@@ -448,6 +449,12 @@ impl MemberActions<'_> {
 impl Entry {
     pub(super) fn declared(&self) -> Option<&DesiredEntry> {
         self.wanted.set.entries.get(self.index)
+    }
+
+    /// Returns whether the entry takes fields from other managers.
+    fn forces(&self) -> bool {
+        self.declared()
+            .is_some_and(|entry| entry.on_conflict == OnConflict::Force)
     }
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::desired::marks::{self, Marks, PRUNING};
-use configurator_core::desired::{DesiredEntry, OnConflict, managed_fields};
+use configurator_core::desired::{DesiredEntry, managed_fields};
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::field_manager;
@@ -89,7 +89,7 @@ impl<'a> MemberRequests<'a> {
             }
         };
         request.body = Some(marked(&object, marks, version)?);
-        request.force = force || entry.on_conflict == OnConflict::Force;
+        request.force = force;
         self.authorize(request, &field_manager::of_sets(self.configurator()))
     }
 
