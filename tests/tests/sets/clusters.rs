@@ -88,8 +88,13 @@ async fn until_status(scene: &Scene, field: &str, expected: Value) -> Result<Val
 }
 
 async fn names(scene: &Scene, kind: &str) -> Result<Vec<String>> {
+    let version = if kind == SERVICE.1 {
+        SERVICE.0
+    } else {
+        VERSION
+    };
     let all = scene
-        .api(VERSION, kind)
+        .api(version, kind)
         .await?
         .list(&ListParams::default())
         .await?;
