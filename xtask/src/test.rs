@@ -29,7 +29,7 @@ impl Test {
         controlplane::clients()?;
         kopf::install()?;
         java::install()?;
-        cargo::run(&["test", "--workspace"])
+        cargo::run(&["test", "--workspace", "--no-fail-fast"])
     }
 }
 
