@@ -5913,7 +5913,9 @@ spec:
                   type: object
                 type: array
               sequence:
-                description: The number of times that the inventory was written.
+                description: >-
+                  The number of changes of the inventory. Recording the uid of a member does not
+                  count.
                 format: int64
                 minimum: 0.0
                 type: integer
@@ -6045,5 +6047,3 @@ spec:
         type: object
     served: true
     storage: true
-    subresources:
-      status: {}
