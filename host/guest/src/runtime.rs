@@ -211,6 +211,11 @@ impl GuestRuntime {
         self.inner.caller.idle.len()
     }
 
+    /// Drops the instances that are kept for reuse, as a restart of the process would.
+    pub fn drop_idle_instances(&self) {
+        while self.inner.caller.idle.evict() {}
+    }
+
     /// Calls a handler in a fresh instance, or in one that has served calls of the same owner. Needs a tokio runtime.
     ///
     /// A call that uses less CPU time than a tick runs on the thread that polls the future. One that lasts longer goes on on a thread of

@@ -343,6 +343,8 @@ impl<'a> World<'a> {
     }
 
     fn start(&self) -> Result<Running, Failed> {
+        // All simulated hosts share one runtime, but a new host must not see the memory of an earlier one.
+        self.guest.drop_idle_instances();
         let faults = self.faults.clone();
         let Scenario {
             workloads, seed, ..
