@@ -23,6 +23,7 @@ mod run;
 mod servers;
 mod sets;
 mod settings;
+mod signals;
 mod simulate;
 mod table;
 mod telemetry;

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use clap::Args;
-use configurator_apiserver::{ApiServer, ServeOptions};
+use configurator_apiserver::{ServeOptions, ServedAt};
 use configurator_guest::code_size::CodeLimits;
 use configurator_guest::compiler::{Compiler, CompilerLimits, CompilerProcess};
 use configurator_guest::functions::CompiledFunctions;
@@ -20,6 +20,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::servers::RegistrySettings;
 use super::settings::{LogFormat, Settings, user_folder};
+use super::signals::StopSignals;
 use super::terminal::{BAD, FAINT, GOOD, NAME, Terminal};
 use super::{admin, embedded, manifests, policy, probes, servers, telemetry};
 use crate::cluster::{self, Cluster};
@@ -267,18 +268,26 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
     };
     let mut awaited = None;
     let background = embedded::background(settings);
-    let (cluster, serving) = if is_cluster {
+    let (cluster, listener) = if is_cluster {
         let config = servers::cluster_config(settings.kubeconfig.as_deref()).await?;
         // Who wants it settled wants an answer.
         awaited = (!args.until_settled).then(|| config.cluster_url.to_string());
         (cluster::connect(&config)?, None)
     } else {
         let server = embedded::open_api(settings, background.clone()).await?;
-        let client = embedded::client(&server);
-        (
-            Cluster::from(client),
-            serve(server, settings, &stop, is_person).await?,
-        )
+        let cluster = Cluster::from(embedded::client(&server));
+        let listener = match settings.listen {
+            Some(addr) => {
+                let options = ServeOptions { addr, token: None };
+                Some(
+                    server
+                        .serve(options, stop.clone().cancelled_owned())
+                        .await?,
+                )
+            }
+            None => None,
+        };
+        (cluster, listener)
     };
     let mut module_folders = settings.modules.clone();
     let mut declared = Vec::new();
@@ -344,16 +353,22 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
             );
         }
     }
+    let mut signals = StopSignals::listen()?;
     tokio::select! {
         defined = define(&client, awaited.as_deref(), &trouble) => defined?,
-        signal = signal() => {
-            signal?;
+        () = signals.next() => {
             stop.cancel();
             return Ok(ExitCode::SUCCESS);
         }
     }
     if settings.workloads {
         declared.extend(workloads::install(&client).await?);
+    }
+    // The first client must already find the definitions and the Nodes.
+    let mut serving = None;
+    if let Some((served, accepting)) = listener {
+        announce(&served, settings, is_person)?;
+        serving = Some(tokio::spawn(accepting));
     }
     let _admin_socket = admin::serve(settings, host.previewer()).await;
     let tasks = host.tasks();
@@ -412,7 +427,7 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
     tokio::select! {
         () = settled => {}
         () = renewing => {}
-        signal = signal() => signal?,
+        () = signals.next() => {}
     }
     if is_person && !args.until_settled {
         anstream::println!("{FAINT}stopping; a second signal stops at once{FAINT:#}");
@@ -420,10 +435,7 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
     stop.cancel();
     tokio::select! {
         ended = running => ended.context("the host broke off")?,
-        signal = signal() => {
-            signal?;
-            tasks.abort();
-        }
+        () = signals.next() => tasks.abort(),
     }
     if let Some(serving) = serving {
         serving.await.context("the embedded API broke off")?;
@@ -587,23 +599,8 @@ fn module_sources(
     Ok(sources.registries(registries))
 }
 
-type Serving = tokio::task::JoinHandle<()>;
-
-async fn serve(
-    server: ApiServer,
-    settings: &Settings,
-    stop: &CancellationToken,
-    is_person: bool,
-) -> anyhow::Result<Option<Serving>> {
-    let Some(addr) = settings.listen else {
-        return Ok(None);
-    };
-    let (served, serving) = server
-        .serve(
-            ServeOptions { addr, token: None },
-            stop.clone().cancelled_owned(),
-        )
-        .await?;
+/// Writes the kubeconfig of the embedded API, and prints its address.
+fn announce(served: &ServedAt, settings: &Settings, is_person: bool) -> anyhow::Result<()> {
     if let Some(folder) = &settings.data_dir {
         let file = folder.join("kubeconfig");
         embedded::write_private(&file, &served.kubeconfig())?;
@@ -621,15 +618,5 @@ async fn serve(
         );
     }
     tracing::info!(url = served.url, "the embedded API is served");
-    Ok(Some(tokio::spawn(serving)))
-}
-
-/// Returns when the process is told to stop.
-async fn signal() -> anyhow::Result<()> {
-    let mut terminate = tokio::signal::unix::signal(tokio::signal::unix::SignalKind::terminate())?;
-    tokio::select! {
-        interrupted = tokio::signal::ctrl_c() => interrupted?,
-        _ = terminate.recv() => {}
-    }
     Ok(())
 }

@@ -35,7 +35,6 @@ fn the_conformance_tests_of_kubernetes_pass() -> Result<()> {
 /// Runs one test on a cluster of its own, because some of them change Nodes or count cluster-scoped objects.
 fn check(name: &str) -> Result<()> {
     let cluster = Cluster::at(Place::new()?, "--workloads")?;
-    cluster.kubectl("wait --for=create node/node-2")?;
     cluster.kubectl("wait --for=condition=Ready nodes --all --timeout=60s")?;
     let program = guests::cache()?.join("controlplane/conformance");
     let output = cluster
