@@ -12,9 +12,9 @@ use anyhow::{Context, Result, bail, ensure};
 use configurator_build::Language;
 use configurator_build::component::{self, Imports};
 use configurator_build::rust_toolchain::Toolchain;
-use serde::Deserialize;
 
 use crate::languages::Tools;
+use crate::metadata::{Metadata, Package};
 use crate::{cache, cargo, languages, toolchain};
 
 /// Where guests are, below the workspace.
@@ -65,7 +65,7 @@ pub fn build(names: &[&str]) -> Result<Vec<PathBuf>> {
     if names == [RELEASED] {
         return build_released(&root, &toolchain()?, &folder);
     }
-    let guests = chosen(known(&root)?, names)?;
+    let guests = chosen(guests_of(Metadata::read()?, &root), names)?;
     if guests.is_empty() {
         return Ok(Vec::new());
     }
@@ -237,41 +237,6 @@ fn folders(folder: &Path) -> Result<Vec<PathBuf>> {
     Ok(paths.filter(|path| path.is_dir()).collect())
 }
 
-fn known(root: &Path) -> Result<Vec<Guest>> {
-    let output = std::process::Command::new(cargo::program())
-        .args(["metadata", "--no-deps", "--format-version=1"])
-        .current_dir(root)
-        .output()
-        .context("cannot run cargo: is it on the PATH?")?;
-    ensure!(
-        output.status.success(),
-        "cargo metadata failed:\n{}",
-        String::from_utf8_lossy(&output.stderr)
-    );
-    let metadata = serde_json::from_slice(&output.stdout)
-        .context("cannot read the answer of cargo metadata")?;
-    Ok(guests_of(metadata, root))
-}
-
-/// What matters of `cargo metadata`.
-#[derive(Deserialize)]
-struct Metadata {
-    packages: Vec<Package>,
-}
-
-#[derive(Deserialize)]
-struct Package {
-    name: String,
-    manifest_path: PathBuf,
-    targets: Vec<Target>,
-}
-
-#[derive(Deserialize)]
-struct Target {
-    name: String,
-    crate_types: Vec<String>,
-}
-
 fn guests_of(metadata: Metadata, root: &Path) -> Vec<Guest> {
     let is_guest = |package: &Package| {
         FOLDERS
@@ -333,7 +298,7 @@ mod tests {
             json!({
                 "name": name,
                 "manifest_path": manifest,
-                "targets": [{"name": name.replace('-', "_"), "crate_types": [kind, "rlib"]}],
+                "targets": [{"name": name.replace('-', "_"), "kind": [kind], "crate_types": [kind, "rlib"]}],
             })
         };
         let packages = json!({"packages": [

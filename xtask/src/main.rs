@@ -13,6 +13,7 @@ mod cache;
 mod cargo;
 mod debian;
 mod languages;
+mod metadata;
 mod packages;
 mod toolchain;
 

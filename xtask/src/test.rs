@@ -1,10 +1,20 @@
 //! `cargo xtask test` and `cargo xtask ci`.
 
-use anyhow::Result;
+use std::sync::{Mutex, PoisonError};
+use std::thread::{self, ScopedJoinHandle};
 
+use anyhow::{Result, ensure};
+
+use crate::languages::Tools;
+use crate::metadata::Metadata;
 use crate::{cargo, controlplane, debian, guests, java, kopf, languages, packages};
 
-/// Sets up what tests need and runs every test: fast ones first, the program as a whole last.
+/// The number of test programs that run at the same time. Many tests wait for servers, so one program leaves processors idle.
+const PARALLEL_PROGRAMS: usize = 2;
+/// These start first, so that none of them runs alone at the end.
+const SLOWEST: [&str; 5] = ["program", "faults", "sets", "workloads", "languages"];
+
+/// Sets up what tests need and runs every test.
 #[derive(clap::Args)]
 pub struct Test {}
 
@@ -18,19 +28,55 @@ impl Test {
             &["kubernetes-client"],
             "a client that nobody here wrote",
         )?;
-        // The program builds modules in other languages than Rust.
-        cargo::run(&["test", "--workspace", "--no-run"])?;
-        guests::build(&[])?;
         let tools = languages::tools()?;
-        guests::build_others(&tools)?;
-        languages::test(&tools)?;
-        packages::check(&tools)?;
-        controlplane::build()?;
-        controlplane::clients()?;
+        // Each build has long steps that use one processor or the network.
+        thread::scope(|scope| {
+            let servers =
+                scope.spawn(|| controlplane::build().and_then(|_| controlplane::clients()));
+            build_workspace(&tools).and(join(servers))
+        })?;
         kopf::install()?;
         java::install()?;
-        cargo::run(&["test", "--workspace", "--no-fail-fast"])
+        run_programs()
     }
+}
+
+/// Builds the test programs and all modules, and tests the SDKs.
+fn build_workspace(tools: &Tools) -> Result<()> {
+    // The program builds modules in other languages than Rust.
+    cargo::run(&["test", "--workspace", "--no-run"])?;
+    guests::build(&[])?;
+    guests::build_others(tools)?;
+    languages::test(tools)?;
+    packages::check(tools)
+}
+
+/// Runs all tests of the workspace, also after a failure, and names the programs that failed.
+fn run_programs() -> Result<()> {
+    let metadata = Metadata::read()?;
+    let mut names = Vec::from_iter(metadata.integration_tests());
+    names.sort_by_key(|name| SLOWEST.iter().take_while(|slow| *slow != name).count());
+    let tests = names.into_iter().map(|name| vec!["--test", name]);
+    let queue = Mutex::new(tests.chain([vec!["--lib", "--bins"], vec!["--doc"]]));
+    let next = || queue.lock().unwrap_or_else(PoisonError::into_inner).next();
+    let work = || -> Vec<String> {
+        let failures = std::iter::from_fn(&next).filter_map(|targets| {
+            cargo::run(&[&["test", "--workspace", "--no-fail-fast"], &*targets].concat()).err()
+        });
+        failures.map(|error| format!("{error:#}")).collect()
+    };
+    let failures = thread::scope(|scope| {
+        let workers = [work; PARALLEL_PROGRAMS].map(|work| scope.spawn(work));
+        workers.map(join).concat()
+    });
+    ensure!(failures.is_empty(), failures.join("\n"));
+    Ok(())
+}
+
+fn join<T>(thread: ScopedJoinHandle<'_, T>) -> T {
+    thread
+        .join()
+        .unwrap_or_else(|panic| std::panic::resume_unwind(panic))
 }
 
 /// Everything that a change must pass: format, lints, documentation, tests.

@@ -495,6 +495,7 @@ fn the_example_for_go_works() -> Result<()> {
     // These settings share the compiled packages of the other Go clients.
     let output = Command::new("go")
         .args(["test", "-trimpath", "-vet=off", "-count=1"])
+        .arg("-gcflags=all=-dwarf=false")
         .env("CGO_ENABLED", "0")
         .env("GOCACHE", guests::cache()?.join("go-build"))
         .env("KUBECONFIG", cluster.place.path("kubeconfig"))
