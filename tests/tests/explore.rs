@@ -252,6 +252,7 @@ parameters:
     );
 }
 
+/// A restart resets the count of calls, so the handler still converges.
 #[test]
 fn one_that_remembers_gives_something_else_for_the_same() {
     check(
@@ -261,13 +262,6 @@ parameters:
   root:
     requests: [{name: made, put: {key: made, value: '{calls}'}}]",
         expect![[r#"
-            never converges: the world ends otherwise, at config.basic/made
-            to see it, add to the scenario:
-              faults:
-              - request: made
-                object: default/web
-                times: 1
-                kind: RetryExceedLimit
             differs: handler root gives something else for the same input: requests.resourceRequests[0].operation.config.operations[0].basic.value
             to see it, add to the scenario:
               faults:
