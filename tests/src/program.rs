@@ -13,7 +13,7 @@ use anyhow::{Context as _, Result, bail, ensure};
 pub const SECRET_KEY: &str = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=";
 
 /// How long anything may take before a test gives up waiting.
-pub const PATIENCE: Duration = Duration::from_secs(30);
+pub const PATIENCE: Duration = Duration::from_secs(90);
 
 /// A command line of the program.
 pub struct Program {

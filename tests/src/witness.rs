@@ -9,6 +9,7 @@
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex};
 
+use anyhow::Result;
 use configurator_core::handler::{CallFault, HandlerOutput};
 use configurator_core::request::ObjectRef;
 use configurator_core::run::{Call, Run};
@@ -16,6 +17,11 @@ use configurator_guest::module::Module;
 use configurator_host::observer::{Notice, RunEnd, RunObserver};
 use serde_json::Value;
 use tokio::sync::watch;
+
+use crate::world::{PATIENCE, until};
+
+/// The values written to `data.value`, in order, by the name of the object in the namespace `shop`.
+pub type Changes = BTreeMap<String, Vec<String>>;
 
 /// What was seen. Cloning shares it.
 #[derive(Clone, Default)]
@@ -78,17 +84,46 @@ impl Witness {
             .map_or(0, |pass| pass.calls.len())
     }
 
+    /// Waits until each object of `changes` has called another module since it last called `module`.
+    ///
+    /// The host merges swaps that happen during one run. If they lead back to the module of that run, the next run looks like a duplicate. So a
+    /// test awaits this before it uses a module again.
+    ///
+    /// # Errors
+    /// When that takes longer than [`PATIENCE`].
+    pub async fn until_unused(&self, module: &str, changes: &Changes) -> Result<()> {
+        until("all objects have left the module", async || {
+            let seen = self.seen.lock().unwrap();
+            Ok(changes.keys().all(|object| {
+                let last = seen.calling.get(&format!("shop/{object}"));
+                last.is_some_and(|last| last != module)
+            }))
+        })
+        .await
+    }
+
+    /// Waits until the last change of each object has run on `module`.
+    ///
+    /// # Errors
+    /// When that takes longer than [`PATIENCE`].
+    pub async fn until_caught_up(&self, module: &str, changes: &Changes) -> Result<()> {
+        until("the last changes have run", async || {
+            Ok(changes.iter().all(|(object, contents)| {
+                let last = self.passes_of(&format!("shop/{object}")).pop();
+                last.is_some_and(|last| {
+                    Some(&last.content) == contents.last() && last.module() == module
+                })
+            }))
+        })
+        .await
+    }
+
     /// Panics when a run was dropped, doubled, of two modules, or stopped in between.
     ///
     /// `changes` says what was written to `data.value` of each object of the namespace `shop`, one after another, and `phases` what a run is made of.
     /// What was written last has been run on the module `running`, nothing is run after what was written later, and no two runs, one after
     /// the other, are of the same content on the same module.
-    pub fn check_whole(
-        &self,
-        changes: &BTreeMap<String, Vec<String>>,
-        phases: &[&str],
-        running: &str,
-    ) {
+    pub fn check_whole(&self, changes: &Changes, phases: &[&str], running: &str) {
         for (object, contents) in changes {
             let passes = self.passes_of(&format!("shop/{object}"));
             let mut before = None;
@@ -118,7 +153,7 @@ impl Witness {
         let found = |notices: &[Notice]| notices.iter().skip(after).find(|one| is_it(one)).cloned();
         let mut notices = self.notices.subscribe();
         let waiting = notices.wait_for(|notices| found(notices).is_some());
-        let waited = tokio::time::timeout(crate::world::PATIENCE, waiting).await;
+        let waited = tokio::time::timeout(PATIENCE, waiting).await;
         let notices = waited.expect("no such notice").unwrap();
         found(&notices).unwrap()
     }

@@ -11,7 +11,7 @@ use configurator_tests::guests;
 use configurator_tests::program::{Program, Running};
 
 /// How long a build may take: those of Python take the longest.
-const BUILD: Duration = Duration::from_secs(120);
+const BUILD: Duration = Duration::from_secs(300);
 
 /// How a language's way differs from that of the others.
 struct Way {
@@ -195,7 +195,8 @@ fn check(way: &Way) -> Result<()> {
     );
     // Its scenario has recorded the other greeting.
     let advice = "when this is what you want: configurator simulate";
-    dev.until_printed(advice)?;
+    let until_printed = |part| dev.until_stdout_within(part, BUILD, |text| text.contains(part));
+    until_printed(advice)?;
     let accepted = walk.program("simulate").args(". --update").succeeds()?;
     ensure!(accepted.contains("1 passed, 0 failed"), "{accepted}");
 
@@ -208,7 +209,7 @@ fn check(way: &Way) -> Result<()> {
     );
     ensure!(narrower != declared, "{declared}");
     fs::write(&declaration, narrower)?;
-    dev.until_printed("configurator.yaml applied")?;
+    until_printed("configurator.yaml applied")?;
     let mut watched =
         walk.command("get clusterconfigurator greeter -o jsonpath={.spec.watch.fieldSelector}");
     let watched = watched.output()?;

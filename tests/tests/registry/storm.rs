@@ -245,6 +245,7 @@ async fn a_thousand_reloads_from_a_registry_of_many_moods() -> Result<()> {
             good = (good + 1) % GOOD;
             let module = variant(good);
             running = digest(&module);
+            witness.until_unused(&running, &changes).await?;
             *shown.lock().unwrap() = Shown::new(mood, module, key);
             let is_it = |notice: &Notice| matches!(notice, Notice::Swapped { digest, .. } if *digest == running);
             witness.next(notices, is_it).await;
@@ -262,6 +263,7 @@ async fn a_thousand_reloads_from_a_registry_of_many_moods() -> Result<()> {
             refused.unwrap_or_else(|_| panic!("{number}: {mood:?} was not seen"))?;
         }
     }
+    witness.until_caught_up(&running, &changes).await?;
     world.settled(&["scripted"]).await?;
     assert!(swaps > RELOADS / 2, "{swaps}");
     witness.check_whole(&changes, &["root"], &running);

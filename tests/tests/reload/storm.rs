@@ -53,6 +53,9 @@ async fn a_thousand_reloads_under_load() -> Result<()> {
         let seen = witness.notices().len();
         let (module, is_good) = next(number, &good);
         let wanted = module.as_ref().map(|module| digest(module)).ok();
+        if let (true, Some(wanted)) = (is_good, &wanted) {
+            witness.until_unused(wanted, &changes).await?;
+        }
         shelf.put(module);
         if is_good {
             let wanted = wanted.unwrap();
@@ -68,6 +71,7 @@ async fn a_thousand_reloads_under_load() -> Result<()> {
             witness.next(seen, is_it).await;
         }
     }
+    witness.until_caught_up(&running, &changes).await?;
     world.settled(&["scripted"]).await?;
     assert!(swaps > RELOADS / 3, "{swaps}");
     witness.check_whole(&changes, &["root", "write"], &running);
