@@ -188,7 +188,7 @@ spec:
                       serviceVersion: {type: string, description: The resolved version.}
                 conditions:
                   type: array
-                  description: The condition Ready.
+                  description: Ready is true while all components run. ProvisioningStarted is true while the Cluster and its references are valid.
                   maxItems: 64
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]

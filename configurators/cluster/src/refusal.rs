@@ -14,7 +14,7 @@ pub fn missing(message: String) -> HandlerError {
     HandlerError::retry(message).code("ReferenceMissing")
 }
 
-/// Runs a step. If it fails, the condition `Ready` of the Cluster shows the error, and the rest of the status stays.
+/// Runs a step. If it fails, the conditions of the Cluster show the error, and the rest of the status stays.
 pub fn reported(
     input: &Input,
     step: fn(&Input, &Cluster) -> Result<Output, HandlerError>,
@@ -22,7 +22,7 @@ pub fn reported(
     let mut cluster: Cluster = input.object()?;
     step(input, &cluster).or_else(|error| {
         let reason = error.code.as_deref().unwrap_or("Error");
-        cluster.status.conditions = cluster.conditions(false, reason, &error.message);
+        cluster.status.conditions = cluster.refused_conditions(reason, &error.message);
         Ok(Output::new()
             .status(Json::of(&cluster.status)?)
             .failed(error))

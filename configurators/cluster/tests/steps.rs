@@ -49,6 +49,11 @@ fn groups(cluster: &Value, more: &[&str]) -> Result<Value, String> {
 
 /// Returns the argument `groups` after the last step and the names of all entries, or the error of the first step that fails.
 fn run(cluster: &Value, more: &[&str]) -> Result<(Value, Vec<String>), String> {
+    reconcile(&mut cluster.clone(), more)
+}
+
+/// Works like [`run`], and writes the status to the Cluster.
+fn reconcile(cluster: &mut Value, more: &[&str]) -> Result<(Value, Vec<String>), String> {
     let mut objects: Vec<Value> =
         serde_saphyr::from_multiple(include_str!("../example/definitions.yaml")).unwrap();
     objects.extend(more.iter().map(|text| yaml(text)));
@@ -62,7 +67,7 @@ fn run(cluster: &Value, more: &[&str]) -> Result<(Value, Vec<String>), String> {
         let name = step["name"].as_str().unwrap();
         let builder = || {
             Input::builder()
-                .object(cluster)
+                .object(&*cluster)
                 .parameters(json!({"contexts": ["a", "b", "c"]}))
         };
         let call = |mut input: Input| {
@@ -73,6 +78,9 @@ fn run(cluster: &Value, more: &[&str]) -> Result<(Value, Vec<String>), String> {
         if !output.reads.is_empty() {
             let answers = output.reads.iter().map(|read| answer(read, &objects));
             output = call(builder().after(&output, answers).build());
+        }
+        if let Some(update) = output.statuses.last() {
+            cluster["status"] = serde_json::from_str(&update.status).unwrap();
         }
         if let Outcome::Failed(error) = output.outcome {
             return Err(format!(
@@ -93,6 +101,17 @@ fn run(cluster: &Value, more: &[&str]) -> Result<(Value, Vec<String>), String> {
 fn check(spec: &str, more: &[&str], expected: Expect) {
     let groups = groups(&cluster(spec), more);
     expected.assert_eq(&groups.map_or_else(|error| error, |groups| groups[0]["spec"].to_string()));
+}
+
+/// Checks the conditions in a status, with one line for each.
+#[track_caller]
+fn check_conditions(status: &Value, expected: Expect) {
+    let lines = status["conditions"].as_array().unwrap().iter().map(|one| {
+        let [name, status, reason] =
+            ["type", "status", "reason"].map(|field| one[field].as_str().unwrap());
+        format!("{name}={status} {reason} {}\n", one["message"])
+    });
+    expected.assert_eq(&lines.collect::<String>());
 }
 
 #[test]
@@ -361,4 +380,54 @@ fn wipe_out_spares_the_backups_of_a_suspended_or_abandoned_set() {
         let output = cluster::HANDLERS.call("deletion", &Input::builder().object(cluster).build());
         assert_eq!(output.unwrap().reads.len(), reads);
     }
+}
+
+#[test]
+fn provisioning_starts_when_every_step_accepts_the_cluster() {
+    let mut cluster = cluster("componentSpecs: [{name: a, componentDef: late}]");
+    reconcile(&mut cluster, &[]).unwrap_err();
+    check_conditions(
+        &cluster["status"],
+        expect![[r#"
+            Ready=False ReferenceMissing "no ComponentDefinition matches \"late\""
+            ProvisioningStarted=False ReferenceMissing "no ComponentDefinition matches \"late\""
+        "#]],
+    );
+    let late = "{kind: ComponentDefinition, metadata: {name: late}, spec: {serviceVersion: 1.0.0}}";
+    reconcile(&mut cluster, &[late]).unwrap();
+    check_conditions(
+        &cluster["status"],
+        expect![[r#"
+            Ready=False ComponentNotReady "waiting for the Component shop-a"
+            ProvisioningStarted=True Validated ""
+        "#]],
+    );
+}
+
+#[test]
+fn an_unchanged_run_returns_the_same_status() {
+    for (spec, is_accepted) in [("clusterDef: store", true), ("clusterDef: other", false)] {
+        let mut cluster = cluster(spec);
+        assert_eq!(reconcile(&mut cluster, &[]).is_ok(), is_accepted);
+        let first = cluster["status"].clone();
+        assert_eq!(reconcile(&mut cluster, &[]).is_ok(), is_accepted);
+        assert_eq!(cluster["status"], first);
+    }
+}
+
+#[test]
+fn a_deletion_keeps_the_condition_provisioning_started() {
+    let mut cluster = cluster("clusterDef: store, terminationPolicy: Delete");
+    reconcile(&mut cluster, &[]).unwrap();
+    cluster["metadata"]["deletionTimestamp"] = json!("2026-01-01T00:00:00Z");
+    let input = Input::builder().object(cluster).build();
+    let output = cluster::HANDLERS.call("deletion", &input).unwrap();
+    let status: Value = serde_json::from_str(&output.statuses[0].status).unwrap();
+    check_conditions(
+        &status,
+        expect![[r#"
+            Ready=False Deleting ""
+            ProvisioningStarted=True Validated ""
+        "#]],
+    );
 }

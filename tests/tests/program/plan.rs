@@ -95,6 +95,7 @@ fn a_change_of_a_cluster_is_planned_made_and_undone() -> Result<()> {
                     /status/conditions/0/observedGeneration: 1 → 2
                     /status/conditions/0/reason: "Running" → "ComponentNotReady"
                     /status/conditions/0/status: "True" → "False"
+                    /status/conditions/1/observedGeneration: 1 → 2
         Plan for 1 owner: 1 to create, 3 to update.
         exit status: 2"#]],
     )?;

@@ -11,6 +11,11 @@ use super::component::ComponentSpec;
 use super::{CLUSTER, Object, is_default};
 use crate::phase::Phase;
 
+/// The condition that is true while all Components are running.
+const READY: &str = "Ready";
+/// The condition that is true while every step accepts the Cluster.
+const PROVISIONING_STARTED: &str = "ProvisioningStarted";
+
 pub type Cluster = Object<ClusterSpec, ClusterStatus>;
 
 impl Cluster {
@@ -26,13 +31,39 @@ impl Cluster {
         Request::new(request_name, patch.uid(&self.metadata.uid))
     }
 
-    /// Returns the condition `Ready`, which is the only condition of a Cluster.
-    pub fn conditions(&self, is_ready: bool, reason: &str, message: &str) -> Vec<Value> {
-        let status = if is_ready { "True" } else { "False" };
-        let generation = self.metadata.generation;
+    /// Returns the conditions of a Cluster that every step has accepted. The arguments describe `Ready`.
+    pub fn accepted_conditions(&self, is_ready: bool, reason: &str, message: &str) -> Vec<Value> {
         vec![
-            json!({"type": "Ready", "status": status, "reason": reason, "message": message, "observedGeneration": generation}),
+            self.condition(READY, is_ready, reason, message),
+            self.condition(PROVISIONING_STARTED, true, "Validated", ""),
         ]
+    }
+
+    /// Returns the conditions of a Cluster that a step has refused.
+    pub fn refused_conditions(&self, reason: &str, message: &str) -> Vec<Value> {
+        vec![
+            self.condition(READY, false, reason, message),
+            self.condition(PROVISIONING_STARTED, false, reason, message),
+        ]
+    }
+
+    /// Returns the conditions of a Cluster that is being deleted. A deletion validates nothing, so `ProvisioningStarted` keeps its value.
+    pub fn deleting_conditions(&self) -> Vec<Value> {
+        let started = self
+            .status
+            .conditions
+            .iter()
+            .find(|one| one.get("type").and_then(Value::as_str) == Some(PROVISIONING_STARTED));
+        let mut conditions = vec![self.condition(READY, false, "Deleting", "")];
+        conditions.extend(started.cloned());
+        conditions
+    }
+
+    /// A condition has no timestamp, so an unchanged run returns an unchanged status.
+    fn condition(&self, name: &str, is_true: bool, reason: &str, message: &str) -> Value {
+        let status = if is_true { "True" } else { "False" };
+        let generation = self.metadata.generation;
+        json!({"type": name, "status": status, "reason": reason, "message": message, "observedGeneration": generation})
     }
 }
 

@@ -39,7 +39,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     };
     let status = ClusterStatus {
         phase: Some(Phase::Deleting),
-        conditions: cluster.conditions(false, "Deleting", ""),
+        conditions: cluster.deleting_conditions(),
         ..cluster.status
     };
     Ok(output.status(Json::of(&status)?))

@@ -27,13 +27,13 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
             .find_map(|group| first_unready(group, &existing)),
         phase,
     ) {
-        (Some(name), _) => cluster.conditions(
+        (Some(name), _) => cluster.accepted_conditions(
             false,
             "ComponentNotReady",
             &format!("waiting for the Component {name}"),
         ),
-        (None, Some(Phase::Stopped)) => cluster.conditions(false, "Stopped", ""),
-        (None, _) => cluster.conditions(true, "Running", ""),
+        (None, Some(Phase::Stopped)) => cluster.accepted_conditions(false, "Stopped", ""),
+        (None, _) => cluster.accepted_conditions(true, "Running", ""),
     };
     let status = ClusterStatus {
         phase: phase.or(cluster.status.phase),
