@@ -3,8 +3,17 @@ kind: ClusterConfigurator
 metadata:
   name: cluster
 spec:
-  # The resync picks up changes of definitions and templates.
-  watch: {apiVersion: clusters.configurator.dev/v1alpha1, kind: Cluster, resyncPeriod: 5m}
+  watch:
+    apiVersion: &version clusters.configurator.dev/v1alpha1
+    kind: Cluster
+    # The resync picks up changes of backup templates.
+    resyncPeriod: 5m
+    # A change of a definition, or of its status, reconciles all Clusters.
+    related:
+      - {apiVersion: *version, kind: ClusterDefinition, relation: Any}
+      - {apiVersion: *version, kind: ComponentDefinition, relation: Any}
+      - {apiVersion: *version, kind: ComponentVersion, relation: Any}
+      - {apiVersion: *version, kind: ShardingDefinition, relation: Any}
   module: {file: cluster.wasm}
   chain:
     phases:
@@ -36,9 +45,10 @@ spec:
   capabilities:
     kubernetes:
       - apiGroups: &group [clusters.configurator.dev]
-        resources: [backuppolicytemplates, clusterdefinitions, componentdefinitions, components, componentversions, shardingdefinitions]
+        resources: [clusterdefinitions, componentdefinitions, componentversions, shardingdefinitions]
         namespaces: &all ["*"]
-        verbs: [list]
+        verbs: [list, watch]
+      - {apiGroups: *group, resources: [backuppolicytemplates, components], namespaces: *all, verbs: [list]}
       - {apiGroups: *group, resources: [clusters], namespaces: *all, verbs: [patch]}
       - {apiGroups: *group, resources: [backups], namespaces: *all, verbs: [get, list, delete]}
       - {apiGroups: *group, resources: [backuppolicies, backupschedules, components], namespaces: *all, verbs: &member [get, apply, delete, watch]}

@@ -213,6 +213,10 @@ spec:
     - name: v1alpha1
       served: true
       storage: true
+      subresources: {status: {}}
+      additionalPrinterColumns:
+        - {name: Phase, type: string, jsonPath: ".status.phase"}
+        - {name: Age, type: date, jsonPath: ".metadata.creationTimestamp"}
       schema:
         openAPIV3Schema:
           type: object
@@ -274,6 +278,16 @@ spec:
                           provision: {type: array, maxItems: 64, items: {type: string}}
                           update: {type: array, maxItems: 64, items: {type: string}}
                           terminate: {type: array, maxItems: 64, items: {type: string}}
+            status:
+              type: object
+              description: Whether Clusters may use this definition. A definition without a status is available.
+              required: [phase]
+              properties:
+                phase: {type: string, description: Unavailable holds the Clusters that use this definition., enum: [Available, Unavailable]}
+                message: {type: string, description: The reason why the definition is unavailable., maxLength: 1024}
+                observedGeneration:
+                  type: integer
+                  description: "The generation that was checked. If it is set, a newer generation is unavailable until the status is updated."
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -286,6 +300,10 @@ spec:
     - name: v1alpha1
       served: true
       storage: true
+      subresources: {status: {}}
+      additionalPrinterColumns:
+        - {name: Phase, type: string, jsonPath: ".status.phase"}
+        - {name: Age, type: date, jsonPath: ".metadata.creationTimestamp"}
       schema:
         openAPIV3Schema:
           type: object
@@ -320,6 +338,16 @@ spec:
                   description: The contents of the files in /etc/config, by name.
                   additionalProperties: {type: string}
                 runtime: {type: object, description: The spec of its Pods., x-kubernetes-preserve-unknown-fields: true}
+            status:
+              type: object
+              description: Whether Clusters may use this definition. A definition without a status is available.
+              required: [phase]
+              properties:
+                phase: {type: string, description: Unavailable holds the Clusters that use this definition., enum: [Available, Unavailable]}
+                message: {type: string, description: The reason why the definition is unavailable., maxLength: 1024}
+                observedGeneration:
+                  type: integer
+                  description: "The generation that was checked. If it is set, a newer generation is unavailable until the status is updated."
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -332,6 +360,10 @@ spec:
     - name: v1alpha1
       served: true
       storage: true
+      subresources: {status: {}}
+      additionalPrinterColumns:
+        - {name: Phase, type: string, jsonPath: ".status.phase"}
+        - {name: Age, type: date, jsonPath: ".metadata.creationTimestamp"}
       schema:
         openAPIV3Schema:
           type: object
@@ -361,6 +393,16 @@ spec:
                         maxLength: 64
                         pattern: "^(0|[1-9][0-9]{0,8})(\\.(0|[1-9][0-9]{0,8})){2}(-[a-z][a-z0-9]*)?$"
                       images: {type: object, description: "Images, by container.", additionalProperties: {type: string}}
+            status:
+              type: object
+              description: Whether Clusters may use this definition. A definition without a status is available.
+              required: [phase]
+              properties:
+                phase: {type: string, description: Unavailable holds the Clusters that use this definition., enum: [Available, Unavailable]}
+                message: {type: string, description: The reason why the definition is unavailable., maxLength: 1024}
+                observedGeneration:
+                  type: integer
+                  description: "The generation that was checked. If it is set, a newer generation is unavailable until the status is updated."
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -373,6 +415,10 @@ spec:
     - name: v1alpha1
       served: true
       storage: true
+      subresources: {status: {}}
+      additionalPrinterColumns:
+        - {name: Phase, type: string, jsonPath: ".status.phase"}
+        - {name: Age, type: date, jsonPath: ".metadata.creationTimestamp"}
       schema:
         openAPIV3Schema:
           type: object
@@ -402,6 +448,16 @@ spec:
                   maxItems: 64
                   x-kubernetes-list-type: set
                   items: {type: string, maxLength: 32, pattern: "^[a-z]([-a-z0-9]*[a-z0-9])?$"}
+            status:
+              type: object
+              description: Whether Clusters may use this definition. A definition without a status is available.
+              required: [phase]
+              properties:
+                phase: {type: string, description: Unavailable holds the Clusters that use this definition., enum: [Available, Unavailable]}
+                message: {type: string, description: The reason why the definition is unavailable., maxLength: 1024}
+                observedGeneration:
+                  type: integer
+                  description: "The generation that was checked. If it is set, a newer generation is unavailable until the status is updated."
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition

@@ -3,14 +3,14 @@
 use configurator_sdk::HandlerError;
 use regex_lite::Regex;
 
-use crate::api::Object;
+use crate::api::definition::Definition;
 use crate::refusal::invalid;
 
 /// Returns the object with exactly this name. If there is none, returns all objects that match the pattern.
 pub fn select<'a, S>(
     pattern: &str,
-    objects: &'a [Object<S>],
-) -> Result<Vec<&'a Object<S>>, HandlerError> {
+    objects: &'a [Definition<S>],
+) -> Result<Vec<&'a Definition<S>>, HandlerError> {
     if let Some(exact) = objects
         .iter()
         .find(|object| object.metadata.name == pattern)

@@ -14,6 +14,11 @@ pub fn missing(message: String) -> HandlerError {
     HandlerError::retry(message).code("ReferenceMissing")
 }
 
+/// A definition is unavailable. The error is fatal because a change of the definition then starts a run at once. It would not shorten a backoff.
+pub fn unavailable(message: String) -> HandlerError {
+    HandlerError::fatal(message).code("ReferenceUnavailable")
+}
+
 /// Runs a step. If it fails, the conditions of the Cluster show the error, and the rest of the status stays.
 pub fn reported(
     input: &Input,

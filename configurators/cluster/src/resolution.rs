@@ -1,21 +1,25 @@
 //! Resolves names and patterns to definitions and service versions.
 
 use configurator_sdk::HandlerError;
+use configurator_sdk::kubernetes::Resource;
 use semver::Version;
 
-use crate::api::Object;
 use crate::api::component::ComponentSpec;
-use crate::api::definition::{ComponentDefinition, Definitions, ShardingDefinition};
+use crate::api::definition::{
+    ComponentDefinition, ComponentVersion, Definition, Definitions, ShardingDefinition,
+};
+use crate::api::{COMPONENT_DEFINITION, COMPONENT_VERSION, SHARDING_DEFINITION};
 use crate::pattern::{any_matches, select};
-use crate::refusal::{invalid, missing};
+use crate::refusal::{invalid, missing, unavailable};
 
 /// A definition with one of the service versions that it can run.
-type Candidate<'a> = (&'a Object<ComponentDefinition>, &'a Version);
+type Candidate<'a> = (&'a Definition<ComponentDefinition>, &'a Version);
 
 impl Definitions {
     /// Returns the definition and version for a spec: the highest version that it allows.
     ///
     /// A Component keeps its `current` definition and version as long as the spec allows them. A new release therefore upgrades nothing.
+    /// Availability does not affect the choice, so a short outage cannot leave a new Component on an older version.
     pub fn component(
         &self,
         spec: &ComponentSpec,
@@ -41,7 +45,7 @@ impl Definitions {
             .iter()
             .find(|(definition, _)| Some(&definition.metadata.name) == in_use);
         match (kept, candidates.as_slice()) {
-            (Some(only), _) | (None, [only]) => Ok(*only),
+            (Some(only), _) | (None, [only]) => self.check_candidate(*only).map(|()| *only),
             (None, [(first, _), (second, _), ..]) => Err(ambiguous(pattern, first, second)),
             (None, []) => Err(missing(format!(
                 "no ComponentDefinition that matches {pattern:?} has the version {}; add it to a ComponentVersion, or set another serviceVersion",
@@ -56,20 +60,40 @@ impl Definitions {
             [] => Err(missing(format!(
                 "no ShardingDefinition matches {pattern:?}"
             ))),
-            [only] => Ok(&only.spec),
+            [only] => check_available(&SHARDING_DEFINITION, only).map(|()| &only.spec),
             [first, second, ..] => Err(ambiguous(pattern, first, second)),
         }
     }
 
-    fn candidates<'a>(
+    /// Checks that a definition is available, and so are the ComponentVersions that add this version to it.
+    fn check_candidate(&self, (definition, version): Candidate<'_>) -> Result<(), HandlerError> {
+        check_available(&COMPONENT_DEFINITION, definition)?;
+        if definition.spec.service_version.as_ref() == Some(version) {
+            return Ok(());
+        }
+        for versions in self.versions_of(&definition.metadata.name) {
+            let mut releases = versions.spec.releases.iter();
+            if releases.any(|release| release.service_version.as_ref() == Some(version)) {
+                check_available(&COMPONENT_VERSION, versions)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn versions_of<'a>(
         &'a self,
-        definition: &'a Object<ComponentDefinition>,
-    ) -> impl Iterator<Item = Candidate<'a>> {
+        name: &'a str,
+    ) -> impl Iterator<Item = &'a Definition<ComponentVersion>> {
         self.versions
             .iter()
-            .filter(|versions| {
-                any_matches(&versions.spec.component_defs, &definition.metadata.name)
-            })
+            .filter(move |versions| any_matches(&versions.spec.component_defs, name))
+    }
+
+    fn candidates<'a>(
+        &'a self,
+        definition: &'a Definition<ComponentDefinition>,
+    ) -> impl Iterator<Item = Candidate<'a>> {
+        self.versions_of(&definition.metadata.name)
             .flat_map(|versions| &versions.spec.releases)
             .flat_map(|release| &release.service_version)
             .chain(&definition.spec.service_version)
@@ -77,7 +101,27 @@ impl Definitions {
     }
 }
 
-fn ambiguous<S>(pattern: &str, first: &Object<S>, second: &Object<S>) -> HandlerError {
+/// Refuses a definition whose status is `Unavailable` or describes an older generation. A definition without a status is available.
+pub fn check_available<S>(
+    resource: &Resource,
+    definition: &Definition<S>,
+) -> Result<(), HandlerError> {
+    let (status, generation) = (&definition.status, definition.metadata.generation);
+    let cause = match status.observed_generation {
+        Some(observed) if observed < generation => format!(
+            "it has generation {generation}, but its status describes generation {observed}"
+        ),
+        _ if status.phase != "Unavailable" => return Ok(()),
+        _ if status.message.is_empty() => "its status.phase is Unavailable".to_owned(),
+        _ => status.message.clone(),
+    };
+    Err(unavailable(format!(
+        "the {} {} is unavailable: {cause}",
+        resource.kind, definition.metadata.name
+    )))
+}
+
+fn ambiguous<S>(pattern: &str, first: &Definition<S>, second: &Definition<S>) -> HandlerError {
     let (first, second) = (&first.metadata.name, &second.metadata.name);
     invalid(format!(
         "{pattern:?} matches both {first} and {second}; name one of them"

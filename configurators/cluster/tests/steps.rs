@@ -431,3 +431,92 @@ fn a_deletion_keeps_the_condition_provisioning_started() {
         "#]],
     );
 }
+
+/// Returns a definition named `held` in its second generation.
+fn held(kind: &str, spec: &str, status: &str) -> String {
+    format!(
+        "{{kind: {kind}, metadata: {{name: held, generation: 2}}, spec: {{{spec}}}, status: {{{status}}}}}"
+    )
+}
+
+#[test]
+fn an_unavailable_definition_holds_only_the_clusters_that_use_it() {
+    let definitions = [
+        ("ClusterDefinition", "topologies: []"),
+        ("ComponentDefinition", "serviceVersion: 1.0.0"),
+        (
+            "ComponentVersion",
+            "componentDefs: [proxy], releases: [{serviceVersion: 2.0.0}]",
+        ),
+        ("ShardingDefinition", "componentDef: store-7"),
+    ]
+    .map(|(kind, spec)| held(kind, spec, "phase: Unavailable, message: withdrawn"));
+    let more = definitions.each_ref().map(String::as_str);
+    check(
+        "clusterDef: held",
+        &more,
+        expect![
+            "load-references: ReferenceUnavailable: the ClusterDefinition held is unavailable: withdrawn"
+        ],
+    );
+    check(
+        "componentSpecs: [{name: a, componentDef: held}]",
+        &more,
+        expect![
+            "normalization: ReferenceUnavailable: the ComponentDefinition held is unavailable: withdrawn"
+        ],
+    );
+    check(
+        "componentSpecs: [{name: a, componentDef: proxy}]",
+        &more,
+        expect![
+            "normalization: ReferenceUnavailable: the ComponentVersion held is unavailable: withdrawn"
+        ],
+    );
+    check(
+        "shardings: [{name: a, shardingDef: held}]",
+        &more,
+        expect![
+            "normalization: ReferenceUnavailable: the ShardingDefinition held is unavailable: withdrawn"
+        ],
+    );
+    for unaffected in [
+        SHARDED,
+        "componentSpecs: [{name: a, componentDef: proxy, serviceVersion: 1.0.0}]",
+    ] {
+        groups(&cluster(unaffected), &more).unwrap();
+    }
+}
+
+#[test]
+fn a_status_of_an_older_generation_holds_the_cluster() {
+    let check_status = |status: &str, expected: Expect| {
+        let definition = held("ComponentDefinition", "serviceVersion: 1.0.0", status);
+        check(
+            "componentSpecs: [{name: a, componentDef: held}]",
+            &[definition.as_str()],
+            expected,
+        );
+    };
+    check_status(
+        "phase: Available, observedGeneration: 1",
+        expect![
+            "normalization: ReferenceUnavailable: the ComponentDefinition held is unavailable: it has generation 2, but its status describes generation 1"
+        ],
+    );
+    check_status(
+        "phase: Unavailable, observedGeneration: 2",
+        expect![
+            "normalization: ReferenceUnavailable: the ComponentDefinition held is unavailable: its status.phase is Unavailable"
+        ],
+    );
+    for status in [
+        "phase: Available, observedGeneration: 2",
+        "phase: Available",
+    ] {
+        check_status(
+            status,
+            expect![[r#"{"componentDef":"held","replicas":1,"serviceVersion":"1.0.0"}"#]],
+        );
+    }
+}

@@ -364,6 +364,37 @@ async fn leftover(scene: Scene) -> Result<()> {
 }
 on_both!(a_component_of_an_earlier_cluster_adds_no_shards, leftover);
 
+/// The host does not retry a held Cluster, so only the watch of the definition can wake it.
+async fn availability(scene: Scene) -> Result<()> {
+    const KIND: &str = "ComponentDefinition";
+    install(&scene).await?;
+    // All scenes share the definitions of the example, so this scene has its own.
+    let name = &scene.name;
+    let definition = json!({"apiVersion": VERSION, "kind": KIND, "metadata": {"name": name}, "spec": {"serviceVersion": "1.0.0"}});
+    scene.world.apply(&definition).await?;
+    let status = json!({"phase": "Unavailable", "message": "the image is withdrawn"});
+    scene.set_status(VERSION, KIND, name, status).await?;
+    let spec = json!({"terminationPolicy": "Delete", "componentSpecs": [{"name": "data", "componentDef": name}]});
+    create(&scene, |cluster| cluster["spec"] = spec).await?;
+    let cluster = until_status(&scene, "conditions/1/status", json!("False")).await?;
+    let message = format!("the {KIND} {name} is unavailable: the image is withdrawn");
+    assert_eq!(
+        cluster["status"]["conditions"][1],
+        json!({"type": "ProvisioningStarted", "status": "False", "reason": "ReferenceUnavailable", "message": message, "observedGeneration": 1})
+    );
+    assert!(names(&scene, "Component").await?.is_empty());
+    let status = json!({"phase": "Available", "message": null});
+    scene.set_status(VERSION, KIND, name, status).await?;
+    until_status(&scene, "conditions/1/status", json!("True")).await?;
+    report(&scene, "shop-data", 1, "Running").await?;
+    until_status(&scene, "conditions/0/status", json!("True")).await?;
+    scene.world.stop().await
+}
+on_both!(
+    a_held_cluster_proceeds_when_its_definition_becomes_available,
+    availability
+);
+
 async fn validation(scene: Scene) -> Result<()> {
     create(&scene, |_| ()).await?;
     for (field, value) in [("clusterDef", "other"), ("topology", "replicated")] {

@@ -5,15 +5,28 @@ use serde::{Deserialize, Serialize};
 
 use super::Object;
 
+/// A definition of any of the four kinds.
+pub type Definition<Spec> = Object<Spec, DefinitionStatus>;
+
+/// The status of a definition. An administrator or another controller may set it.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct DefinitionStatus {
+    pub phase: String,
+    pub message: String,
+    /// `None`: the status applies to every generation.
+    pub observed_generation: Option<i64>,
+}
+
 /// The definitions that a Cluster can use.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Definitions {
     /// `None`: the Cluster declares its components itself.
     pub topology: Option<Topology>,
-    pub components: Vec<Object<ComponentDefinition>>,
-    pub versions: Vec<Object<ComponentVersion>>,
-    pub shardings: Vec<Object<ShardingDefinition>>,
+    pub components: Vec<Definition<ComponentDefinition>>,
+    pub versions: Vec<Definition<ComponentVersion>>,
+    pub shardings: Vec<Definition<ShardingDefinition>>,
 }
 
 /// The spec of a ClusterDefinition.

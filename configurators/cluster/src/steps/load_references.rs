@@ -5,13 +5,14 @@ use serde_json::json;
 
 use crate::api::cluster::Cluster;
 use crate::api::component::Component;
-use crate::api::definition::{ClusterDefinition, Definitions, Topology};
+use crate::api::definition::{ClusterDefinition, Definition, Definitions, Topology};
 use crate::api::{
     CLUSTER_DEFINITION, CLUSTER_UID, COMPONENT, COMPONENT_DEFINITION, COMPONENT_VERSION, INSTANCE,
-    Object, SHARDING_DEFINITION,
+    SHARDING_DEFINITION,
 };
 use crate::context::{DEFINITIONS, EXISTING, Existing, answer, is_first_call};
 use crate::refusal::{invalid, missing, reported};
+use crate::resolution::check_available;
 
 /// Pins the default topology. Otherwise a new default would replace the Components of a running Cluster.
 const TOPOLOGY: &str = "clusters.configurator.dev/topology";
@@ -19,7 +20,7 @@ const TOPOLOGY: &str = "clusters.configurator.dev/topology";
 /// Reads everything in one round, and passes it on.
 ///
 /// # Errors
-/// When the Cluster cannot be parsed. The outcome is `failed` when the ClusterDefinition or its topology is missing.
+/// When the Cluster cannot be parsed. The outcome is `failed` when the ClusterDefinition is missing or unavailable, or lacks the topology.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     reported(input, plan)
 }
@@ -72,13 +73,14 @@ fn reads(cluster: &Cluster) -> Output {
 }
 
 fn topology(input: &Input, cluster: &Cluster, name: &str) -> Result<Topology, HandlerError> {
-    let all: Vec<Object<ClusterDefinition>> =
+    let all: Vec<Definition<ClusterDefinition>> =
         answer(input, CLUSTER_DEFINITION.plural)?.objects()?;
     let Some(definition) = all.into_iter().find(|one| one.metadata.name == name) else {
         return Err(missing(format!(
             "the ClusterDefinition {name} does not exist"
         )));
     };
+    check_available(&CLUSTER_DEFINITION, &definition)?;
     let mut topologies = definition.spec.topologies.into_iter();
     match chosen_topology(cluster) {
         Some(wanted) => topologies

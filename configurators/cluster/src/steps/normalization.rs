@@ -17,7 +17,7 @@ const MAX_SHARDS: u32 = 256;
 /// Passes on one group for each component and sharding.
 ///
 /// # Errors
-/// When the Cluster cannot be parsed. The outcome is `failed` when a reference cannot be resolved, names collide, or a limit is exceeded.
+/// When the Cluster cannot be parsed. The outcome is `failed` when a definition is missing or unavailable, names collide, or a limit is exceeded.
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     reported(input, plan)
 }
