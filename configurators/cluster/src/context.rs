@@ -33,6 +33,17 @@ pub struct Group {
     pub depends_on: Vec<String>,
 }
 
+impl Group {
+    /// Returns the name of the first Component that is not ready. Looks at the Components, because the phase of a group can be left over from an earlier run.
+    pub fn first_unready(&self, existing: &Existing) -> Option<&String> {
+        let is_ready = |live: &Component| {
+            live.has_observed(&self.spec) && live.status.phase == Some(self.spec.goal())
+        };
+        let mut names = self.components.iter().map(|one| &one.name);
+        names.find(|name| !existing.get(*name).is_some_and(is_ready))
+    }
+}
+
 /// A Component that is to exist.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]

@@ -358,6 +358,36 @@ fn a_restore_needs_a_completed_backup_and_skips_existing_components() {
 }
 
 #[test]
+fn a_post_ready_restore_is_requested_once_when_all_components_are_ready() {
+    let key = |name: &str| format!("clusters.configurator.dev/{name}");
+    let mut cluster =
+        cluster("componentSpecs: [{name: a, componentDef: proxy}, {name: b, componentDef: proxy}]");
+    cluster["metadata"]["annotations"] =
+        json!({key("restore-from-backup"): r#"{"a": {"backup": "night", "postReady": true}}"#});
+    let component = |name: &str, phase: &str, annotations: Value| {
+        let spec = json!({"componentDef": "proxy", "serviceVersion": "1.0.0", "replicas": 1});
+        json!({"kind": "Component", "metadata": {"name": name, "annotations": annotations}, "spec": spec, "status": {"phase": phase}}).to_string()
+    };
+    for (other_phase, annotation, expected) in [
+        ("Creating", "other", None),
+        ("Running", "other", Some("night/x")),
+        ("Updating", "post-ready-restore", Some("night/x")),
+        ("Running", "post-ready-restore-done", None),
+    ] {
+        let annotations = json!({key("restore-target"): "night/x", key(annotation): "night/x"});
+        let restored = component("shop-a", "Running", annotations);
+        let other = component("shop-b", other_phase, json!({}));
+        let groups = groups(&cluster, &[restored.as_str(), other.as_str()]).unwrap();
+        let planned = &groups[0]["components"][0]["annotations"];
+        assert_eq!(
+            planned[key("post-ready-restore")].as_str(),
+            expected,
+            "{other_phase}, {annotation}"
+        );
+    }
+}
+
+#[test]
 fn a_running_cluster_keeps_its_topology_and_counts_when_defaults_change() {
     let mut cluster = cluster("clusterDef: store");
     cluster["metadata"]["annotations"] = json!({"clusters.configurator.dev/topology": "sharded"});

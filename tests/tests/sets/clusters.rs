@@ -364,6 +364,49 @@ async fn leftover(scene: Scene) -> Result<()> {
 }
 on_both!(a_component_of_an_earlier_cluster_adds_no_shards, leftover);
 
+async fn post_ready_restore(scene: Scene) -> Result<()> {
+    let pointer = |name: &str| format!("/metadata/annotations/clusters.configurator.dev~1{name}");
+    install(&scene).await?;
+    backup(&scene, "night", "earlier", "Retain").await?;
+    let source = r#"{"data": {"backup": "night", "postReady": true}}"#;
+    create(&scene, |cluster| {
+        cluster["metadata"]["annotations"] =
+            json!({"clusters.configurator.dev/restore-from-backup": source});
+        cluster["spec"]["shardings"][0]["shards"] = json!(4);
+    })
+    .await?;
+    let shards = [0, 1, 2, 3].map(|shard| format!("shop-data-{shard}"));
+    for name in &shards {
+        let component = report(&scene, name, 1, "Running").await?;
+        assert!(annotation(&component, "post-ready-restore").is_null());
+    }
+    let done = json!({"metadata": {"annotations": {"clusters.configurator.dev/post-ready-restore-done": "true"}}});
+    for (shard, name) in shards.iter().enumerate() {
+        let target = json!(format!("night/old-{shard}"));
+        scene
+            .until_field(COMPONENT, name, &pointer("post-ready-restore"), target)
+            .await?;
+        let cluster = until_status(&scene, "phase", json!("Running")).await?;
+        assert_eq!(annotation(&cluster, "restore-from-backup"), source);
+        scene
+            .meddle(VERSION, "Component", name, done.clone())
+            .await?;
+    }
+    scene
+        .until_field(
+            CLUSTER,
+            "shop",
+            &pointer("restore-from-backup"),
+            Value::Null,
+        )
+        .await?;
+    scene.world.stop().await
+}
+on_both!(
+    a_post_ready_restore_waits_for_the_backup_tool,
+    post_ready_restore
+);
+
 /// The host does not retry a held Cluster, so only the watch of the definition can wake it.
 async fn availability(scene: Scene) -> Result<()> {
     const KIND: &str = "ComponentDefinition";

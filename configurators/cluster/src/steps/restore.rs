@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use configurator_sdk::{HandlerError, Input, Output, Request};
+use serde::Deserialize;
 use serde_json::json;
 
 use crate::api::BACKUP;
@@ -12,12 +13,51 @@ use crate::context::{EXISTING, Existing, GROUPS, Group, answer, is_first_call};
 use crate::phase::Phase;
 use crate::refusal::{invalid, missing, reported};
 
-/// On a Cluster: a JSON object with the name of a Backup for each component or sharding to restore.
+/// On a Cluster: a JSON object with a [`Source`] for each component or sharding to restore.
 const RESTORE_FROM: &str = "clusters.configurator.dev/restore-from-backup";
 /// On a Component: `BACKUP/TARGET`.
 const RESTORE_TARGET: &str = "clusters.configurator.dev/restore-target";
+/// On a Component: the `BACKUP/TARGET` that the backup tool must load into the running database.
+const POST_READY: &str = "clusters.configurator.dev/post-ready-restore";
+/// On a Component: the backup tool sets it when the post-ready restore is complete.
+const POST_READY_DONE: &str = "clusters.configurator.dev/post-ready-restore-done";
+
+/// The Backup of one component or sharding.
+#[derive(Deserialize)]
+#[serde(
+    untagged,
+    expecting = "expected the name of a Backup, or an object with backup and postReady"
+)]
+enum Source {
+    Name(String),
+    #[serde(rename_all = "camelCase")]
+    Options {
+        backup: String,
+        #[serde(default)]
+        post_ready: bool,
+    },
+}
+
+impl Source {
+    fn backup(&self) -> &String {
+        let (Self::Name(backup) | Self::Options { backup, .. }) = self;
+        backup
+    }
+
+    fn is_post_ready(&self) -> bool {
+        matches!(
+            self,
+            Self::Options {
+                post_ready: true,
+                ..
+            }
+        )
+    }
+}
 
 /// Gives each new Component one target of its Backup. Removes the annotation from the Cluster when all restored Components are running.
+///
+/// With `postReady`, first asks the backup tool for a restore into the running Cluster, and waits for it.
 ///
 /// # Errors
 /// When the Cluster cannot be parsed. The outcome is `failed` when a Backup is missing or incomplete, or has more targets than there are shards.
@@ -29,7 +69,7 @@ fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {
     let Some(annotation) = cluster.metadata.annotations.get(RESTORE_FROM) else {
         return Ok(Output::new());
     };
-    let sources: BTreeMap<String, String> = serde_json::from_str(annotation).map_err(|error| {
+    let sources: BTreeMap<String, Source> = serde_json::from_str(annotation).map_err(|error| {
         invalid(format!(
             "{RESTORE_FROM} must map components to names of Backups: {error}"
         ))
@@ -38,12 +78,16 @@ fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {
         let get = |backup: &String| BACKUP.get((&cluster.metadata.namespace, backup));
         let reads = sources
             .iter()
-            .map(|(name, backup)| Request::new(name, get(backup)).catch_error());
+            .map(|(name, source)| Request::new(name, get(source.backup())).catch_error());
         return Ok(reads.fold(Output::new(), Output::read));
     }
     let (mut groups, existing): (Vec<Group>, Existing) = (input.arg(GROUPS)?, input.arg(EXISTING)?);
+    let is_cluster_ready = groups
+        .iter()
+        .all(|group| group.first_unready(&existing).is_none());
     let mut is_done = true;
-    for (name, backup) in &sources {
+    for (name, source) in &sources {
+        let backup = source.backup();
         let Some(group) = groups.iter_mut().find(|group| group.name == *name) else {
             return Err(invalid(format!(
                 "{RESTORE_FROM} names the unknown component {name:?}"
@@ -61,15 +105,27 @@ fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {
         for (shard, component) in group.components.iter_mut().enumerate() {
             let live = existing.get(&component.name);
             // An existing Component keeps its source, so a restore never overwrites data.
-            let source = match live {
+            let target = match live {
                 Some(live) => live.metadata.annotations.get(RESTORE_TARGET).cloned(),
                 None => targets
                     .get(shard)
                     .map(|target| format!("{backup}/{target}")),
             };
-            component
-                .annotations
-                .extend(source.map(|source| (RESTORE_TARGET.to_owned(), source)));
+            let has =
+                |key: &str| live.is_some_and(|live| live.metadata.annotations.contains_key(key));
+            if let Some(target) = target {
+                let is_pending = source.is_post_ready() && !has(POST_READY_DONE);
+                // The request stays even if the restore makes a Component unready.
+                if is_pending && (is_cluster_ready || has(POST_READY)) {
+                    component
+                        .annotations
+                        .insert(POST_READY.to_owned(), target.clone());
+                }
+                component
+                    .annotations
+                    .insert(RESTORE_TARGET.to_owned(), target);
+                is_done &= !is_pending;
+            }
             is_done &= live.is_some_and(|live| live.status.phase == Some(Phase::Running));
         }
     }

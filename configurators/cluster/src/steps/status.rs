@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use configurator_sdk::{HandlerError, Input, Json, Output};
 
 use crate::api::cluster::{Cluster, ClusterStatus, GroupStatus};
-use crate::api::component::Component;
 use crate::context::{EXISTING, Existing, GROUPS, Group, STATUSES};
 use crate::phase::{Phase, of_cluster};
 
@@ -24,7 +23,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     let conditions = match (
         groups
             .iter()
-            .find_map(|group| first_unready(group, &existing)),
+            .find_map(|group| group.first_unready(&existing)),
         phase,
     ) {
         (Some(name), _) => cluster.accepted_conditions(
@@ -42,13 +41,4 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
         conditions,
     };
     Ok(Output::new().status(Json::of(&status)?))
-}
-
-/// Looks at the Components themselves, because the phase of a group can be left over from an earlier run.
-fn first_unready<'a>(group: &'a Group, existing: &Existing) -> Option<&'a String> {
-    let is_ready = |live: &Component| {
-        live.has_observed(&group.spec) && live.status.phase == Some(group.spec.goal())
-    };
-    let mut names = group.components.iter().map(|one| &one.name);
-    names.find(|name| !existing.get(*name).is_some_and(is_ready))
 }
