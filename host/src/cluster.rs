@@ -5,14 +5,17 @@
 //! allows on one connection (by default 100 streams) bounds no host: long answers are spread over as many connections as
 //! they need. It sends nothing a second time by itself, since only its caller knows what may be repeated.
 
+mod batching;
+
 use std::pin::Pin;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
 use bytes::Bytes;
 use configurator_core::backoff;
+use configurator_core::desired::marks;
 use futures::future::BoxFuture;
 use http::{Request, Response};
 use http_body::{Body as HttpBody, Frame, SizeHint};
@@ -26,9 +29,14 @@ use kube::client::retry::RetryPolicy;
 use kube::client::{Body, ConfigExt as _};
 use kube::runtime::utils::Backoff;
 use kube::{Client, Config};
+use tokio::runtime::{Handle, RuntimeFlavor};
+use tokio_util::task::AbortOnDropHandle;
 use tower::retry::Policy;
 use tower::util::BoxCloneSyncService;
 use tower::{BoxError, Service, ServiceBuilder, ServiceExt as _};
+use tracing::Instrument as _;
+
+use self::batching::{Connector, Reads};
 
 /// How often a silent connection is asked whether somebody is there.
 const PING: Duration = Duration::from_secs(4);
@@ -125,7 +133,12 @@ impl From<Client> for Cluster {
         let send = tower::service_fn(move |request: Request<Body>| {
             let client = sending.clone();
             async move {
-                let answer = client.send(request).await?;
+                let answer = async move { client.send(request).await };
+                // An embedded API works inside this future. A task lets the requests of one run use all threads.
+                let answer = match Handle::current().runtime_flavor() {
+                    RuntimeFlavor::CurrentThread => answer.await?,
+                    _ => AbortOnDropHandle::new(tokio::spawn(answer.in_current_span())).await??,
+                };
                 Ok::<_, BoxError>(answer.map(Body::boxed_unsync))
             }
         });
@@ -205,14 +218,21 @@ impl<B> Policy<Request<Body>, Response<B>, BoxError> for Patience {
     }
 }
 
-type Connection = HttpClient<HttpsConnector<HttpConnector>, Body>;
+type Connection = HttpClient<HttpsConnector<Connector>, Body>;
 
 /// Connections to one server: the first for short answers, and more as watches need them.
 #[derive(Clone)]
 struct Connections {
-    connector: HttpsConnector<HttpConnector>,
     short: Connection,
-    long: Arc<std::sync::Mutex<Vec<Long>>>,
+    watches: Arc<Pool>,
+    /// For the watches of members of sets. Most of their events only confirm a write of the host, so they are read in batches.
+    member_watches: Arc<Pool>,
+}
+
+/// Connections for long answers.
+struct Pool {
+    connector: HttpsConnector<Connector>,
+    connections: Mutex<Vec<Long>>,
 }
 
 /// A connection for long answers.
@@ -224,33 +244,61 @@ struct Long {
 
 impl Connections {
     fn new(config: &Config) -> Result<Self, kube::Error> {
-        let mut http = HttpConnector::new();
-        http.enforce_http(false);
-        http.set_nodelay(true);
-        http.set_connect_timeout(config.connect_timeout);
-        let mut builder = HttpsConnectorBuilder::new()
-            .with_tls_config(config.rustls_client_config()?)
-            .https_or_http();
-        if let Some(name) = &config.tls_server_name {
-            let name = name.clone().try_into().map_err(|_| {
-                kube::Error::Service(format!("{name:?} is no name of a server").into())
-            })?;
-            builder = builder.with_server_name_resolver(FixedServerNameResolver::new(name));
-        }
-        let connector = builder.enable_http1().enable_http2().wrap_connector(http);
+        let mut tcp = HttpConnector::new();
+        tcp.enforce_http(false);
+        tcp.set_nodelay(true);
+        tcp.set_connect_timeout(config.connect_timeout);
+        let tls = config.rustls_client_config()?;
+        let connector = |reads| {
+            let mut builder = HttpsConnectorBuilder::new()
+                .with_tls_config(tls.clone())
+                .https_or_http();
+            if let Some(name) = &config.tls_server_name {
+                let name = name.clone().try_into().map_err(|_| {
+                    kube::Error::Service(format!("{name:?} is no name of a server").into())
+                })?;
+                builder = builder.with_server_name_resolver(FixedServerNameResolver::new(name));
+            }
+            let tcp = tcp.clone();
+            let builder = builder.enable_http1().enable_http2();
+            Ok::<_, kube::Error>(builder.wrap_connector(Connector { tcp, reads }))
+        };
         Ok(Self {
-            short: connection(connector.clone()),
-            connector,
-            long: Arc::default(),
+            short: connection(connector(Reads::Immediate)?),
+            watches: Pool::new(connector(Reads::Immediate)?),
+            member_watches: Pool::new(connector(Reads::Batched)?),
         })
     }
 
-    /// A connection that has room for a long answer.
-    fn long(&self) -> (Connection, Counted) {
+    /// Returns the pool for a watch. `None`: the request is no watch.
+    fn pool_for(&self, uri: &http::Uri) -> Option<&Pool> {
+        let query = form_urlencoded::parse(uri.query()?.as_bytes());
+        let value = |name: &str| {
+            let mut pairs = query;
+            pairs.find_map(|(key, value)| (key == name).then_some(value))
+        };
+        value("watch").filter(|watch| watch == "true" || watch == "1")?;
+        Some(match value("labelSelector") {
+            Some(selector) if selector.starts_with(marks::CONFIGURATOR) => &self.member_watches,
+            _ => &self.watches,
+        })
+    }
+}
+
+impl Pool {
+    fn new(connector: HttpsConnector<Connector>) -> Arc<Self> {
+        Arc::new(Self {
+            connector,
+            connections: Mutex::default(),
+        })
+    }
+
+    /// Returns a connection that has room for a long answer.
+    fn take(&self) -> (Connection, Counted) {
         let mut long = self
-            .long
+            .connections
             .lock()
-            .unwrap_or_else(std::sync::PoisonError::into_inner);
+            .unwrap_or_else(PoisonError::into_inner);
         let free = long
             .iter()
             .find(|long| long.answers.load(Ordering::Relaxed) < WATCHES);
@@ -271,7 +319,7 @@ impl Connections {
     }
 }
 
-fn connection(connector: HttpsConnector<HttpConnector>) -> Connection {
+fn connection(connector: HttpsConnector<Connector>) -> Connection {
     HttpClient::builder(TokioExecutor::new())
         .timer(TokioTimer::new())
         .pool_timer(TokioTimer::new())
@@ -300,8 +348,8 @@ impl Service<Request<Body>> for Connections {
     }
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
-        let (connection, counted) = if is_watch(request.uri()) {
-            let (connection, counted) = self.long();
+        let (connection, counted) = if let Some(pool) = self.pool_for(request.uri()) {
+            let (connection, counted) = pool.take();
             (connection, Some(counted))
         } else {
             (self.short.clone(), None)
@@ -314,14 +362,6 @@ impl Service<Request<Body>> for Connections {
             }))
         })
     }
-}
-
-fn is_watch(uri: &http::Uri) -> bool {
-    uri.query().is_some_and(|query| {
-        query
-            .split('&')
-            .any(|pair| pair == "watch=true" || pair == "watch=1")
-    })
 }
 
 /// The body of an answer, counted while it lasts.
