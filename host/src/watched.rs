@@ -30,6 +30,8 @@ pub struct Watched {
     meta: ObjectMeta,
     /// The fields, as they came.
     fields: Vec<(String, Box<RawValue>)>,
+    /// `metadata.labels`, as they came.
+    labels: Option<Box<RawValue>>,
     /// The metadata with the entries of `managedFields` that are a host's, once it was read.
     metadata: OnceLock<Value>,
 }
@@ -89,12 +91,9 @@ impl Watched {
     /// The value of a label. `None`: it has none of this name.
     #[must_use]
     pub fn label(&self, name: &str) -> Option<String> {
-        #[derive(Deserialize)]
-        struct Labelled {
-            labels: HashMap<String, Value>,
-        }
-        let mut labelled: Labelled = serde_json::from_str(self.field(METADATA)?).ok()?;
-        match labelled.labels.remove(name)? {
+        let labels = self.labels.as_deref()?.get();
+        let mut labels: HashMap<String, Value> = serde_json::from_str(labels).ok()?;
+        match labels.remove(name)? {
             Value::String(label) => Some(label),
             _ => None,
         }
@@ -282,6 +281,7 @@ impl<'de> Visitor<'de> for Object {
         let mut watched = Watched {
             meta: ObjectMeta::default(),
             fields,
+            labels: None,
             metadata: OnceLock::new(),
         };
         let name = watched.field(METADATA);
@@ -291,6 +291,7 @@ impl<'de> Visitor<'de> for Object {
             Some(Value::String(text)) => Some(text),
             _ => None,
         };
+        watched.labels = name.labels;
         watched.meta = ObjectMeta {
             name: text(name.name),
             namespace: text(name.namespace),
@@ -302,7 +303,7 @@ impl<'de> Visitor<'de> for Object {
     }
 }
 
-/// The fields of metadata that say which object it is, and in which version.
+/// The fields of metadata that are needed to route an event.
 #[derive(Default, Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct Name {
@@ -310,6 +311,7 @@ struct Name {
     namespace: Option<Value>,
     uid: Option<Value>,
     resource_version: Option<Value>,
+    labels: Option<Box<RawValue>>,
 }
 
 /// Reads an object as JSON has it, without `managedFields`.

@@ -192,11 +192,9 @@ impl Graph {
             None => depends_on.deletion_wave_of_each(),
             Some(order) => order.wave_of_each(),
         };
-        let kinds = (entries.iter())
-            .filter_map(|entry| match &entry.provides {
-                Some(Provides::Kind { group, kind }) => Some((group.clone(), kind.clone())),
-                _ => None,
-            })
+        let kinds = providers.definitions.into_keys();
+        let kinds = kinds
+            .map(|(group, kind)| (group.to_owned(), kind.to_owned()))
             .collect();
         Ok(Self {
             identity: Arc::default(),

@@ -11,6 +11,7 @@ use configurator_core::desired::{DesiredSet, marks};
 use configurator_core::digest::digest_of;
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind, Reaction};
+use configurator_core::field;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::members::Members;
 use configurator_core::graph::plan::Pruning;
@@ -135,7 +136,7 @@ impl<'a> SetRun<'a> {
             digest: digests.all.clone(),
             termination_policy: termination.clone(),
             policy,
-            generation: generation_of(member),
+            generation: field::at(&object, "/metadata/generation").and_then(Value::as_i64),
         };
         if hold.is_none()
             && marks::annotation(&object, marks::UNDO).is_none()

@@ -96,6 +96,8 @@ pub(super) struct Inbox {
 struct News {
     members: HashMap<MemberKey, Shown>,
     listings: Vec<Arc<Listing>>,
+    /// Events of members whose creation is under way. Each is probably the echo of that write, and its answer makes it redundant.
+    deferred: HashMap<MemberKey, Shown>,
 }
 
 /// All objects of a kind that carry the label, as a watch has listed them.
@@ -124,17 +126,35 @@ pub(crate) enum Shown {
 impl Inbox {
     /// Takes in what has come, and returns whether anything changed that a plan depends on.
     pub(super) fn take_in(&self, set: &mut LiveSet, now: Timestamp) -> bool {
-        let news = std::mem::take(&mut *self.news());
+        let mut news = self.news();
+        let News {
+            members, deferred, ..
+        } = &mut *news;
+        members.extend(deferred.extract_if(|key, _| !set.is_creating(key)));
+        drop(news);
+        self.take_in_new(set, now)
+    }
+
+    /// As [`take_in`](Self::take_in), but leaves the deferred events. The next plan takes them in.
+    pub(super) fn take_in_new(&self, set: &mut LiveSet, now: Timestamp) -> bool {
+        let mut news = self.news();
+        let News {
+            members,
+            listings,
+            deferred,
+        } = &mut *news;
+        deferred.extend(
+            members.extract_if(|key, shown| {
+                matches!(shown, Shown::Watched(_)) && set.is_creating(key)
+            }),
+        );
+        let (members, listings) = (std::mem::take(members), std::mem::take(listings));
+        drop(news);
         let mut is_news = false;
-        for listing in news.listings {
+        for listing in listings {
             is_news |= listing.take_in(set, now);
         }
-        for (key, shown) in news.members {
-            if matches!(shown, Shown::Watched(_)) && set.is_creating(&key) {
-                // This is probably the echo of our write. Defer it until the answer arrives, so that comparing versions can skip it.
-                self.news().members.entry(key).or_insert(shown);
-                continue;
-            }
+        for (key, shown) in members {
             is_news |= show(set, &key, &shown, now);
         }
         is_news
@@ -146,7 +166,10 @@ impl Inbox {
     }
 
     fn put(&self, key: MemberKey, shown: Shown) {
-        self.news().members.insert(key, shown);
+        let mut news = self.news();
+        news.deferred.remove(&key);
+        news.members.insert(key, shown);
+        drop(news);
         self.told.notify_one();
     }
 

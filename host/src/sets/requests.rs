@@ -234,7 +234,7 @@ fn marked(object: &Document, marks: Marks<'_>, version: Option<&str>) -> Result<
         Some(text) => serde_json::from_str(text.get()).map_err(unreadable)?,
         None => Value::Null,
     };
-    let mut marked = json!({"metadata": metadata});
+    let mut marked = Value::from_iter([("metadata", metadata)]);
     marks.put_on(&mut marked);
     let metadata = marked.get_mut("metadata").map(Value::take);
     let mut metadata = metadata.unwrap_or_default();

@@ -175,7 +175,7 @@ impl SetRun<'_> {
                     }
                     () = inbox.told() => {
                         // Most events are the echoes of the actions.
-                        if inbox.take_in(set, self.clock.now()) {
+                        if inbox.take_in_new(set, self.clock.now()) {
                             break;
                         }
                     }

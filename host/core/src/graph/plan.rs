@@ -217,7 +217,11 @@ pub fn plan(input: &PlanInput<'_>, members: &mut Members) -> Plan {
         removal.push(key, known);
     }
     actions.extend(removal.records(input.version));
-    let members = members.inventory().count();
+    // Only a prune needs the count.
+    let members = match removal.len() {
+        0 => 0,
+        _ => members.inventory().count(),
+    };
     let is_allowed = input.pruning.allows(removal.len(), members);
     let removals = if is_ready && is_allowed {
         removal.run(&mut actions, &mut budget, &mut wake)

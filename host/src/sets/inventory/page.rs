@@ -1,5 +1,7 @@
 //! One page of an inventory: an `ObjectSet`, and its sequence number in the config store.
 
+use std::mem::take;
+
 use configurator_core::desired::marks;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::layers::Write;
@@ -85,7 +87,7 @@ impl InventoryStore {
         let found = self.api(&name.namespace).get_opt(&name.name).await;
         let what = format!("the ObjectSet {name}");
         let found = found.map_err(|error| fault_of(&what, false, &error))?;
-        let Some(found) = found else {
+        let Some(mut found) = found else {
             return match page.booked {
                 0 => Ok(None),
                 _ => Err(page.damaged("is missing")),
@@ -114,7 +116,7 @@ impl InventoryStore {
         page.sequence = spec.sequence;
         page.resource_version = found.resource_version();
         page.uid = found.uid().unwrap_or_default();
-        page.content = Content::of(spec);
+        page.content = Content::of(&mut found.spec);
         Ok(Some(found))
     }
 
@@ -255,17 +257,19 @@ fn sealed_text(object_set: &ObjectRef, unsealed: &ObjectSetSpec) -> Result<Strin
 }
 
 impl Content {
-    fn of(spec: &ObjectSetSpec) -> Self {
-        let mut records = ObjectSetSpec {
-            sequence: 0,
-            seal: String::new(),
-            ..spec.clone()
-        };
-        let members = records.members.iter_mut();
+    /// Hashes a spec without its sequence number and seal. The spec is the same afterwards.
+    fn of(spec: &mut ObjectSetSpec) -> Self {
+        let members = spec.members.iter_mut();
         let uids: Vec<_> = members.map(|member| member.uid.take()).collect();
-        Self {
-            uids: hash(uids),
-            records: hash(records),
+        let unhashed = (take(&mut spec.sequence), take(&mut spec.seal));
+        let content = Self {
+            uids: hash(&uids),
+            records: hash(&*spec),
+        };
+        (spec.sequence, spec.seal) = unhashed;
+        for (member, uid) in spec.members.iter_mut().zip(uids) {
+            member.uid = uid;
         }
+        content
     }
 }
