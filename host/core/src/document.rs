@@ -3,7 +3,6 @@
 use std::fmt;
 use std::sync::Arc;
 
-use memchr::memchr2_iter;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
@@ -123,9 +122,8 @@ impl<'de> Deserialize<'de> for Document {
 }
 
 fn check_depth(text: &str) -> Result<(), DocumentError> {
-    // Most documents have too few brackets to be nested too deep. To count them is quick.
-    let brackets = memchr2_iter(b'{', b'[', text.as_bytes());
-    if brackets.take(MAX_DEPTH + 1).count() <= MAX_DEPTH {
+    // Counting is quick, and most documents have too few brackets to be too deep. An empty object can only be the last level.
+    if opening_brackets(text.as_bytes()) < MAX_DEPTH {
         return Ok(());
     }
     let mut depth = 0usize;
@@ -156,11 +154,43 @@ fn check_depth(text: &str) -> Result<(), DocumentError> {
     Ok(())
 }
 
+/// Counts `[` and `{`, also within strings, except those of empty objects.
+fn opening_brackets(text: &[u8]) -> usize {
+    // The sum of a chunk fits in a byte, which lets the compiler use vector instructions.
+    const CHUNK: usize = 128;
+    let following = text.get(1..).unwrap_or_default();
+    let count = |(bytes, following): (&[u8], &[u8])| {
+        let opens = |(byte, next): (&u8, &u8)| {
+            u8::from((*byte == b'[') | (*byte == b'{') & (*next != b'}'))
+        };
+        usize::from(
+            bytes
+                .iter()
+                .zip(following)
+                .map(opens)
+                .fold(0, u8::wrapping_add),
+        )
+    };
+    text.chunks(CHUNK)
+        .zip(following.chunks(CHUNK))
+        .map(count)
+        .sum()
+}
+
 #[cfg(test)]
 mod tests {
     use expect_test::{Expect, expect};
 
     use super::*;
+
+    #[test]
+    fn an_empty_object_counts_as_a_level() {
+        let nested =
+            |levels: usize| format!("{}{{}},{{}}{}", "[".repeat(levels), "]".repeat(levels));
+        assert!(Document::parse(nested(MAX_DEPTH - 1)).is_ok());
+        let too_deep = DocumentError::TooDeep { at: MAX_DEPTH };
+        assert_eq!(Document::parse(nested(MAX_DEPTH)), Err(too_deep));
+    }
 
     #[track_caller]
     fn check(text: &str, expected: Expect) {

@@ -7,13 +7,12 @@
     reason = "tests"
 )]
 
-/// Formats, maps, digests, the search for bytes, and errors. None of these opens a file or a socket, reads a clock, spawns or awaits.
-const ALLOWED: [&str; 9] = [
+/// Formats, maps, digests, and errors. None of these opens a file or a socket, reads a clock, spawns or awaits.
+const ALLOWED: [&str; 8] = [
     "serde",
     "serde_json",
     "indexmap",
     "base64",
-    "memchr",
     "sha2",
     "jiff",
     "percent-encoding",

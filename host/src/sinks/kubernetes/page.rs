@@ -40,8 +40,9 @@ pub(super) fn read_page(
     };
     let mut items = ListItems::new(page.into_parts());
     let mut objects = Vec::new();
+    let prefix = type_prefix(request);
     while let Some(item) = items.next().map_err(|error| unreadable(&error))? {
-        let object = parsed(with_type(item, request))?;
+        let object = parsed(with_type(item, prefix.as_deref()))?;
         objects.push(object);
         rest_if_due();
     }
@@ -51,23 +52,28 @@ pub(super) fn read_page(
     Ok((objects, token.filter(|token| !token.is_empty())))
 }
 
-/// Items of a list come without their type; an object of its own has it.
-fn with_type<'a>(item: &'a str, request: &KubernetesRequest) -> Cow<'a, str> {
+/// Returns the start of an object of the requested type, up to the end of its kind. `None`: the request names no kind.
+fn type_prefix(request: &KubernetesRequest) -> Option<String> {
+    let api_version = Value::from(api_version(&request.group, &request.version));
+    let kind = Value::from(request.kind.as_str());
+    (!request.kind.is_empty()).then(|| format!("{{\"apiVersion\":{api_version},\"kind\":{kind}"))
+}
+
+/// Adds the [`type_prefix`] to an item without a kind. Kubernetes lists built-in kinds that way.
+fn with_type<'a>(item: &'a str, prefix: Option<&str>) -> Cow<'a, str> {
     #[derive(Deserialize)]
     struct Typed {
         kind: Option<IgnoredAny>,
     }
-    let is_typed = serde_json::from_str::<Typed>(item).is_ok_and(|typed| typed.kind.is_some());
-    match item.strip_prefix('{') {
-        Some(rest) if !is_typed && !request.kind.is_empty() => {
+    let has_kind = || serde_json::from_str::<Typed>(item).is_ok_and(|typed| typed.kind.is_some());
+    match (item.strip_prefix('{'), prefix) {
+        (Some(rest), Some(prefix)) if !item.starts_with(prefix) && !has_kind() => {
             let separator = if rest.trim_start().starts_with('}') {
                 ""
             } else {
                 ","
             };
-            let api_version = Value::from(api_version(&request.group, &request.version));
-            let kind = Value::from(request.kind.as_str());
-            format!("{{\"apiVersion\":{api_version},\"kind\":{kind}{separator}{rest}").into()
+            format!("{prefix}{separator}{rest}").into()
         }
         _ => item.into(),
     }
@@ -85,7 +91,7 @@ mod tests {
     fn items_of_a_list_get_their_type() {
         let mut request = KubernetesRequest::new(KubernetesVerb::List, "", "v1", "pods");
         request.kind = "Pod".into();
-        let typed = |item| with_type(item, &request).into_owned();
+        let typed = |item| with_type(item, type_prefix(&request).as_deref()).into_owned();
         assert_eq!(typed("{}"), r#"{"apiVersion":"v1","kind":"Pod"}"#);
         assert_eq!(
             typed(r#"{"a":1}"#),
