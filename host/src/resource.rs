@@ -22,6 +22,7 @@ mod status;
 mod watch;
 
 use std::collections::BTreeMap;
+use std::sync::LazyLock;
 
 use kube::{CustomResource, CustomResourceExt as _, KubeSchema};
 use serde::{Deserialize, Serialize};
@@ -171,6 +172,19 @@ fn default_concurrency() -> u32 {
 /// The CustomResourceDefinitions of the kinds that a host knows.
 #[must_use]
 pub fn definitions() -> Vec<serde_json::Value> {
+    // Tests start many clusters, and generating the schemas is slow. Text takes the least memory.
+    static TEXTS: LazyLock<Vec<String>> = LazyLock::new(|| {
+        generated()
+            .map(|definition| definition.to_string())
+            .collect()
+    });
+    let texts = TEXTS.iter();
+    texts
+        .filter_map(|text| serde_json::from_str(text).ok())
+        .collect()
+}
+
+fn generated() -> impl Iterator<Item = serde_json::Value> {
     let definitions = [
         Configurator::crd(),
         counterpart::definition::<Configurator, ClusterConfigurator>(),
@@ -180,12 +194,11 @@ pub fn definitions() -> Vec<serde_json::Value> {
         policy::ConfiguratorPolicy::crd(),
         object_set::definition(),
     ];
-    let definitions = definitions.into_iter().map(|definition| {
+    definitions.into_iter().map(|definition| {
         let mut definition = serde_json::to_value(definition).unwrap_or_default();
         know_formats(&mut definition);
         definition
-    });
-    definitions.collect()
+    })
 }
 
 /// Numbers without a sign have a minimum; of their formats, Kubernetes knows none and warns.

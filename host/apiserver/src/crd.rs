@@ -2,8 +2,8 @@
 
 use std::sync::{Arc, OnceLock};
 
+use configurator_schema::FieldError;
 use configurator_schema::table::Table;
-use configurator_schema::{FieldError, Schema};
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
@@ -57,7 +57,6 @@ fn served_resource(
         .cloned()
         .unwrap_or_else(|| json!({"type": "object", "x-kubernetes-preserve-unknown-fields": true}));
     // A definition that was stored has been checked.
-    let schema = Schema::from_crd(&openapi).ok()?;
     let table = Table::from_crd(version.get("additionalPrinterColumns")).ok()?;
     let list = |pointer: &str| -> Vec<String> {
         let values = definition.pointer(pointer).and_then(Value::as_array);
@@ -112,7 +111,7 @@ fn served_resource(
         review: false,
         fields: fields.collect(),
         custom: Some(Custom {
-            schema: Arc::new(schema),
+            compiled: OnceLock::new(),
             openapi: Arc::new(openapi),
             defaults_on_read: version.get("storage") == Some(&Value::Bool(true))
                 && definition.pointer("/metadata/generation") != Some(&json!(1)),

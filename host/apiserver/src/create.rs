@@ -201,7 +201,7 @@ pub(crate) fn record(call: &Call, before: Option<&Value>, object: &mut Value, pa
 
 pub(crate) fn set_defaults(resource: &Resource, object: &mut Value) {
     if let Some(custom) = &resource.custom {
-        custom.schema.default(object);
+        custom.set_defaults(object);
     } else {
         let (group, version) = conversion::stored_version(resource);
         builtin_defaults(group, version, &resource.kind, object);
@@ -214,7 +214,13 @@ pub(crate) fn validate(
     old: Option<&Value>,
 ) -> Vec<FieldError> {
     if let Some(custom) = &resource.custom {
-        custom.schema.validate(object, old)
+        match custom.schema() {
+            Some(schema) => schema.validate(object, old),
+            None => vec![FieldError::internal(
+                "",
+                "the stored schema is invalid; update the CustomResourceDefinition",
+            )],
+        }
     } else if resource.group == event::GROUP {
         if old.is_none() && object.get("eventTime").is_none_or(Value::is_null) {
             return vec![FieldError::required("eventTime", "")];

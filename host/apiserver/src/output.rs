@@ -166,7 +166,7 @@ fn served(resource: &Resource, stored: &Bytes) -> Result<Bytes> {
     match &resource.custom {
         Some(custom) if custom.defaults_on_read => {
             let mut value = object::parse_stored(&served)?;
-            custom.schema.default(&mut value);
+            custom.set_defaults(&mut value);
             encode(&value)
         }
         _ => Ok(served),

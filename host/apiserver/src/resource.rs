@@ -82,14 +82,30 @@ pub(crate) struct SelectableField {
 /// What the definition of a custom resource says about one version.
 #[derive(Debug)]
 pub(crate) struct Custom {
-    pub(crate) schema: Arc<Schema>,
-    /// The document that the schema was made from.
+    /// Compiled at first use: see [`Custom::schema`].
+    pub(crate) compiled: OnceLock<Option<Arc<Schema>>>,
+    /// The document that the schema is made from.
     pub(crate) openapi: Arc<Value>,
     /// True for the storage version of a definition that has changed. Its objects may lack newer defaults.
     pub(crate) defaults_on_read: bool,
     pub(crate) table: Arc<Table>,
     /// A warning for whoever uses a deprecated version.
     pub(crate) deprecation: Option<String>,
+}
+
+impl Custom {
+    /// Returns the schema. Compiling is slow, and many installed kinds never get an object. `None`: the stored definition is invalid.
+    pub(crate) fn schema(&self) -> Option<&Arc<Schema>> {
+        let compile = || Schema::from_crd(&self.openapi).ok().map(Arc::new);
+        self.compiled.get_or_init(compile).as_ref()
+    }
+
+    /// Sets the defaults of the schema in an object.
+    pub(crate) fn set_defaults(&self, object: &mut Value) {
+        if let Some(schema) = self.schema() {
+            schema.default(object);
+        }
+    }
 }
 
 impl Resource {
@@ -125,10 +141,10 @@ impl Resource {
         }
     }
 
-    /// The schema of the kind. None only for a built-in kind that is not described.
+    /// The schema of the kind. `None`: a built-in kind is not described, or a stored definition is invalid.
     pub(crate) fn schema(&self) -> Option<Arc<Schema>> {
         match &self.custom {
-            Some(custom) => Some(Arc::clone(&custom.schema)),
+            Some(custom) => custom.schema().cloned(),
             None => configurator_schema::builtin(&self.group, &self.version, &self.kind),
         }
     }

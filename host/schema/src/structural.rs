@@ -1,8 +1,9 @@
 //! From the schema of a CustomResourceDefinition to nodes, with the rules of structural schemas.
 
+use std::collections::HashMap;
 use std::sync::Arc;
 
-use regex::RegexBuilder;
+use regex::{Regex, RegexBuilder};
 use serde_json::{Map, Value};
 
 mod junctors;
@@ -28,6 +29,7 @@ pub(crate) fn read(schema: &Value) -> Result<Schema, Vec<FieldError>> {
     let mut reader = Reader {
         errors: Vec::new(),
         unmatched: None,
+        patterns: HashMap::new(),
     };
     let mut root = reader.node(schema, "", Level::Root, 0);
     if reader.errors.is_empty() {
@@ -90,6 +92,8 @@ struct Reader {
     errors: Vec<FieldError>,
     /// The list or map around the current place, if an update cannot match what is in it with what was.
     unmatched: Option<String>,
+    /// The compiled patterns, by their source. Generated schemas repeat a few patterns hundreds of times.
+    patterns: HashMap<String, Result<Regex, regex::Error>>,
 }
 
 impl Reader {
@@ -505,10 +509,16 @@ impl Reader {
             ));
         }
         if let Some(source) = map.get("pattern").and_then(Value::as_str) {
-            match RegexBuilder::new(source)
-                .size_limit(PATTERN_SIZE_MAX)
-                .build()
-            {
+            let compile = || {
+                RegexBuilder::new(source)
+                    .size_limit(PATTERN_SIZE_MAX)
+                    .build()
+            };
+            let compiled = self
+                .patterns
+                .entry(source.to_owned())
+                .or_insert_with(compile);
+            match compiled.clone() {
                 Ok(regex) => checks.pattern = Some((source.into(), regex)),
                 Err(error) => {
                     let detail = format!("must be a valid regular expression, but isn't: {error}");
