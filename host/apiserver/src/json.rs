@@ -1,7 +1,7 @@
 //! JSON as a Kubernetes server reads it: with the words of its language about what is wrong, and with what is there twice.
 
-use std::collections::HashSet;
-use std::fmt;
+use std::collections::BTreeSet;
+use std::fmt::{self, Write as _};
 
 use serde::de::{DeserializeSeed, Deserializer, Error as _, MapAccess, SeqAccess, Visitor};
 use serde_json::{Map, Number, Value};
@@ -105,7 +105,8 @@ impl<'de> Visitor<'de> for Reader<'_> {
         let mut list = Vec::new();
         let length = self.path.len();
         loop {
-            self.path.push_str(&format!("[{}]", list.len()));
+            // Writing to a string cannot fail.
+            let _ = write!(self.path, "[{}]", list.len());
             let item = items.next_element_seed(Reader {
                 path: &mut *self.path,
                 field: &mut *self.field,
@@ -125,16 +126,16 @@ impl<'de> Visitor<'de> for Reader<'_> {
             Some(Value::Object(before)) => before,
             _ => Map::new(),
         };
-        let mut seen = HashSet::new();
+        // A repeated object is merged into the earlier one. The first use of an inherited name is no repetition.
+        let mut inherited: BTreeSet<String> = map.keys().cloned().collect();
         let length = self.path.len();
         while let Some(name) = fields.next_key::<String>()? {
             if length > 0 {
                 self.path.push('.');
             }
             self.path.push_str(&name);
-            // An object that is repeated begins with what it had; a name is repeated if this object has had it itself.
             let before = map.remove(&name);
-            let is_repeated = before.is_some() && seen.contains(&name);
+            let is_repeated = before.is_some() && !inherited.remove(&name);
             let is_ignored = self.is_ignored || !(self.field)(self.path, is_repeated);
             let value = fields
                 .next_value_seed(Reader {
@@ -145,8 +146,7 @@ impl<'de> Visitor<'de> for Reader<'_> {
                 })
                 .map_err(A::Error::custom)?;
             self.path.truncate(length);
-            map.insert(name.clone(), value);
-            seen.insert(name);
+            map.insert(name, value);
         }
         Ok(Value::Object(map))
     }

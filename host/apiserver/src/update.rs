@@ -151,16 +151,11 @@ pub(crate) fn change(
             Status::conflict(resource, name, &why)
         });
     }
-    let applied = (recording == Recording::Applied)
-        .then(|| managed_fields(&wanted).cloned())
-        .flatten();
+    let sent = object::metadata_mut(&mut wanted).remove("managedFields");
+    let sent_entries = sent.as_ref().and_then(Value::as_array).map(Vec::as_slice);
+    let has_entries = sent_entries.is_some_and(|entries| !entries.is_empty());
     let cleared = recording == Recording::Update
-        && managed_fields(&wanted)
-            .and_then(Value::as_array)
-            .is_some_and(|list| {
-                list.is_empty() || list.len() == 1 && list.iter().all(|entry| *entry == json!({}))
-            });
-    let sent = managed_fields(&wanted).cloned().unwrap_or_default();
+        && sent_entries.is_some_and(|entries| entries.is_empty() || entries == [json!({})]);
     wanted = keep_other_parts(resource, old, wanted, part);
     // What only the server says.
     for field in [
@@ -174,12 +169,10 @@ pub(crate) fn change(
         "name",
         "namespace",
     ] {
-        let kept = old
-            .get("metadata")
-            .and_then(|metadata| metadata.get(field))
-            .cloned()
-            .unwrap_or(Value::Null);
-        object::set_meta(&mut wanted, field, kept);
+        let kept = old.get("metadata").and_then(|metadata| metadata.get(field));
+        if kept.is_none() || object::metadata_mut(&mut wanted).get(field) != kept {
+            object::set_meta(&mut wanted, field, kept.cloned().unwrap_or_default());
+        }
     }
     object::set_meta(&mut wanted, "selfLink", Value::Null);
     if part == Part::Main || part == Part::Scale {
@@ -216,15 +209,13 @@ pub(crate) fn change(
     }
     if cleared {
         object::set_meta(&mut wanted, "managedFields", Value::Null);
-    } else if let Some(fields) = applied {
-        object::set_meta(&mut wanted, "managedFields", fields);
     } else if recording == Recording::Update {
-        if part == Part::Main && sent.as_array().is_some_and(|list| !list.is_empty()) {
-            object::set_meta(&mut wanted, "managedFields", sent);
+        if part == Part::Main && has_entries {
+            object::set_meta(&mut wanted, "managedFields", sent.unwrap_or_default());
         }
         create::record(call, Some(old), &mut wanted, part);
     } else {
-        object::set_meta(&mut wanted, "managedFields", Value::Null);
+        object::set_meta(&mut wanted, "managedFields", sent.unwrap_or_default());
     }
     if same_but_times(old, &wanted) {
         return Ok(Next::Keep);
@@ -244,10 +235,6 @@ fn registry_key(call: &Call, name: &str) -> String {
         None => String::new(),
     };
     format!("/registry/{group}{}/{namespace}{name}", resource.plural)
-}
-
-fn managed_fields(object: &Value) -> Option<&Value> {
-    object.pointer("/metadata/managedFields")
 }
 
 /// An object that is being deleted goes when nothing holds it any more.
@@ -359,49 +346,29 @@ fn generation_counts(resource: &Resource, old: &Value, new: &Value, part: Part) 
 
 /// Whether two objects differ at most in when their managed fields were written, and in the version they were written through.
 fn same_but_times(old: &Value, new: &Value) -> bool {
-    let empty = serde_json::Map::new();
-    let (old, new) = (
-        old.as_object().unwrap_or(&empty),
-        new.as_object().unwrap_or(&empty),
-    );
-    let metadata = |object: &serde_json::Map<String, Value>| {
-        object
-            .get("metadata")
-            .and_then(Value::as_object)
-            .cloned()
-            .unwrap_or_default()
-    };
-    let fields = |map: &serde_json::Map<String, Value>| -> Vec<(String, Value)> {
-        map.iter()
-            .filter(|(key, _)| !matches!(key.as_str(), "apiVersion" | "metadata"))
-            .map(|(key, value)| (key.clone(), value.clone()))
-            .collect()
-    };
-    let same_fields = old.len() == new.len()
-        && old.iter().all(|(key, value)| {
-            matches!(key.as_str(), "apiVersion" | "metadata") || new.get(key) == Some(value)
-        });
-    if !same_fields && fields(old) != fields(new) {
-        return false;
+    fn metadata(object: &Value) -> &Value {
+        object.get("metadata").unwrap_or(&Value::Null)
     }
-    let (mut old, mut new) = (metadata(old), metadata(new));
-    let without_times = |fields: Option<Value>| {
-        let mut entries = fields
-            .and_then(|fields| {
-                if let Value::Array(entries) = fields {
-                    Some(entries)
-                } else {
-                    None
-                }
-            })
-            .unwrap_or_default();
-        for entry in &mut entries {
-            object::set_field(entry, "time", None);
-        }
-        entries
+    fn managers(object: &Value) -> &[Value] {
+        let entries = object.pointer("/metadata/managedFields");
+        entries.and_then(Value::as_array).map_or(&[], Vec::as_slice)
+    }
+    let (old_managers, new_managers) = (managers(old), managers(new));
+    let mut pairs = old_managers.iter().zip(new_managers);
+    same_except(old, new, &["apiVersion", "metadata"])
+        && same_except(metadata(old), metadata(new), &["managedFields"])
+        && old_managers.len() == new_managers.len()
+        && pairs.all(|(old, new)| same_except(old, new, &["time"]))
+}
+
+/// Returns whether two objects have the same fields, except for the `ignored` ones.
+fn same_except(old: &Value, new: &Value, ignored: &[&str]) -> bool {
+    let is_within = |part: &Value, whole: &Value| {
+        let mut fields = part.as_object().into_iter().flatten();
+        fields
+            .all(|(name, value)| ignored.contains(&name.as_str()) || whole.get(name) == Some(value))
     };
-    without_times(old.remove("managedFields")) == without_times(new.remove("managedFields"))
-        && old == new
+    is_within(old, new) && is_within(new, old)
 }
 
 /// A time as the API writes it: whole seconds.

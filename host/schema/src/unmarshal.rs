@@ -8,7 +8,7 @@ use crate::schema::{Kind, Node};
 pub(crate) fn fault(root: &Node, object: &Value) -> Option<String> {
     let place = Place {
         owner: root,
-        path: String::new(),
+        field: None,
     };
     place.fault(root, object)
 }
@@ -16,11 +16,20 @@ pub(crate) fn fault(root: &Node, object: &Value) -> Option<String> {
 /// Where a value stands: in a field of the innermost struct around it.
 struct Place<'a> {
     owner: &'a Node,
-    /// Names of fields from the root, without keys of maps and positions in lists.
-    path: String,
+    /// The place of the struct, and the name of the field. `None`: the root.
+    field: Option<(&'a Place<'a>, &'a str)>,
 }
 
 impl Place<'_> {
+    /// Returns the names of the fields from the root, without keys of maps and positions in lists.
+    fn path(&self) -> String {
+        match self.field {
+            None => String::new(),
+            Some((Place { field: None, .. }, name)) => name.to_owned(),
+            Some((parent, name)) => format!("{}.{name}", parent.path()),
+        }
+    }
+
     fn fault(&self, node: &Node, value: &Value) -> Option<String> {
         let found = match (node.kind, value) {
             (Kind::Quantity, value) => {
@@ -34,17 +43,13 @@ impl Place<'_> {
                     if node.property(name).is_none() {
                         return self.fault(inner, value);
                     }
-                    let path = if self.path.is_empty() {
-                        name.clone()
-                    } else {
-                        format!("{}.{name}", self.path)
-                    };
                     let owner = if node.go_name.is_some() {
                         node
                     } else {
                         self.owner
                     };
-                    Place { owner, path }.fault(inner, value)
+                    let field = Some((self, name.as_str()));
+                    Place { owner, field }.fault(inner, value)
                 });
             }
             (Kind::Array, Value::Array(items)) => {
@@ -64,7 +69,7 @@ impl Place<'_> {
         let owner = owner.rsplit('.').next().unwrap_or(owner);
         Some(format!(
             "json: cannot unmarshal {found} into Go struct field {owner}.{} of type {}",
-            self.path,
+            self.path(),
             type_name(node)?
         ))
     }

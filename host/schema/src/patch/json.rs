@@ -10,7 +10,7 @@ const OPERATIONS_MAX: usize = 10_000;
 /// A `copy` can double a document; what grows beyond this many nodes is refused.
 const NODES_MAX: usize = 1_000_000;
 
-/// JSON Patch (RFC 6902). On error `target` is unchanged.
+/// JSON Patch (RFC 6902). On error, `target` may be partly patched.
 ///
 /// # Errors
 /// [`PatchError::Malformed`] if the patch is no list of operations, [`PatchError::Inapplicable`] if an operation fails.
@@ -36,13 +36,12 @@ pub fn json(target: &mut Value, patch: &Value) -> Result<(), PatchError> {
     }
     let patch: json_patch::Patch = serde_json::from_value(patch)
         .map_err(|e| PatchError::Malformed(format!("error decoding patch: {e}")))?;
-    let mut patched = target.clone();
     for mut operation in patch.0 {
         // To replace a field that is not there is to add it.
         if let json_patch::PatchOperation::Replace(replace) = &operation
-            && patched.pointer(replace.path.as_str()).is_none()
+            && target.pointer(replace.path.as_str()).is_none()
             && let Some((parent, _)) = replace.path.as_str().rsplit_once('/')
-            && patched.pointer(parent).is_some_and(Value::is_object)
+            && target.pointer(parent).is_some_and(Value::is_object)
         {
             operation = json_patch::PatchOperation::Add(json_patch::AddOperation {
                 path: replace.path.clone(),
@@ -51,19 +50,18 @@ pub fn json(target: &mut Value, patch: &Value) -> Result<(), PatchError> {
         }
         let copies = matches!(operation, json_patch::PatchOperation::Copy(_));
         let shown = format!("{} {}", name(&operation), operation.path());
-        json_patch::patch(&mut patched, std::slice::from_ref(&operation)).map_err(|e| {
+        json_patch::patch(target, std::slice::from_ref(&operation)).map_err(|e| {
             PatchError::Inapplicable(format!(
                 "the JSON patch cannot be applied: {shown:?}: {}",
                 e.kind
             ))
         })?;
-        if copies && nodes(&patched) > NODES_MAX {
+        if copies && nodes(target) > NODES_MAX {
             return Err(PatchError::Inapplicable(
                 "the JSON patch cannot be applied: the result is too large".to_owned(),
             ));
         }
     }
-    *target = patched;
     Ok(())
 }
 
