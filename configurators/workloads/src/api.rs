@@ -2,6 +2,7 @@
 
 mod condition;
 mod int_or_string;
+mod lazy_map;
 mod object;
 mod placement;
 mod pod;

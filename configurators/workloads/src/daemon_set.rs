@@ -74,7 +74,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     let mut reconcile = Reconcile::new(input, DAEMON_SET, &metadata)?;
     let history = History::record(input, &mut reconcile, &spec.template)?;
     let template = with_tolerations(&spec.template).with_label(REVISION_LABEL, &history.hash);
-    let placement = Placement::deserialize(&template.spec)?;
+    let placement = Placement::deserialize(&*template.spec)?;
     let nodes: Vec<Node> = items(input, NODE)?;
     let slots_where = |fits: fn(&Placement, &Node) -> bool| -> Slots {
         let fitting = nodes.iter().filter(|node| fits(&placement, node));

@@ -1,15 +1,16 @@
 //! The template of a Pod, a Job or a PersistentVolumeClaim.
 
 use serde::{Deserialize, Serialize};
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
+use super::lazy_map::LazyMap;
 use super::{Labels, OwnerReference, hash};
 
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct Template {
     pub metadata: TemplateMetadata,
-    pub spec: Map<String, Value>,
+    pub spec: LazyMap,
 }
 
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -46,7 +47,7 @@ impl Template {
 
     /// Sets a field of the spec.
     pub fn with_field(mut self, field: &str, value: impl Into<Value>) -> Self {
-        self.spec.insert(field.to_owned(), value.into());
+        self.spec.insert(field, value.into());
         self
     }
 
