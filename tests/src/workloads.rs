@@ -1,20 +1,55 @@
 //! Clusters that run workloads. Their hosts leave ClusterConfigurators with the label [`SCENE`] to the hosts of tests.
 
+use std::collections::hash_map::{Entry, HashMap};
+use std::time::Duration;
+
 use anyhow::{Context as _, Result};
+use async_trait::async_trait;
 use configurator_apiserver::{ApiServer, ApiServerOptions};
 use configurator_host::clock::{Clock as _, VirtualClock};
 use configurator_host::controller::call_mode::CallMode;
+use configurator_host::module_source::{
+    Fetched, ModuleDirectory, ModulePolicies, ModuleSource, SourceError,
+};
+use configurator_host::resource::ModuleSpec;
 use configurator_host::workloads;
 use configurator_store::Store;
 use http::Request;
 use kube::Client;
 use kube::client::Body;
 use serde_json::Value;
+use tokio::sync::Mutex;
 use tower::ServiceExt as _;
 
 use crate::controlplane::{ControlPlane, Plan};
 use crate::guests;
 use crate::world::{Place, SCENE, Servers, World, read};
+
+/// Reads each module once and never polls it, as the simulator does. Files do not change in virtual time.
+struct ReadOnce {
+    directory: ModuleDirectory,
+    modules: Mutex<HashMap<Option<String>, Fetched>>,
+}
+
+#[async_trait]
+impl ModuleSource for ReadOnce {
+    async fn fetch(
+        &self,
+        module: &ModuleSpec,
+        policies: &ModulePolicies,
+    ) -> Result<Fetched, SourceError> {
+        Ok(match self.modules.lock().await.entry(module.file.clone()) {
+            Entry::Occupied(read) => read.get().clone(),
+            Entry::Vacant(unread) => unread
+                .insert(self.directory.fetch(module, policies).await?)
+                .clone(),
+        })
+    }
+
+    fn interval(&self, _: &ModuleSpec) -> Duration {
+        Duration::from_hours(24)
+    }
+}
 
 /// Starts an embedded API with workloads in virtual time. The clock of the runtime must be paused.
 ///
@@ -31,8 +66,15 @@ pub async fn simulated() -> Result<World> {
         server: Some(server),
         ..Place::default().open().await?
     };
+    let modules = ReadOnce {
+        directory: ModuleDirectory::new(guests::folder()?),
+        modules: Mutex::default(),
+    };
     let world = World::start_on(servers, |builder| {
-        builder.clock(clock).call_mode(CallMode::Inline)
+        builder
+            .clock(clock)
+            .call_mode(CallMode::Inline)
+            .modules(modules)
     })
     .await?;
     let names = workloads::install(&world.client).await?;
