@@ -1,7 +1,7 @@
 //! Plans of large sets of objects.
 
 use std::hint::black_box;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use configurator_core::graph::Graph;
 use configurator_core::graph::deletion::TerminationPolicy;
@@ -26,8 +26,15 @@ const ROUNDS: usize = 21;
 
 /// Times the check and the plan of a set whose members are all ready.
 pub fn measure(figures: &mut Vec<(String, f64)>) {
-    let few = plan_ms(FEW);
-    let many = plan_ms(MANY);
+    // The sizes take turns, so both meet the same state of the heap and of the machine.
+    let mut sets = [FEW, MANY].map(|size| Vec::from_iter((0..MANY / size).map(|_| set(size))));
+    let mut times = [Vec::new(), Vec::new()];
+    for _ in 0..ROUNDS {
+        for (sets, times) in sets.iter_mut().zip(&mut times) {
+            times.push(plan_ms(sets));
+        }
+    }
+    let [few, many] = times.map(median);
     row(
         &format!("check and plan of a set of {MANY} objects that are ready"),
         &format!("{many:.1} ms at the median"),
@@ -37,31 +44,28 @@ pub fn measure(figures: &mut Vec<(String, f64)>) {
     figures.push((format!("plan of {MANY} objects to {FEW}"), many / few));
 }
 
-/// The time of a plan. Sets of this size are planned in turn, as many as have [`MANY`] entries together, so that no size has the advantage
-/// that its set is still in a cache of the CPU.
-fn plan_ms(size: usize) -> f64 {
-    let mut sets: Vec<(Vec<Entry>, Members)> = (0..MANY / size).map(|_| set(size)).collect();
-    let mut took = Vec::with_capacity(ROUNDS * sets.len());
-    for _ in 0..ROUNDS {
-        let entries: Vec<Vec<Entry>> = sets.iter().map(|(entries, _)| entries.clone()).collect();
-        for (entries, (_, members)) in entries.into_iter().zip(&mut sets) {
-            let since = Instant::now();
-            let graph = Graph::new(entries, &Orders::default()).unwrap();
-            let input = PlanInput {
-                graph: &graph,
-                version: 1,
-                policy: TerminationPolicy::Delete,
-                parallel: 16,
-                pruning: Pruning::Confirmed,
-                now: Timestamp::default(),
-            };
-            let plan = plan(&input, members);
-            took.push(since.elapsed().as_secs_f64() * 1e3);
-            assert_eq!(plan.state, SetState::Ready);
-            black_box(plan);
-        }
+/// Plans each set once, and returns the mean time. The sets of each size have [`MANY`] entries together, so no size fits better into the caches
+/// of the CPU.
+fn plan_ms(sets: &mut [(Vec<Entry>, Members)]) -> f64 {
+    let entries: Vec<Vec<Entry>> = sets.iter().map(|(entries, _)| entries.clone()).collect();
+    let mut took = Duration::ZERO;
+    for (entries, (_, members)) in entries.into_iter().zip(&mut *sets) {
+        let since = Instant::now();
+        let graph = Graph::new(entries, &Orders::default()).unwrap();
+        let input = PlanInput {
+            graph: &graph,
+            version: 1,
+            policy: TerminationPolicy::Delete,
+            parallel: 16,
+            pruning: Pruning::Confirmed,
+            now: Timestamp::default(),
+        };
+        let plan = plan(&input, members);
+        took += since.elapsed();
+        assert_eq!(plan.state, SetState::Ready);
+        black_box(plan);
     }
-    median(took)
+    took.as_secs_f64() * 1e3 / sets.len() as f64
 }
 
 /// The entries of a set, and its members, which are all ready.

@@ -1,4 +1,4 @@
-//! Replays the traffic of a new set without a host. This is the least that a set can cost, unless the protocol changes.
+//! Replays the traffic of a new set without a host. This shows what the protocol itself costs.
 //!
 //! The replay calls no handler, checks no rights, and parses neither watch events nor the answers for members.
 
