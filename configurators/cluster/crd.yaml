@@ -188,7 +188,7 @@ spec:
                       serviceVersion: {type: string, description: The resolved version.}
                 conditions:
                   type: array
-                  description: Ready is true while all components run. ProvisioningStarted is true while the Cluster and its references are valid.
+                  description: ProvisioningStarted is true while the Cluster and its references are valid. Ready is true while, in addition, all components run.
                   maxItems: 64
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]

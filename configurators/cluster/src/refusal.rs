@@ -14,7 +14,7 @@ pub fn missing(message: String) -> HandlerError {
     HandlerError::retry(message).code("ReferenceMissing")
 }
 
-/// A definition is unavailable. The error is fatal because a change of the definition then starts a run at once. It would not shorten a backoff.
+/// A definition is unavailable. The error is fatal, because a changed definition retries a failed Cluster at once but never shortens a backoff.
 pub fn unavailable(message: String) -> HandlerError {
     HandlerError::fatal(message).code("ReferenceUnavailable")
 }

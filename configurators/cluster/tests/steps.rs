@@ -388,6 +388,36 @@ fn a_post_ready_restore_is_requested_once_when_all_components_are_ready() {
 }
 
 #[test]
+fn a_post_ready_restore_is_not_requested_from_a_stopped_component() {
+    let key = |name: &str| format!("clusters.configurator.dev/{name}");
+    let mut cluster = cluster("componentSpecs: [{name: a, componentDef: proxy, stop: true}]");
+    cluster["metadata"]["annotations"] =
+        json!({key("restore-from-backup"): r#"{"a": {"backup": "night", "postReady": true}}"#});
+    let stopped = json!({
+        "kind": "Component",
+        "metadata": {"name": "shop-a", "annotations": {key("restore-target"): "night/x"}},
+        "spec": {"componentDef": "proxy", "serviceVersion": "1.0.0", "replicas": 1, "stop": true},
+        "status": {"phase": "Stopped"},
+    });
+    let groups = groups(&cluster, &[&stopped.to_string()]).unwrap();
+    let planned = &groups[0]["components"][0]["annotations"];
+    assert_eq!(*planned, json!({key("restore-target"): "night/x"}));
+}
+
+#[test]
+fn a_misspelled_restore_option_is_refused() {
+    let mut cluster = cluster("componentSpecs: [{name: a, componentDef: proxy}]");
+    let source = r#"{"a": {"backup": "night", "postready": true}}"#;
+    cluster["metadata"]["annotations"] =
+        json!({"clusters.configurator.dev/restore-from-backup": source});
+    let refusal = format!("{:?}", groups(&cluster, &[]).unwrap_err());
+    assert!(
+        refusal.contains("must map components to Backups"),
+        "{refusal}"
+    );
+}
+
+#[test]
 fn a_running_cluster_keeps_its_topology_and_counts_when_defaults_change() {
     let mut cluster = cluster("clusterDef: store");
     cluster["metadata"]["annotations"] = json!({"clusters.configurator.dev/topology": "sharded"});

@@ -26,6 +26,7 @@ const POST_READY_DONE: &str = "clusters.configurator.dev/post-ready-restore-done
 #[derive(Deserialize)]
 #[serde(
     untagged,
+    deny_unknown_fields,
     expecting = "expected the name of a Backup, or an object with backup and postReady"
 )]
 enum Source {
@@ -71,7 +72,7 @@ fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {
     };
     let sources: BTreeMap<String, Source> = serde_json::from_str(annotation).map_err(|error| {
         invalid(format!(
-            "{RESTORE_FROM} must map components to names of Backups: {error}"
+            "{RESTORE_FROM} must map components to Backups: {error}"
         ))
     })?;
     if is_first_call(input) {
@@ -116,7 +117,7 @@ fn plan(input: &Input, cluster: &Cluster) -> Result<Output, HandlerError> {
             if let Some(target) = target {
                 let is_pending = source.is_post_ready() && !has(POST_READY_DONE);
                 // The request stays even if the restore makes a Component unready.
-                if is_pending && (is_cluster_ready || has(POST_READY)) {
+                if is_pending && (is_cluster_ready && !group.spec.stop || has(POST_READY)) {
                     component
                         .annotations
                         .insert(POST_READY.to_owned(), target.clone());
