@@ -16,7 +16,7 @@ use tokio::net::TcpStream;
 use tokio::time::{Sleep, sleep};
 use tower::{BoxError, Service};
 
-/// The pause after a small batch, and so the longest delay that batching adds to an event.
+/// The pause after a small batch. It delays the events that arrive meanwhile.
 const PAUSE: Duration = Duration::from_millis(20);
 /// No pause follows a batch of this many bytes, so batching does not limit throughput.
 const LARGE_BATCH: usize = 32 << 10;
