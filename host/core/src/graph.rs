@@ -26,6 +26,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use entry::{Entry, Orders, Provides};
+use indexmap::IndexSet;
 use member::{MemberFacts, MemberKey};
 use order::{Node, Order, OrderError};
 
@@ -144,9 +145,9 @@ impl Graph {
             depends_on: &entry.depends_on,
         });
         let declared = Order::of(nodes).map_err(GraphError::Order)?;
-        let mut indexes: HashMap<&MemberKey, usize> = HashMap::with_capacity(entries.len());
-        for (index, entry) in entries.iter().enumerate() {
-            if let Some(first) = indexes.insert(&entry.key, index) {
+        let mut keys = IndexSet::with_capacity(entries.len());
+        for entry in &entries {
+            if let (first, false) = keys.insert_full(&entry.key) {
                 return Err(GraphError::SameMember {
                     first: name_of(&entries, first),
                     second: entry.name.clone(),

@@ -7,6 +7,8 @@ use std::cmp::Reverse;
 use std::collections::{BinaryHeap, HashMap};
 use std::fmt;
 
+use indexmap::IndexSet;
+
 /// A name, and the names that must come before it.
 #[derive(Debug, Clone, Copy)]
 pub struct Node<'a> {
@@ -158,9 +160,10 @@ impl Order {
     /// The first that is found: names, then dependencies, then cycles.
     pub fn of<'a>(nodes: impl IntoIterator<Item = Node<'a>>) -> Result<Self, OrderError> {
         let nodes: Vec<Node<'a>> = nodes.into_iter().collect();
-        let mut indexes: HashMap<&str, usize> = HashMap::with_capacity(nodes.len());
-        for (index, node) in nodes.iter().enumerate() {
-            if indexes.insert(node.name, index).is_some() {
+        // The hash table of an `IndexSet` holds only indexes, so it fits in the CPU's cache even for a large set.
+        let mut names = IndexSet::with_capacity(nodes.len());
+        for node in &nodes {
+            if !names.insert(node.name) {
                 return Err(OrderError::Duplicate {
                     name: node.name.to_owned(),
                 });
@@ -172,8 +175,8 @@ impl Order {
         for node in &nodes {
             own.clear();
             for name in node.depends_on {
-                let index = indexes.get(name.as_str());
-                own.push(*index.ok_or_else(|| OrderError::Unknown {
+                let index = names.get_index_of(name.as_str());
+                own.push(index.ok_or_else(|| OrderError::Unknown {
                     name: node.name.to_owned(),
                     dependency: name.clone(),
                 })?);
