@@ -1,6 +1,7 @@
 //! Sets of objects, beside clients that send the same objects themselves.
 
 use std::collections::HashMap;
+use std::fmt::Display;
 use std::fs::File;
 use std::future::Future;
 use std::io::Write as _;
@@ -158,8 +159,7 @@ impl Host {
                 &json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": NAMESPACE}}),
             )
             .await?;
-        host.configure("sets", WATCHED, json!({"desiredAt": "/data/set"}))
-            .await?;
+        host.configure("sets", WATCHED, copies()).await?;
         // Connections are made, and caches filled.
         host.set("warm", MEMBERS).await?;
         Ok(host)
@@ -217,7 +217,7 @@ impl Host {
     }
 }
 
-fn member(owner: &str, number: usize) -> Value {
+fn member(owner: &str, number: impl Display) -> Value {
     json!({
         "apiVersion": "v1", "kind": "ConfigMap",
         "metadata": {"name": format!("{owner}-{number}"), "namespace": NAMESPACE, "labels": {"part-of": owner}},
@@ -228,12 +228,26 @@ fn member(owner: &str, number: usize) -> Value {
     })
 }
 
+/// Returns the script of a handler that makes the members from a template, as the bare loop does.
+fn copies() -> Value {
+    let template = member("{name}", "{number}").to_string();
+    json!({"desiredCopies": {"template": template, "countAt": "/data/members"}})
+}
+
 fn owner_of(name: &str, app: &str, members: usize) -> Value {
+    json!({
+        "metadata": {"name": name, "namespace": NAMESPACE, "labels": {"app": app}},
+        "data": {"members": members.to_string()},
+    })
+}
+
+/// Returns an owner for the controller-runtime program, which reads the members from it.
+fn listing_owner(name: &str, members: usize) -> Value {
     let entries = (0..members)
         .map(|number| json!({"name": format!("m{number}"), "object": member(name, number)}));
     let set = json!({"entries": entries.collect::<Vec<_>>()});
     json!({
-        "metadata": {"name": name, "namespace": NAMESPACE, "labels": {"app": app}},
+        "metadata": {"name": name, "namespace": NAMESPACE, "labels": {"app": "set-owner"}},
         "data": {"set": set.to_string()},
     })
 }
@@ -469,7 +483,7 @@ async fn operator_us(host: &Host, kubeconfig: &Path) -> Result<f64> {
         if round == 1 {
             cpu = cpu_time_of(operator.id())?;
         }
-        create(&host.maps(), &owner_of(&name, "set-owner", MEMBERS)).await?;
+        create(&host.maps(), &listing_owner(&name, MEMBERS)).await?;
         let applied = format!("\"owner\":\"{name}\"");
         tokio::task::block_in_place(|| operator.until_printed(&applied))?;
         tokio::time::sleep(REST).await;
@@ -483,8 +497,7 @@ async fn idle_bytes(host: &Host) -> Result<f64> {
     const NOTHING: &str = "nothing";
     const IDLE: &str = "idle";
     host.configure(NOTHING, NOTHING, json!({})).await?;
-    host.configure(IDLE, IDLE, json!({"desiredAt": "/data/set"}))
-        .await?;
+    host.configure(IDLE, IDLE, copies()).await?;
     let mut held = Vec::new();
     for app in [NOTHING, IDLE] {
         count_allocations();

@@ -5,8 +5,8 @@ use std::time::Duration;
 use configurator_sdk::configstore::Basic;
 use configurator_sdk::secretstore::Secret;
 use configurator_sdk::{
-    DesiredEntry, DesiredSet, HandlerError, Input, OnConflict, OnDelete, OnExisting, OnImmutable,
-    Readiness, TerminationPolicy,
+    DesiredEntry, DesiredSet, HandlerError, Input, Json, OnConflict, OnDelete, OnExisting,
+    OnImmutable, Readiness, TerminationPolicy,
 };
 use serde::Deserialize;
 use serde_json::Value;
@@ -89,6 +89,29 @@ enum Existing {
 enum Fate {
     Retain,
     OnlyUnderWipeOut,
+}
+
+/// A desired set of numbered copies of one object.
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub(crate) struct Copies {
+    /// The JSON text of the object, in which `{number}` stands for the number of the copy.
+    template: String,
+    /// A JSON pointer to a text of the watched object that has the number of copies.
+    count_at: String,
+}
+
+impl Copies {
+    pub(crate) fn to_set(&self, input: &Input) -> Result<DesiredSet, HandlerError> {
+        let owner: Value = input.object()?;
+        let count = owner.pointer(&self.count_at).and_then(Value::as_str);
+        let count: usize = serde_json::from_str(count.unwrap_or_default())?;
+        let entries = (0..count).map(|number| {
+            let object = self.template.replace("{number}", &number.to_string());
+            DesiredEntry::new(format!("m{number}"), Json::from(object))
+        });
+        Ok(DesiredSet::new().with_entries(entries))
+    }
 }
 
 impl ScriptedSet {

@@ -24,7 +24,7 @@ use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::{Value, json};
 
-use crate::desired::ScriptedSet;
+use crate::desired::{Copies, ScriptedSet};
 
 /// What a phase does.
 #[derive(Deserialize, Default)]
@@ -59,6 +59,7 @@ struct Script {
     desired: Option<ScriptedSet>,
     /// A JSON pointer to a text of the object, with the set in the form of `desired`.
     desired_at: Option<String>,
+    desired_copies: Option<Copies>,
     /// What it does instead, where a request of the phase before has failed.
     if_error: Option<Box<Script>>,
 }
@@ -386,6 +387,9 @@ fn turned(mut output: Output, script: Script, input: &Input) -> Result<Output, H
     }
     if let Some(set) = script.desired {
         output = output.desired(set.made(input)?);
+    }
+    if let Some(copies) = script.desired_copies {
+        output = output.desired(copies.to_set(input)?);
     }
     if let Some(pointer) = script.desired_at {
         let object: Value = input.object()?;
