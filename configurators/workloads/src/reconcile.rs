@@ -228,13 +228,18 @@ impl<'a> Reconcile<'a> {
         self.requests.insert(0, Request::new("status", patch));
     }
 
+    /// Makes the reconcile fail before its first write, unless the reconciled object is still as the host has cached it.
+    pub fn require_unchanged(&mut self) {
+        self.patch_status(json!([]));
+    }
+
     /// Returns whether the reconciled object controls another. Adopts it if it has no controller.
     pub fn claim(&mut self, resource: Resource, object: &Metadata) -> bool {
         if object.controller().is_some() || object.is_deleting() || self.object.is_deleting() {
             return object.is_controlled_by(self.object);
         }
-        // An empty patch proves that the owner still exists. Otherwise it would adopt the objects that its deletion has just orphaned.
-        self.patch_status(json!([]));
+        // A stale copy of the owner would adopt the objects that its deletion has just orphaned.
+        self.require_unchanged();
         let owners = [object.owner_references.clone(), vec![self.reference()]].concat();
         self.update(
             resource,

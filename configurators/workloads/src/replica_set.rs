@@ -87,7 +87,8 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
         pods.iter()
             .filter(|pod| pod.metadata.is_controlled_by(&metadata)),
     );
-    if controlled < status.replicas.min(spec.replicas) && input.notes()? != Some(true) {
+    let is_new = status.observed_generation == 0;
+    if controlled < spec.replicas && !is_new && input.notes()? != Some(true) {
         return Ok(Output::new()
             .data(json!(true))
             .read(list_all(POD, &metadata.namespace)));
@@ -137,6 +138,10 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
                     .group_by(CREATIONS),
             );
         }
+        // A stale copy of the owner would replace the Pods that its deletion has just removed.
+        if status.replicas < spec.replicas {
+            reconcile.require_unchanged();
+        }
         pods.sort_by_cached_key(Pod::deletion_rank);
         for (pod, _) in pods
             .iter()
@@ -173,4 +178,43 @@ pub fn report(input: &Input) -> Result<Output, HandlerError> {
     } else {
         output
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use configurator_sdk::{RequestResult, RequestSink};
+
+    use super::*;
+
+    /// Reconciles a ReplicaSet that wants one Pod and has reported none. Each call of the handler gets the next list of Pods.
+    fn check(lists: &[&[Value]], expected: &[&str]) -> Result<(), HandlerError> {
+        let set = json!({
+            "kind": "ReplicaSet",
+            "metadata": {"name": "web", "namespace": "shop", "uid": "1", "resourceVersion": "7"},
+            "spec": {"replicas": 1, "selector": {"matchLabels": {"app": "web"}}},
+            "status": {"observedGeneration": 1},
+        });
+        let input = Input::builder().object(set);
+        let mut output = handle(&input.clone().build())?;
+        for pods in lists {
+            let list = RequestResult::answered(POD.plural, RequestSink::Kubernetes, pods.to_vec());
+            output = handle(&input.clone().after(&output, [list]).build())?;
+        }
+        let requests = output.requests.resource_requests.iter();
+        let names = Vec::from_iter(requests.map(|request| &request.request_name));
+        assert_eq!(names, expected);
+        Ok(())
+    }
+
+    #[test]
+    fn a_precondition_precedes_the_creation_of_pods() -> Result<(), HandlerError> {
+        check(&[&[], &[]], &["status", "create-0"])
+    }
+
+    #[test]
+    fn a_pod_that_lost_its_labels_before_it_was_reported_is_released() -> Result<(), HandlerError> {
+        let owner = json!({"uid": "1", "controller": true});
+        let stray = json!({"metadata": {"name": "web-a", "ownerReferences": [owner]}});
+        check(&[&[], &[stray]], &["status", "update-0", "create-1"])
+    }
 }
