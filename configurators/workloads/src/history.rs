@@ -54,9 +54,11 @@ impl History {
         older.sort_by_key(|revision| revision.revision);
         let hash = template.hash();
         let name = format!("{}-{hash}", reconcile.object.name);
-        let current = older
-            .extract_if(.., |revision| revision.metadata.name == name)
-            .next();
+        // As in Kubernetes, a copy under another name also records the template.
+        let is_current = |revision: &mut Revision| {
+            revision.metadata.name == name || revision.data.spec.template == *template
+        };
+        let current = older.extract_if(.., is_current).last();
         let number = older.last().map_or(1, |last| last.revision + 1);
         match current {
             Some(current) if current.revision >= number => {}
@@ -110,5 +112,32 @@ impl History {
         for revision in unused.skip(limit) {
             reconcile.delete(CONTROLLER_REVISION, revision);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use configurator_sdk::kubernetes::DAEMON_SET;
+    use configurator_sdk::{Output, RequestResult, RequestSink};
+
+    use super::*;
+
+    #[test]
+    fn a_revision_is_found_by_its_template() -> Result<(), HandlerError> {
+        let template = json!({"spec": {"containers": [{"name": "main", "image": "v1"}]}});
+        let copy = json!({
+            "metadata": {"name": "copy", "ownerReferences": [{"uid": "1", "controller": true}]},
+            "revision": 2,
+            "data": {"spec": {"template": template}},
+        });
+        let list =
+            RequestResult::answered(CONTROLLER_REVISION.plural, RequestSink::Kubernetes, [copy]);
+        let input = Input::builder().after(&Output::new(), [list]).build();
+        let owner = serde_json::from_str(r#"{"name": "agent", "uid": "1"}"#)?;
+        let mut reconcile = Reconcile::new(&input, DAEMON_SET, &owner)?;
+        let template = serde_json::from_str(&template.to_string())?;
+        History::record(&input, &mut reconcile, &template)?;
+        assert!(reconcile.finish().requests.resource_requests.is_empty());
+        Ok(())
     }
 }
