@@ -1,6 +1,6 @@
 //! Enforces ResourceQuotas on the number of Pods.
 //!
-//! As in a cluster, only the status of a quota counts. So a quota has no effect until a controller has written its status.
+//! As in a cluster, the limits come from the status of a quota. So a quota has no effect until a controller has written its status.
 
 use std::sync::Arc;
 
@@ -26,13 +26,16 @@ pub(crate) fn applies_to(server: &Inner, call: &Call, name: &str) -> Result<bool
 /// Charges a new Pod to the quotas of its namespace.
 pub(crate) async fn admit(server: &Arc<Inner>, call: &Call, name: &str) -> Result<()> {
     let quotas = read::neighbors(server, call, "v1", "ResourceQuota")?;
+    let active = active_pods(server, call)?;
     // No quota is charged for a Pod that another one refuses.
     for (_, quota) in &quotas {
-        charge(call, quota, name)?;
+        charge(call, quota, name, active)?;
     }
     for (target, _) in &quotas {
         let charged = server.commit(target, call.query.dry_run, |live| {
-            live.map_or(Ok(Next::Keep), |live| charge(call, &live.value, name))
+            live.map_or(Ok(Next::Keep), |live| {
+                charge(call, &live.value, name, active)
+            })
         });
         match charged.await {
             Err(status) if status.code != StatusCode::NOT_FOUND => return Err(status),
@@ -42,7 +45,17 @@ pub(crate) async fn admit(server: &Arc<Inner>, call: &Call, name: &str) -> Resul
     Ok(())
 }
 
-fn charge(call: &Call, quota: &Value, pod: &str) -> Result<Next> {
+/// Counts the Pods of the namespace that have not finished.
+fn active_pods(server: &Inner, call: &Call) -> Result<i64> {
+    let pods = read::neighbors(server, call, "v1", "Pod")?;
+    let phases = pods
+        .iter()
+        .map(|(_, pod)| object::text(pod, "/status/phase"));
+    let active = phases.filter(|phase| !matches!(*phase, "Succeeded" | "Failed"));
+    Ok(i64::try_from(active.count()).unwrap_or(i64::MAX))
+}
+
+fn charge(call: &Call, quota: &Value, pod: &str, active: i64) -> Result<Next> {
     let mut charged = quota.clone();
     for count in COUNTS {
         let number = |pointer: &str| {
@@ -53,6 +66,8 @@ fn charge(call: &Call, quota: &Value, pod: &str) -> Result<Next> {
         let (Some(hard), Some(used)) = (number("/status/hard"), number("/status/used")) else {
             continue;
         };
+        // The controller's count misses a Pod that was charged but not yet stored.
+        let used = used.max(active);
         if used >= hard {
             let quota = object::name(quota);
             let why = format!(

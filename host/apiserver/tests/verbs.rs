@@ -737,3 +737,20 @@ async fn large_numbers_survive() {
         2_147_483_647
     );
 }
+
+#[tokio::test]
+async fn a_quota_counts_the_pods_that_its_status_misses() {
+    let api = Api::new().await;
+    let quotas = "/api/v1/namespaces/default/resourcequotas";
+    let pods = "/api/v1/namespaces/default/pods";
+    api.post(pods, pod("first")).await.ok();
+    api.post(quotas, json!({"metadata": {"name": "one"}}))
+        .await
+        .ok();
+    let status = json!({"status": {"hard": {"pods": "1"}, "used": {"pods": "0"}}});
+    api.patch("merge", &format!("{quotas}/one/status"), status)
+        .await
+        .ok();
+    let refusal = api.post(pods, pod("second")).await.refused(403);
+    assert!(refusal.contains("used: pods=1"), "{refusal}");
+}
