@@ -139,6 +139,9 @@ fn is_overload(told: &Told) -> bool {
                 .any(|beginning| told.message.starts_with(beginning)))
 }
 
+/// The end of the message with which Kubernetes refuses a new object whose CRD is being deleted.
+const TERMINATING_CRD: &str = "create not allowed while custom resource definition is terminating";
+
 /// The kind of fault of an answer: of its HTTP status, and where that is not enough of its reason.
 ///
 /// A server that does not know who asks (401) refuses the host as a whole: no change of an object mends that, and a
@@ -151,6 +154,7 @@ fn kind_of(status: StatusCode, told: &Told, mutating: bool) -> FaultKind {
     };
     match status.as_u16() {
         403 if mutating && told.is_terminating() => FaultKind::ResourceMutation,
+        403 if mutating && told.message.ends_with(TERMINATING_CRD) => FaultKind::ResourceMutation,
         401 => FaultKind::ApiServerUnavailable,
         403 => FaultKind::ResourcePermission,
         404 => FaultKind::ResourceNotFound,
@@ -294,6 +298,16 @@ mod tests {
             ApiServerUnavailable: try again (ServerTimeout)
             ApiServerUnavailable: try again (InternalError)
         "#]].assert_eq(&table);
+    }
+
+    #[test]
+    fn a_terminating_crd_does_not_count_as_a_missing_right() {
+        let told = Told {
+            message: format!(r#"parts.example "a" is forbidden: {TERMINATING_CRD}"#),
+            ..Told::default()
+        };
+        let kind = kind_of(StatusCode::FORBIDDEN, &told, true);
+        assert_eq!(kind, FaultKind::ResourceMutation);
     }
 
     #[test]
