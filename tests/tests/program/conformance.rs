@@ -17,6 +17,8 @@ fn the_conformance_tests_of_kubernetes_pass() -> Result<()> {
     let list = read(&guests::workspace().join("tests/workloads/conformance.txt"))?;
     let names = list.lines().filter(|line| line.starts_with('['));
     ensure!(names.clone().count() >= 60, "tests are missing");
+    // One host compiles the module, and the others find it in the cache.
+    start()?;
     let names = Mutex::new(names);
     let failures: String = std::thread::scope(|scope| {
         let work = || {
@@ -32,10 +34,16 @@ fn the_conformance_tests_of_kubernetes_pass() -> Result<()> {
     Ok(())
 }
 
+/// Starts a cluster, and waits for its Nodes.
+fn start() -> Result<Cluster> {
+    let cluster = Cluster::at(Place::new()?, "--workloads")?;
+    cluster.kubectl("wait --for=condition=Ready nodes --all --timeout=180s")?;
+    Ok(cluster)
+}
+
 /// Runs one test on a cluster of its own, because some of them change Nodes or count cluster-scoped objects.
 fn check(name: &str) -> Result<()> {
-    let cluster = Cluster::at(Place::new()?, "--workloads")?;
-    cluster.kubectl("wait --for=condition=Ready nodes --all --timeout=60s")?;
+    let cluster = start()?;
     let program = guests::cache()?.join("controlplane/conformance");
     let output = cluster
         .tool(

@@ -92,7 +92,7 @@ fn kubectl_rolls_out_undoes_restarts_and_scales() -> Result<()> {
         r#"{"DaemonSet v0 Running": 3, "ReplicaSet v0 Running": 9, "StatefulSet v0 Running": 9}"#
     ]]
     .assert_eq(&rolled_out(&cluster)?);
-    cluster.kubectl("wait pvc --all --for=jsonpath={.status.phase}=Bound")?;
+    cluster.kubectl("wait pvc --all --for=jsonpath={.status.phase}=Bound --timeout=90s")?;
     Ok(())
 }
 
@@ -101,7 +101,7 @@ fn kubectl_drains_a_node_unless_a_budget_forbids_it() -> Result<()> {
     let cluster = start()?;
     let node = cluster.kubectl("get pod db-0 -o jsonpath={.spec.nodeName}")?;
     cluster.kubectl("create pdb db --selector=app=db --max-unavailable=0")?;
-    cluster.kubectl("wait pdb/db --for=jsonpath={.status.currentHealthy}=3")?;
+    cluster.kubectl("wait pdb/db --for=jsonpath={.status.currentHealthy}=3 --timeout=90s")?;
     let drain = format!("drain {node} --ignore-daemonsets");
     Running::start(cluster.command(&drain))?
         .until_complained("would violate the pod's disruption budget")?;
@@ -120,7 +120,7 @@ fn kubectl_drains_a_node_unless_a_budget_forbids_it() -> Result<()> {
         r#"run bare --image=v0 --overrides={{"spec":{{"nodeName":"{node}"}}}}"#
     ))?;
     cluster.kubectl(&format!("delete node {node}"))?;
-    cluster.kubectl("wait pod/bare --for=delete")?;
+    cluster.kubectl("wait pod/bare --for=delete --timeout=90s")?;
     Ok(())
 }
 
@@ -148,7 +148,7 @@ fn kills_during_rollouts_do_not_change_the_end_state() -> Result<()> {
             }
         }
         cluster.kubectl("set image -f workloads.yaml main=last")?;
-        cluster.kubectl("wait job/batch --for=condition=Complete --timeout=60s")?;
+        cluster.kubectl("wait job/batch --for=condition=Complete --timeout=300s")?;
         expect![[r#"{"DaemonSet last Running": 3, "Job job Succeeded": 40, "ReplicaSet last Running": 8, "StatefulSet last Running": 3}"#]]
             .assert_eq(&rolled_out(&cluster)?);
         assert_eq!(

@@ -203,9 +203,13 @@ on_both!(
         assert!(events[0].contains("meddler"), "{events:?}");
         let fights = scene.world.metric("configurator_set_fights_total");
         assert!(fights.ends_with(" 1"), "{fights}");
-        scene.meddle("v1", "ConfigMap", "a", json!({"data": {"text": "mine"}})).await?;
-        scene.until_reason("web", "is changed by others again and again").await?;
-        assert_eq!(scene.config_map("a").await?.unwrap()["data"]["text"], "mine");
+        // The first pause may be over already. The next one is twice as long.
+        scene.world.until("a correction is delayed", || async {
+            scene.meddle("v1", "ConfigMap", "a", json!({"data": {"text": "mine"}})).await?;
+            let status = scene.object_set("web").await?.unwrap().status.unwrap();
+            Ok(status.waiting_for.contains("is changed by others again and again")
+                && scene.config_map("a").await?.unwrap()["data"]["text"] == "mine")
+        }).await?;
         // An entry that has changed is written at once.
         let mut changed = entry("a", "2");
         changed["force"] = json!(true);

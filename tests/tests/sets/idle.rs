@@ -3,7 +3,7 @@
 use anyhow::Result;
 use serde_json::{Value, json};
 
-use crate::scene::{Scene, after, entry, on_both};
+use crate::scene::{CONFIG_MAP, Scene, after, entry, on_both};
 
 impl Scene {
     /// Declares the Configurator so that a set is idle after a second.
@@ -98,8 +98,8 @@ on_both!(
         scene.suspend("web", true).await?;
         scene.meddle("v1", "ConfigMap", "a", json!({"data": {"text": "mine"}})).await?;
         scene.suspend("web", false).await?;
+        scene.until_field(CONFIG_MAP, "a", "/data/text", json!("2")).await?;
         scene.until_state("web", "Ready").await?;
-        assert_eq!(scene.config_map("a").await?.unwrap()["data"]["text"], "2");
         scene.until_idle(1).await?;
         scene.delete_owner("web").await?;
         scene.until_gone("web").await?;

@@ -4,7 +4,7 @@ use anyhow::Result;
 use configurator_tests::configurator::make_machine;
 use serde_json::{Value, json};
 
-use crate::scene::{Scene, on_both};
+use crate::scene::{CONFIG_MAP, Scene, on_both};
 
 /// A request that applies a ConfigMap of the scene.
 fn apply(scene: &Scene, name: &str, text: &str) -> Value {
@@ -123,13 +123,14 @@ on_both!(
     a_change_of_the_object_ends_the_wait,
     async |scene: Scene| {
         let requests = json!([
-            ready_when(apply(&scene, "schema", "1"), "object.data.state == 'done'"),
+            ready_when(apply(&scene, "schema", "{event}"), "object.data.state == 'done'"),
             after(apply(&scene, "next", "{event}"), &["schema"]),
         ]);
         declare(&scene, requests).await?;
         watched(&scene, "web").await?;
         until_exists(&scene, "schema").await?;
         scene.meddle("v1", "ConfigMap", "web", json!({"data": {"more": "1"}})).await?;
+        scene.until_field(CONFIG_MAP, "schema", "/data/text", json!("WatchEvent::Modified")).await?;
         finish(&scene).await?;
         let next = until_exists(&scene, "next").await?;
         assert_eq!(next["data"]["text"], "WatchEvent::Modified");

@@ -11,13 +11,14 @@ use configurator_host::resource::object_set::{ObjectSet, ObjectSetStatus};
 use configurator_tests::configurator;
 use configurator_tests::controlplane::ControlPlane;
 use configurator_tests::world::{Place, SCENE, Servers, World};
+use k8s_openapi::api::coordination::v1::Lease;
 use k8s_openapi::api::core::v1::Event;
 use kube::ResourceExt as _;
 use kube::api::{Api, DeleteParams, DynamicObject, ListParams, Patch, PatchParams};
 use serde_json::{Value, json};
 
-/// The lease of a host, which the next host of its scene waits for.
-const LEASE: Duration = Duration::from_secs(2);
+/// The lease of a host. A write may take half of it, and a stall of the whole lease aborts the host's runs.
+const LEASE: Duration = Duration::from_secs(30);
 
 /// The API version and kind of ConfigMaps.
 pub const CONFIG_MAP: (&str, &str) = ("v1", "ConfigMap");
@@ -27,6 +28,18 @@ pub struct Scene {
     pub world: World,
     servers: Servers,
     pub name: String,
+}
+
+/// Expires the Leases of a killed host, so that the next host does not wait for them.
+async fn expire_leases(servers: &Servers, scene: &str) -> Result<()> {
+    let leases: Api<Lease> = Api::namespaced(servers.cluster.client.clone(), "default");
+    let of_scene = ListParams::default().labels(&format!("configurator.dev/ring={scene}"));
+    let expired = json!({"spec": {"holderIdentity": null, "leaseDurationSeconds": 1}});
+    let (params, patch) = (PatchParams::default(), Patch::Merge(expired));
+    for lease in leases.list(&of_scene).await? {
+        leases.patch(&lease.name_any(), &params, &patch).await?;
+    }
+    Ok(())
 }
 
 /// Runs a test on the embedded API and on a real one.
@@ -100,6 +113,7 @@ impl Scene {
             name,
         } = self;
         world.kill().await?;
+        expire_leases(&servers, &name).await?;
         let world = World::start_scene(servers.clone(), &name, LEASE).await?;
         Ok(Self {
             world,

@@ -75,6 +75,8 @@ async fn hold(scene: Scene) -> Result<()> {
         )
         .await?;
     scene.until_revision(2, "Ready", false).await?;
+    // The run updates the history after it has published the status.
+    scene.world.settled(&[&scene.name]).await?;
     let planned = scene.check_plan(scene.undoing(None), expect![[r#"
         ConfigMap NS/web
           cannot be restored: ConfigMap NS/old is created again; the data in its volumes and its generated values do not come back

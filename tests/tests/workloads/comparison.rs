@@ -21,6 +21,8 @@ use crate::precedence::{self, Precedences};
 
 /// The time for one step. The slowest steps wait for the next minute, or for a sync of the real volume controller.
 const STEP: Duration = Duration::from_secs(100);
+/// The time for which the real disruption controller may count the replacement of an evicted Pod as evicted.
+const EVICTION_TIMEOUT: Duration = Duration::from_secs(120);
 /// The cases that run at the same time on the real cluster.
 const CONCURRENCY: usize = 16;
 /// The runs of each case when precedences are recorded.
@@ -148,7 +150,7 @@ async fn play(
             }
             anyhow::Ok(())
         };
-        tokio::time::timeout(STEP, reached)
+        tokio::time::timeout(STEP + EVICTION_TIMEOUT, reached)
             .await
             .with_context(|| {
                 let (summary, changes) = current();
