@@ -19,8 +19,9 @@ use crate::row;
 
 const FEW: usize = 1_000;
 const MANY: usize = 10_000;
-/// Entries that depend on entries of the layer before.
-const LAYER: usize = 100;
+/// Entries that depend on entries of the layer before. The first layer has no dependencies, so it is small: both sizes then have
+/// about three dependencies per entry.
+const LAYER: usize = 10;
 const DEPENDENCIES: usize = 3;
 const ROUNDS: usize = 21;
 
