@@ -4,6 +4,10 @@
 /// Time is linear in the product of the lengths.
 #[must_use]
 pub fn matches(pattern: &str, text: &str) -> bool {
+    // The core API group is an empty string, and `memcmp` of empty strings is slow on CPUs with AVX-512.
+    if text.is_empty() {
+        return pattern.bytes().all(|byte| byte == b'*');
+    }
     let Some((head, rest)) = pattern.split_once('*') else {
         return pattern == text;
     };
@@ -33,6 +37,8 @@ mod tests {
             ("", "", true),
             ("", "a", false),
             ("*", "", true),
+            ("**", "", true),
+            ("a*", "", false),
             ("*", "anything", true),
             ("pod-*", "pod-a", true),
             ("pod-*", "pod-", true),
