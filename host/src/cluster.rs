@@ -255,7 +255,7 @@ impl Connections {
                 .https_or_http();
             if let Some(name) = &config.tls_server_name {
                 let name = name.clone().try_into().map_err(|_| {
-                    kube::Error::Service(format!("{name:?} is no name of a server").into())
+                    kube::Error::Service(format!("{name:?} is not a valid server name").into())
                 })?;
                 builder = builder.with_server_name_resolver(FixedServerNameResolver::new(name));
             }
@@ -270,7 +270,7 @@ impl Connections {
         })
     }
 
-    /// Returns the pool for a watch. `None`: the request is no watch.
+    /// Returns the pool for a watch. `None`: the request is not a watch.
     fn pool_for(&self, uri: &http::Uri) -> Option<&Pool> {
         let query = form_urlencoded::parse(uri.query()?.as_bytes());
         let value = |name: &str| {
