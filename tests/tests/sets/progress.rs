@@ -7,6 +7,7 @@ use anyhow::Result;
 use async_trait::async_trait;
 use configurator_core::time::Timestamp;
 use configurator_host::clock::{Clock, SystemClock};
+use configurator_host::host::HostBuilder;
 use configurator_tests::gate::{Gate, Pass};
 use serde_json::json;
 
@@ -28,28 +29,31 @@ impl Clock for Hasty {
     }
 }
 
-async fn allow_keys(scene: &Scene) -> Result<()> {
+/// Starts a scene whose requests to the config store wait at a gate.
+async fn gated_scene(
+    name: &str,
+    change: impl FnOnce(HostBuilder) -> HostBuilder,
+) -> Result<(Scene, Gate)> {
+    let gate = Gate::new(Pass::Held);
+    let before = gate.clone();
+    let scene = Scene::embedded_with(name, |builder| {
+        change(builder).decorate_sinks(move |sinks| before.before_configstore(sinks))
+    })
+    .await?;
     scene
         .configure(|object| {
             let verbs = ["get", "create", "update", "delete"];
             object["spec"]["capabilities"]["configstore"] =
                 json!([{"prefixes": ["basic/"], "verbs": verbs}]);
         })
-        .await
+        .await?;
+    Ok((scene, gate))
 }
 
 /// The write of one member takes long. Meanwhile the status says which others are ready.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_status_of_a_set_is_published_while_members_are_written() -> Result<()> {
-    let gate = Gate::new(Pass::Held);
-    let before = gate.clone();
-    let scene = Scene::embedded_with("progress", |builder| {
-        builder
-            .clock(Hasty::default())
-            .decorate_sinks(move |sinks| before.before_configstore(sinks))
-    })
-    .await?;
-    allow_keys(&scene).await?;
+    let (scene, gate) = gated_scene("progress", |builder| builder.clock(Hasty::default())).await?;
     let slow = json!({"name": "slow", "config": ["slow", "1"]});
     scene
         .owner(
@@ -68,13 +72,7 @@ async fn the_status_of_a_set_is_published_while_members_are_written() -> Result<
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_member_that_becomes_ready_during_the_first_writes_is_noticed() -> Result<()> {
-    let gate = Gate::new(Pass::Held);
-    let before = gate.clone();
-    let scene = Scene::embedded_with("early", |builder| {
-        builder.decorate_sinks(move |sinks| before.before_configstore(sinks))
-    })
-    .await?;
-    allow_keys(&scene).await?;
+    let (scene, gate) = gated_scene("early", |builder| builder).await?;
     // All ConfigMaps share one watch. The repair of the marker shows that the host has seen all earlier events.
     let catch_up = async || {
         scene
@@ -120,17 +118,12 @@ async fn a_member_that_becomes_ready_during_the_first_writes_is_noticed() -> Res
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_requests_in_flight_do_not_exceed_the_concurrency() -> Result<()> {
     const DEFAULT_CONCURRENCY: u64 = 4;
-    let gate = Gate::new(Pass::Held);
-    let before = gate.clone();
-    let scene = Scene::embedded_with("limit", |builder| {
-        builder.decorate_sinks(move |sinks| before.before_configstore(sinks))
-    })
-    .await?;
-    allow_keys(&scene).await?;
+    let (scene, gate) = gated_scene("limit", |builder| builder).await?;
     let keys =
         (0..10).map(|key| json!({"name": format!("k{key}"), "config": [key.to_string(), "1"]}));
     scene.owner("web", keys.collect()).await?;
     gate.arrivals(DEFAULT_CONCURRENCY).await;
+    // During this round trip, any excess request would reach the gate.
     assert!(scene.object_set("web").await?.is_some());
     assert_eq!(gate.arrived(), DEFAULT_CONCURRENCY);
     gate.set(Pass::Open);
