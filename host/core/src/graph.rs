@@ -16,6 +16,7 @@ pub mod object;
 pub mod observation;
 pub mod order;
 pub mod plan;
+mod positions;
 pub mod removal;
 
 #[cfg(test)]
@@ -26,9 +27,9 @@ use std::fmt;
 use std::sync::Arc;
 
 use entry::{Entry, Orders, Provides};
-use indexmap::IndexSet;
 use member::{MemberFacts, MemberKey};
 use order::{Node, Order, OrderError};
+use positions::Positions;
 
 /// The most dependencies of one graph, those that orders and the host add included.
 pub const MAX_DEPENDENCIES: usize = 1_000_000;
@@ -145,15 +146,14 @@ impl Graph {
             depends_on: &entry.depends_on,
         });
         let declared = Order::of(nodes).map_err(GraphError::Order)?;
-        let mut keys = IndexSet::with_capacity(entries.len());
-        for entry in &entries {
-            if let (first, false) = keys.insert_full(&entry.key) {
-                return Err(GraphError::SameMember {
-                    first: name_of(&entries, first),
-                    second: entry.name.clone(),
-                    key: Box::new(entry.key.clone()),
-                });
-            }
+        if let Err((first, second)) = Positions::of(entries.iter().map(|entry| &entry.key))
+            && let Some(entry) = entries.get(second)
+        {
+            return Err(GraphError::SameMember {
+                first: name_of(&entries, first),
+                second: entry.name.clone(),
+                key: Box::new(entry.key.clone()),
+            });
         }
         let providers = Providers::of(&entries);
         let depends_on = if providers.is_empty() {

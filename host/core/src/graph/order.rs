@@ -7,7 +7,7 @@ use std::cmp::Reverse;
 use std::collections::{BinaryHeap, HashMap};
 use std::fmt;
 
-use indexmap::IndexSet;
+use super::positions::Positions;
 
 /// A name, and the names that must come before it.
 #[derive(Debug, Clone, Copy)]
@@ -160,25 +160,20 @@ impl Order {
     /// The first that is found: names, then dependencies, then cycles.
     pub fn of<'a>(nodes: impl IntoIterator<Item = Node<'a>>) -> Result<Self, OrderError> {
         let nodes: Vec<Node<'a>> = nodes.into_iter().collect();
-        // The hash table of an `IndexSet` holds only indexes, so it fits in the CPU's cache even for a large set.
-        let mut names = IndexSet::with_capacity(nodes.len());
-        for node in &nodes {
-            if !names.insert(node.name) {
-                return Err(OrderError::Duplicate {
-                    name: node.name.to_owned(),
-                });
-            }
-        }
-        let number = nodes.iter().map(|node| node.depends_on.len()).sum();
-        let mut dependencies = Neighbours::with_capacity(nodes.len(), number);
+        let names = Positions::of(nodes.iter().map(|node| node.name)).map_err(|(index, _)| {
+            let name = nodes.get(index).map_or("", |node| node.name).to_owned();
+            OrderError::Duplicate { name }
+        })?;
+        let wanted = nodes.iter().flat_map(|node| node.depends_on);
+        let mut found = names.find_all(wanted.map(String::as_str)).into_iter();
+        let mut dependencies = Neighbours::with_capacity(nodes.len(), found.len());
         let mut own = Vec::new();
         for node in &nodes {
             own.clear();
-            for name in node.depends_on {
-                let index = names.get_index_of(name.as_str());
-                own.push(index.ok_or_else(|| OrderError::Unknown {
+            for index in found.by_ref().take(node.depends_on.len()) {
+                own.push(index.map_err(|dependency| OrderError::Unknown {
                     name: node.name.to_owned(),
-                    dependency: name.clone(),
+                    dependency: dependency.to_owned(),
                 })?);
             }
             own.sort_unstable();
