@@ -63,6 +63,7 @@ mod selector;
 mod serve;
 mod server;
 mod status;
+mod stored_labels;
 mod strict;
 mod update;
 mod watch;

@@ -1,14 +1,12 @@
 //! Objects: reading their metadata, and their stored form.
 
-use std::borrow::Cow;
-use std::collections::HashMap;
-
 use bytes::Bytes;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
 use crate::resource::Resource;
 use crate::status::{Result, Status};
+use crate::stored_labels;
 
 /// A stored object, parsed.
 #[derive(Debug, Clone)]
@@ -38,10 +36,21 @@ pub(crate) fn meta<'a>(object: &'a Value, field: &str) -> &'a str {
         .unwrap_or_default()
 }
 
+/// Returns the value at a JSON pointer. Unlike [`Value::pointer`], it allocates only for a pointer with escapes.
+pub(crate) fn at<'a>(object: &'a Value, pointer: &str) -> Option<&'a Value> {
+    if pointer.contains('~') {
+        return object.pointer(pointer);
+    }
+    let mut names = pointer.split('/').skip(1);
+    names.try_fold(object, |value, name| match value {
+        Value::Array(items) => items.get(name.parse::<usize>().ok()?),
+        value => value.get(name),
+    })
+}
+
 /// A text at a JSON pointer; empty if absent.
 pub(crate) fn text<'a>(object: &'a Value, pointer: &str) -> &'a str {
-    object
-        .pointer(pointer)
+    at(object, pointer)
         .and_then(Value::as_str)
         .unwrap_or_default()
 }
@@ -101,8 +110,7 @@ pub(crate) fn set_field(object: &mut Value, field: &str, value: Option<Value>) {
 }
 
 pub(crate) fn finalizers(object: &Value) -> impl Iterator<Item = &str> {
-    object
-        .pointer("/metadata/finalizers")
+    at(object, "/metadata/finalizers")
         .and_then(Value::as_array)
         .into_iter()
         .flatten()
@@ -130,8 +138,7 @@ pub(crate) struct OwnerReference {
 }
 
 pub(crate) fn owners(object: &Value) -> Vec<OwnerReference> {
-    let references = object
-        .pointer("/metadata/ownerReferences")
+    let references = at(object, "/metadata/ownerReferences")
         .and_then(Value::as_array)
         .into_iter()
         .flatten();
@@ -282,9 +289,7 @@ pub(crate) struct Traits {
 
 impl Traits {
     pub(crate) fn of(object: &Value, resource: &Resource) -> Self {
-        let labels = object
-            .pointer("/metadata/labels")
-            .and_then(Value::as_object);
+        let labels = at(object, "/metadata/labels").and_then(Value::as_object);
         let labels = labels
             .into_iter()
             .flatten()
@@ -292,7 +297,7 @@ impl Traits {
         let fields = resource
             .fields
             .iter()
-            .map(|field| match object.pointer(&field.pointer) {
+            .map(|field| match at(object, &field.pointer) {
                 Some(Value::String(text)) => text.clone(),
                 None | Some(Value::Null) => field.absent.to_owned(),
                 Some(other) => other.to_string(),
@@ -303,24 +308,12 @@ impl Traits {
         }
     }
 
-    /// The labels of a stored object, without reading the rest of it.
+    /// Returns the labels of a stored object, without reading what follows them.
     pub(crate) fn labels_of(stored: &[u8]) -> Result<Self> {
-        #[derive(Deserialize)]
-        struct Labelled<'a> {
-            #[serde(borrow)]
-            metadata: Metadata<'a>,
-        }
-        #[derive(Deserialize)]
-        struct Metadata<'a> {
-            #[serde(borrow, default)]
-            labels: HashMap<Cow<'a, str>, Cow<'a, str>>,
-        }
-        let Labelled { metadata } = serde_json::from_slice(stored)
+        let labels = stored_labels::read(stored)
             .map_err(|error| Status::internal(format!("a stored object is damaged: {error}")))?;
-        let own =
-            |(key, value): (Cow<'_, str>, Cow<'_, str>)| (key.into_owned(), value.into_owned());
         Ok(Self {
-            labels: metadata.labels.into_iter().map(own).collect(),
+            labels: labels.into_iter().collect(),
             fields: Vec::new(),
         })
     }

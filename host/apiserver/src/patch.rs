@@ -55,21 +55,15 @@ pub(crate) async fn patch(
             "{prefix}json: cannot unmarshal array into Go value of type map[string]interface {{}}"
         )));
     }
-    let warnings = std::sync::Mutex::new(Vec::new());
+    let mut warnings = Vec::new();
     let outcome = server
         .commit(&call.target(name), call.query.dry_run, |live| {
             let live = live.ok_or_else(|| Status::not_found(&call.resource, name))?;
-            let mut found = Vec::new();
-            let wanted = patched(call, live, kind, (&document, &repeated), &mut found)?;
-            *warnings
-                .lock()
-                .unwrap_or_else(std::sync::PoisonError::into_inner) = found;
+            warnings.clear();
+            let wanted = patched(call, live, kind, (&document, &repeated), &mut warnings)?;
             update::change(server, call, live, wanted, part, Recording::Update)
         })
         .await?;
-    let warnings = warnings
-        .into_inner()
-        .unwrap_or_else(std::sync::PoisonError::into_inner);
     Ok(Reply {
         code: StatusCode::OK,
         body: call.output.one(&call.resource, &outcome.object)?.into(),
@@ -91,9 +85,13 @@ fn patched(
     (patch, repeated): (&Value, &[String]),
     warnings: &mut Vec<String>,
 ) -> Result<Value> {
-    let object = merged(call, live, kind, patch)?;
+    let mut object = merged(call, live, kind, patch)?;
     check_identity(live, &object)?;
-    create::decode(call, object, repeated.to_vec(), warnings).or_else(|status| {
+    // The stored form of a built-in kind is decoded already, so its large parts are skipped unless the patch changed them.
+    let is_decoded = call.resource.custom.is_none() && !conversion::is_converted(&call.resource);
+    let unchanged = is_decoded.then(|| Unchanged::take(&mut object, &live.value));
+    let decoded = create::decode(call, object, repeated.to_vec(), warnings);
+    let mut object = decoded.or_else(|status| {
         // Only a refusal quotes the patched object, so it is computed again instead of kept.
         let shown = match kind {
             Kind::Strategic => configurator_schema::field_error::in_go(patch),
@@ -101,7 +99,45 @@ fn patched(
             _ => in_order(&merged(call, live, kind, patch)?),
         };
         Err(in_patch(call, &shown, status))
-    })
+    })?;
+    if let Some(unchanged) = unchanged {
+        unchanged.restore(&mut object);
+    }
+    Ok(object)
+}
+
+/// The large parts of an object that a patch has not changed.
+struct Unchanged {
+    spec: Option<Value>,
+    managed_fields: Option<Value>,
+}
+
+impl Unchanged {
+    /// Takes the parts out of `patched` that equal those of `stored`.
+    fn take(patched: &mut Value, stored: &Value) -> Self {
+        let take = |parent: Option<&mut Value>, name: &str, pointer: &str| {
+            let fields = parent?.as_object_mut()?;
+            let is_same = fields.get(name) == object::at(stored, pointer);
+            is_same.then(|| fields.remove(name))?
+        };
+        Self {
+            spec: take(Some(patched), "spec", "/spec"),
+            managed_fields: take(
+                patched.get_mut("metadata"),
+                "managedFields",
+                "/metadata/managedFields",
+            ),
+        }
+    }
+
+    fn restore(self, object: &mut Value) {
+        if self.spec.is_some() {
+            object::set_field(object, "spec", self.spec);
+        }
+        if let Some(managed_fields) = self.managed_fields {
+            object::set_meta(object, "managedFields", managed_fields);
+        }
+    }
 }
 
 /// Applies a patch to the served form of an object.
@@ -252,7 +288,7 @@ async fn apply(server: &Arc<Inner>, call: &Call, name: &str, part: Part) -> Resu
             &[error],
         ));
     }
-    let (document, _) = call.body_for(document::Purpose::Object(&call.resource.kind))?;
+    let (document, _) = call.document()?;
     let what = format!(
         "{}/{}",
         object::meta(&document, "namespace"),
@@ -272,15 +308,20 @@ async fn apply(server: &Arc<Inner>, call: &Call, name: &str, part: Part) -> Resu
         }
         _ => {}
     }
-    if config
-        .pointer("/metadata/managedFields")
+    if object::at(&config, "/metadata/managedFields")
         .is_some_and(|fields| !fields.is_null() && *fields != json!([]))
     {
         return Err(Status::bad_request("metadata.managedFields must be nil"));
     }
     let schema = call.resource.schema().ok_or_else(|| unsupported(call))?;
     let api_version = call.resource.api_version();
-    let compute = |live: Option<&Live>| {
+    let mut unused = Some(config);
+    let mut compute = |live: Option<&Live>| {
+        // Another attempt is rare, so it reads the body again instead of keeping a copy.
+        let mut config = match unused.take() {
+            Some(config) => config,
+            None => create::decode_applied(call, call.document()?.0)?,
+        };
         if live.is_none() && part != Part::Main {
             return Err(Status::not_found(&call.resource, name));
         }
@@ -292,7 +333,6 @@ async fn apply(server: &Arc<Inner>, call: &Call, name: &str, part: Part) -> Resu
             return Err(Status::conflict(&call.resource, name, &why));
         }
         let served = live.map(|live| as_served(call, &live.value));
-        let mut config = config.clone();
         let revision = object::metadata_mut(&mut config).remove("resourceVersion");
         let request = ApplyRequest {
             schema: &schema,

@@ -60,8 +60,14 @@ pub(crate) async fn replace(
         _ => {}
     }
     let creates = call.resource.rules.create_on_update && part == Part::Main;
-    let outcome = server
-        .commit(&call.target(name), call.query.dry_run, |live| match live {
+    let mut unused = Some(document);
+    let compute = |live: Option<&Live>| {
+        // Another attempt is rare, so it reads the body again instead of keeping a copy.
+        let document = match unused.take() {
+            Some(document) => document,
+            None => create::decode(call, call.document()?.0, Vec::new(), &mut Vec::new())?,
+        };
+        match live {
             Some(live) => {
                 let revision = object::meta(&document, "resourceVersion");
                 if revision.is_empty()
@@ -84,27 +90,17 @@ pub(crate) async fn replace(
                         &[error],
                     ));
                 }
-                change(
-                    server,
-                    call,
-                    live,
-                    document.clone(),
-                    part,
-                    Recording::Update,
-                )
+                change(server, call, live, document, part, Recording::Update)
             }
             None if creates && object::meta(&document, "resourceVersion").is_empty() => {
-                create::prepare(
-                    server,
-                    call,
-                    document.clone(),
-                    Recording::Update,
-                    &mut Vec::new(),
-                )
-                .map(Next::Put)
+                create::prepare(server, call, document, Recording::Update, &mut Vec::new())
+                    .map(Next::Put)
             }
             None => Err(Status::not_found(&call.resource, name)),
-        })
+        }
+    };
+    let outcome = server
+        .commit(&call.target(name), call.query.dry_run, compute)
         .await?;
     let code = if outcome.created {
         StatusCode::CREATED
@@ -165,7 +161,6 @@ pub(crate) fn change(
         "deletionGracePeriodSeconds",
         "generation",
         "resourceVersion",
-        "managedFields",
         "name",
         "namespace",
     ] {
@@ -201,8 +196,7 @@ pub(crate) fn change(
     if (resource.custom.is_some() || resource.rules.generation)
         && generation_counts(resource, old, &wanted, part)
     {
-        let generation = old
-            .pointer("/metadata/generation")
+        let generation = object::at(old, "/metadata/generation")
             .and_then(Value::as_i64)
             .unwrap_or(0);
         object::set_meta(&mut wanted, "generation", json!(generation + 1));
@@ -262,22 +256,18 @@ fn keep_other_parts(resource: &Resource, old: &Value, wanted: Value, part: Part)
             merged
         }
         Part::Status => {
-            let mut merged = old.clone();
-            object::set_field(&mut merged, "status", wanted.get("status").cloned());
+            let mut merged = wanted;
+            restore_except(&mut merged, old, &["metadata", "status"]);
             // Of a built-in kind, labels, annotations and finalizers may go along with the status.
-            if resource.custom.is_none()
-                && let Some(Value::Object(metadata)) = wanted.get("metadata")
-            {
-                for field in ["labels", "annotations", "finalizers"] {
-                    if field == "labels" && resource.is("apps", "deployments") {
-                        continue;
-                    }
-                    object::set_meta(
-                        &mut merged,
-                        field,
-                        metadata.get(field).cloned().unwrap_or(Value::Null),
-                    );
+            let changeable: &[&str] = match resource.custom {
+                Some(_) => &["managedFields"],
+                None if resource.is("apps", "deployments") => {
+                    &["managedFields", "annotations", "finalizers"]
                 }
+                None => &["managedFields", "annotations", "finalizers", "labels"],
+            };
+            if let (Some(metadata), Some(old)) = (merged.get_mut("metadata"), old.get("metadata")) {
+                restore_except(metadata, old, changeable);
             }
             merged
         }
@@ -291,6 +281,19 @@ fn keep_other_parts(resource: &Resource, old: &Value, wanted: Value, part: Part)
             merged
         }
         Part::Scale => wanted,
+    }
+}
+
+/// Gives an object the fields of `old`, except for the `kept` ones. It copies only those that differ.
+fn restore_except(object: &mut Value, old: &Value, kept: &[&str]) {
+    let (Value::Object(fields), Value::Object(old)) = (object, old) else {
+        return;
+    };
+    fields.retain(|name, value| kept.contains(&name.as_str()) || old.get(name) == Some(value));
+    for (name, value) in old {
+        if !kept.contains(&name.as_str()) && !fields.contains_key(name) {
+            fields.insert(name.clone(), value.clone());
+        }
     }
 }
 
@@ -350,7 +353,7 @@ fn same_but_times(old: &Value, new: &Value) -> bool {
         object.get("metadata").unwrap_or(&Value::Null)
     }
     fn managers(object: &Value) -> &[Value] {
-        let entries = object.pointer("/metadata/managedFields");
+        let entries = object::at(object, "/metadata/managedFields");
         entries.and_then(Value::as_array).map_or(&[], Vec::as_slice)
     }
     let (old_managers, new_managers) = (managers(old), managers(new));

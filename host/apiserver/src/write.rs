@@ -70,7 +70,7 @@ impl Inner {
         self: &Arc<Self>,
         target: &Target,
         dry_run: bool,
-        compute: impl Fn(Option<&Live>) -> Result<Next>,
+        mut compute: impl FnMut(Option<&Live>) -> Result<Next>,
     ) -> Result<Outcome> {
         for _ in 0..ATTEMPTS {
             let live = self.live(target)?;

@@ -195,7 +195,8 @@ fn take_fields(managed: &mut Managed, found: &Comparison, force: bool) -> Result
                 manager: manager.clone(),
             }));
         }
-        owned.fields = owned.fields.difference(&taken).difference(&found.removed);
+        owned.fields.subtract(&taken);
+        owned.fields.subtract(&found.removed);
     }
     match conflicts.is_empty() {
         true => Ok(()),
@@ -221,7 +222,7 @@ fn prune(root: &Node, merged: Value, last: &FieldSet, claimed: &FieldSet) -> Val
     let kept = root
         .with_named_parents(&root.field_set(&without_last))
         .union(&claimed);
-    let with_claimed = left(merged.clone(), &all.difference(&kept));
+    let with_claimed = left(merged.clone(), &all.clone().difference(&kept));
     let kept = root
         .with_named_parents(&root.field_set(&with_claimed))
         .union(&claimed);

@@ -69,22 +69,25 @@ impl Node {
                 if self.kind == Kind::Any {
                     return;
                 }
-                // A null among named fields is no field; as a value of a map of texts it is the empty one.
-                map.retain(|name, v| !v.is_null() || self.property(name).is_none());
-                for (name, inner) in map.iter_mut() {
-                    if let Some(node) = self.field(name) {
-                        if inner.is_null() && node.kind == Kind::String {
-                            *inner = Value::String(String::new());
+                map.retain(
+                    |name, inner| match (self.property(name), &self.additional) {
+                        (Some(_), _) if inner.is_null() => false,
+                        (Some(node), _) => {
+                            node.canonicalize(inner);
+                            !node.is_left_out(name, inner)
                         }
-                        node.canonicalize(inner);
-                    }
-                }
-                map.retain(|name, v| {
-                    !v.is_null()
-                        && self
-                            .property(name)
-                            .is_none_or(|node| !node.is_left_out(name, v))
-                });
+                        // In a map of strings, null stands for the empty string.
+                        (None, Some(node)) if inner.is_null() && node.kind == Kind::String => {
+                            *inner = Value::String(String::new());
+                            true
+                        }
+                        (None, Some(node)) => {
+                            node.canonicalize(inner);
+                            !inner.is_null()
+                        }
+                        (None, None) => !inner.is_null(),
+                    },
+                );
             }
             Value::Array(items) => {
                 if let Some(node) = &self.items {

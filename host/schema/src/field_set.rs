@@ -214,15 +214,23 @@ impl FieldSet {
 
     /// What is in this one but not in `other`. A field does not stand for what is below it.
     #[must_use]
-    pub fn difference(&self, other: &FieldSet) -> FieldSet {
-        self.zip(other, |a, b| match (a, b) {
-            (Some(a), Some(b)) => Entry {
-                member: a.member && !b.member,
-                children: a.children.difference(&b.children),
-            },
-            (Some(a), None) => a.clone(),
-            (None, _) => Entry::default(),
-        })
+    pub fn difference(mut self, other: &FieldSet) -> FieldSet {
+        self.subtract(other);
+        self
+    }
+
+    /// Removes the fields of `other`.
+    pub(crate) fn subtract(&mut self, other: &FieldSet) {
+        if other.is_empty() {
+            return;
+        }
+        self.entries.retain_mut(|(step, entry)| {
+            if let Some(removed) = other.get(step) {
+                entry.member &= !removed.member;
+                entry.children.subtract(&removed.children);
+            }
+            !entry.is_empty()
+        });
     }
 
     /// Whether every field of this one is in `other`.
@@ -530,7 +538,7 @@ mod tests {
             set(json!({"f:a": {".": {}, "f:x": {}, "f:y": {}}, "f:b": {}}))
         );
         assert_eq!(a.intersection(&b), set(json!({"f:a": {"f:x": {}}})));
-        assert_eq!(a.difference(&b), set(json!({"f:a": {}, "f:b": {}})));
+        assert_eq!(a.clone().difference(&b), set(json!({"f:a": {}, "f:b": {}})));
         assert!(a.intersection(&b).is_subset(&a) && !a.is_subset(&b));
     }
 

@@ -39,7 +39,8 @@ pub fn record_update(
     after: &mut Value,
     writer: Writer<'_>,
 ) {
-    let sent = managed_fields(after).cloned();
+    let metadata = after.get_mut("metadata").and_then(Value::as_object_mut);
+    let sent = metadata.and_then(|metadata| metadata.remove("managedFields"));
     let stored = before.and_then(managed_fields);
     let reset = writer.subresource.is_empty() && sent.as_ref().is_some_and(is_reset);
     let mut managed = if reset {
@@ -57,7 +58,6 @@ pub fn record_update(
                 .unwrap_or_default(),
         }
     };
-    set_managed_fields(after, None);
     if before.is_some() && managed.entries.is_empty() {
         return;
     }
@@ -274,7 +274,8 @@ impl Managed {
         let is_scale = id.subresource == "scale";
         for owned in self.entries.values_mut() {
             // The writer's own entry gets the fields back below.
-            owned.fields = owned.fields.difference(&found.removed).difference(&touched);
+            owned.fields.subtract(&found.removed);
+            owned.fields.subtract(&touched);
         }
         let mine = touched.difference(system_fields());
         if !mine.is_empty() {

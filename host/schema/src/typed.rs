@@ -85,6 +85,9 @@ impl Node {
 
     fn difference(&self, left: Option<&Value>, right: Option<&Value>) -> Difference {
         let mut found = Difference::default();
+        if left == right {
+            return found;
+        }
         let empty = |v: Option<&Value>| v.is_none_or(is_hollow);
         let apart =
             |v: Option<&Value>| v.is_none_or(|v| v.is_null() || self.merges(v) && self.keyed(v));
@@ -96,8 +99,7 @@ impl Node {
             match (left, right) {
                 (None, Some(_)) => found.added.member = true,
                 (Some(_), None) => found.removed.member = true,
-                (Some(l), Some(r)) if l != r => found.modified.member = true,
-                _ => {}
+                _ => found.modified.member = true,
             }
             return found;
         }

@@ -31,9 +31,16 @@ pub fn builtin_validate(
     let mut report = Report {
         errors: metadata::validate_metadata(object),
     };
-    report.quantities(&schema.root, object, "");
     let spec = object.get("spec").unwrap_or(&Value::Null);
     let old_spec = old.and_then(|o| o.get("spec"));
+    // Most writes of a workload change only its status. Its spec was valid when it was stored.
+    let is_workload = matches!((group, kind), ("", "Pod") | ("apps" | "batch", _));
+    if is_workload && old_spec == Some(spec) {
+        let status = object.get("status").unwrap_or(&Value::Null);
+        report.quantities(schema.root.child("status"), status, "status");
+        return report.errors;
+    }
+    report.quantities(&schema.root, object, "");
     match (group, kind) {
         ("", "Pod") => {
             pod_rules::spec(&mut report, spec, "spec");
