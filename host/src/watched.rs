@@ -1,7 +1,7 @@
 //! A watched object of any kind, as the server sends it.
 
 use std::borrow::Cow;
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::OnceLock;
 
@@ -92,11 +92,9 @@ impl Watched {
     #[must_use]
     pub fn label(&self, name: &str) -> Option<String> {
         let labels = self.labels.as_deref()?.get();
-        let mut labels: HashMap<String, Value> = serde_json::from_str(labels).ok()?;
-        match labels.remove(name)? {
-            Value::String(label) => Some(label),
-            _ => None,
-        }
+        // Valid labels contain no escapes, so they can be borrowed.
+        let labels: BTreeMap<&str, &str> = serde_json::from_str(labels).ok()?;
+        labels.get(name).copied().map(str::to_owned)
     }
 
     /// Returns the owner references. Malformed ones count as none.

@@ -500,9 +500,12 @@ impl Drive {
             .machine
             .as_ref()
             .and_then(|machine| machine.set.as_ref());
-        let placed = match claim.map_or(Ok(()), SetClaim::take) {
-            Ok(()) => self.place_finalizer().await,
-            Err(fault) => Err(fault),
+        let (placed, wanted) = match claim.map_or(Ok(()), SetClaim::take) {
+            Ok(()) => {
+                let check = async { self.set_run()?.check_if_new(request).await };
+                futures::future::join(self.place_finalizer(), check).await
+            }
+            Err(fault) => (Err(fault), None),
         };
         let mut secrets = request.set.secret_values().peekable();
         if secrets.peek().is_some() {
@@ -510,7 +513,11 @@ impl Drive {
         }
         let outcome = match (placed, self.set_run()) {
             (Err(fault), _) => SetOutcome::Failed(Failure::of_request("desired", fault)),
-            (Ok(is_new), Some(set_run)) => SetRun { is_new, ..set_run }.reconcile(request).await,
+            (Ok(is_new), Some(set_run)) => {
+                SetRun { is_new, ..set_run }
+                    .reconcile(request, wanted)
+                    .await
+            }
             (Ok(_), None) => SetOutcome::Failed(no_sets()),
         };
         self.run.on_set(outcome, self.context.clock.now())

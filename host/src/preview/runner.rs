@@ -301,7 +301,7 @@ impl<'a> Runner<'a> {
                 Step::Reconcile(request) => {
                     self.journal
                         .learn(|redactor| redactor.learn_values(request.set.secret_values()));
-                    let outcome = set_run.reconcile(&request).await;
+                    let outcome = set_run.reconcile(&request, None).await;
                     run.on_set(outcome, clock.now())
                 }
                 Step::Dismantle => {

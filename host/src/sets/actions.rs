@@ -180,18 +180,32 @@ impl Prepared {
 }
 
 impl MemberActions<'_> {
-    /// Carries out an action.
+    /// Carries out an action. Sends nothing before `start` returns.
     ///
     /// # Errors
     /// When a server is unavailable: nothing can be done for other members either.
-    pub(super) async fn perform(self, prepared: Prepared) -> Result<(MemberKey, Done), Fault> {
-        let mut done = match prepared.key.partition() {
-            None => self.attempt(&prepared).await,
-            Some(_) => self.attempt_in_store(&prepared).await,
+    pub(super) async fn perform(
+        self,
+        prepared: Prepared,
+        start: impl Future<Output = ()>,
+    ) -> Result<(MemberKey, Done), Fault> {
+        let key = &prepared.key;
+        // Creations come in the largest numbers. The other branches are boxed to keep this future small.
+        let mut done = match (&prepared.step, &prepared.kind) {
+            (PreparedStep::Create(entry), Some(kind)) => {
+                self.create_object((key, kind), entry, start).await
+            }
+            _ => {
+                start.await;
+                match key.partition() {
+                    None => Box::pin(self.attempt(&prepared)).await,
+                    Some(_) => Box::pin(self.attempt_in_store(&prepared)).await,
+                }
+            }
         };
         if let Err(fault) = &done
             && fault.kind == FaultKind::ResourceNotFound
-            && self.has_lost(&prepared).await?
+            && Box::pin(self.has_lost(&prepared)).await?
         {
             done = Ok(Done::NoKind);
         }
@@ -238,14 +252,7 @@ impl MemberActions<'_> {
         let requests = MemberRequests { run: self.run };
         match &prepared.step {
             PreparedStep::Observe => self.look(at).await,
-            PreparedStep::Create(entry) => {
-                let operation = self.apply(at, entry, Target::Absent, entry.forces())?;
-                match self.send(key, &operation).await {
-                    // It exists. Servers may say so by its fields that others have.
-                    Err(fault) if fault.kind == FaultKind::ResourceConflict => self.look(at).await,
-                    answered => self.written(at, answered).await,
-                }
-            }
+            PreparedStep::Create(entry) => self.create_object(at, entry, async {}).await,
             PreparedStep::Update {
                 entry,
                 uid,
@@ -325,6 +332,23 @@ impl MemberActions<'_> {
                 }
                 self.look(at).await
             }
+        }
+    }
+
+    /// Builds the request that creates a member, and sends it after `start`.
+    async fn create_object(
+        self,
+        at: (&MemberKey, &ServedKind),
+        entry: &Entry,
+        start: impl Future<Output = ()>,
+    ) -> Result<Done, Fault> {
+        let operation = self.apply(at, entry, Target::Absent, entry.forces());
+        start.await;
+        match self.send(at.0, &operation?).await {
+            Ok(Some(object)) => Ok(Done::Seen(Some(Box::new(object)), ReadFor::Write)),
+            Err(fault) if fault.kind != FaultKind::ResourceConflict => Err(fault),
+            // A conflict means that it exists, even if the server names fields of others.
+            Ok(None) | Err(_) => Box::pin(self.look(at)).await,
         }
     }
 

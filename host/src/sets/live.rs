@@ -19,6 +19,7 @@ use configurator_schema::cel::Condition;
 use serde_json::Value;
 
 use super::corrections::Corrections;
+use super::digests::Digests;
 use super::idle::Completed;
 use super::inventory::Stored;
 use super::kinds::ServedKind;
@@ -123,6 +124,13 @@ impl Wanted {
             digest,
             entries,
         })
+    }
+
+    pub(super) fn digests(&self) -> Digests {
+        Digests {
+            all: self.digest.clone(),
+            entries: Vec::from_iter(self.entries.iter().map(|entry| entry.digest.clone())),
+        }
     }
 
     /// The entry with this index, and its declaration.

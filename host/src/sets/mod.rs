@@ -28,6 +28,7 @@ mod stores;
 mod turn;
 mod undo;
 mod watches;
+mod window;
 
 use configurator_core::desired::DesiredEntry;
 use configurator_core::projection::Projection;

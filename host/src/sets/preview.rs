@@ -76,7 +76,7 @@ impl SetRun<'_> {
                 );
                 (prepared.key, Done::Seen(None, ReadFor::Look))
             }
-            _ => self.actions().perform(prepared).await?,
+            _ => self.actions().perform(prepared, async {}).await?,
         };
         if let Done::Seen(Some(object), ReadFor::Write) = &done
             && text(object, "/kind") == "CustomResourceDefinition"

@@ -89,12 +89,34 @@ impl<'a> SetRun<'a> {
         }
     }
 
-    /// Creates, updates and deletes members until nothing more can be done at the moment.
-    pub(crate) async fn reconcile(self, request: &SetRequest) -> SetOutcome {
+    /// Checks the set of an owner that is new to this host, while the caller waits for the owner's finalizer. Returns `None` for a known owner, and
+    /// for an invalid set, whose fault [`reconcile`](Self::reconcile) reports.
+    pub(crate) async fn check_if_new(self, request: &SetRequest) -> Option<Wanted> {
+        let member = self.run.members().first()?;
+        if !self.yields || self.sets.contains(&member.uid) {
+            return None;
+        }
+        let options = self.run.configurator().sets.as_ref()?;
+        check_size(&request.set, options.max_entries).ok()?;
+        // Each yield lets the request for the finalizer advance through the queues of the client.
+        tokio::task::yield_now().await;
+        let digests = Digests::of(self.sets.key.get().await.ok()?, request);
+        tokio::task::yield_now().await;
+        let owner = self.owner_of(member);
+        self.wanted(&owner, request, digests).await.ok()
+    }
+
+    /// Creates, updates and deletes members until nothing more can be done at the moment. `checked` is the result of
+    /// [`check_if_new`](Self::check_if_new).
+    pub(crate) async fn reconcile(
+        self,
+        request: &SetRequest,
+        checked: Option<Wanted>,
+    ) -> SetOutcome {
         let Some(owner) = self.run.members().first() else {
             return SetOutcome::Ready(Vec::new());
         };
-        self.outcome(self.try_reconcile(owner, request).await)
+        self.outcome(self.try_reconcile(owner, request, checked).await)
     }
 
     pub(super) fn outcome(self, came: Result<SetOutcome, Fault>) -> SetOutcome {
@@ -113,6 +135,7 @@ impl<'a> SetRun<'a> {
         self,
         member: &Member,
         request: &SetRequest,
+        checked: Option<Wanted>,
     ) -> Result<SetOutcome, Fault> {
         let Some(options) = &self.run.configurator().sets else {
             return Err(unsupported("the Configurator does not declare `spec.sets`"));
@@ -128,7 +151,7 @@ impl<'a> SetRun<'a> {
         let owner = self.owner_of(member);
         check_size(&request.set, options.max_entries)?;
         let key = self.sets.key.get().await?;
-        let digests = Digests::of(key, request);
+        let digests = (checked.as_ref()).map_or_else(|| Digests::of(key, request), Wanted::digests);
         let termination = policy_text(request.set.termination_policy.as_ref());
         let policy = policy_of(&termination, &object);
         let hold = Hold::of(&object);
@@ -155,13 +178,15 @@ impl<'a> SetRun<'a> {
         let restored = history
             .as_ref()
             .and_then(|history| history.restored(request));
-        let (request, digests) = match &restored {
-            Some(restored) => (restored, Digests::of(key, restored)),
-            None => (request, digests),
+        let (request, digests, checked) = match &restored {
+            Some(restored) => (restored, Digests::of(key, restored), None),
+            None => (request, digests, checked),
         };
         if set.wanted.as_ref().map(|wanted| &wanted.digest) != Some(&digests.all) {
-            let wanted = self.wanted(&owner, request, digests).await?;
-            rights::check(self.run, &wanted)?;
+            let wanted = match checked {
+                Some(wanted) => wanted,
+                None => self.wanted(&owner, request, digests).await?,
+            };
             pre_terminate::check(self.run, self.redactor, &request.set.pre_terminate)?;
             set.stored.version += 1;
             set.want(wanted);
@@ -263,7 +288,7 @@ impl<'a> SetRun<'a> {
         Subject::watched(self.run.configurator(), &member.key, &member.uid)
     }
 
-    /// Checks what a handler returned.
+    /// Checks the set that a handler returned, and the rights that it needs.
     async fn wanted(
         self,
         owner: &SetOwner,
@@ -303,7 +328,9 @@ impl<'a> SetRun<'a> {
             is_namespaced: &is_namespaced,
         })?;
         let Digests { all, entries } = digests;
-        Wanted::new(Arc::new(checked), all, entries, kinds).map_err(invalid)
+        let wanted = Wanted::new(Arc::new(checked), all, entries, kinds).map_err(invalid)?;
+        rights::check(self.run, &wanted)?;
+        Ok(wanted)
     }
 
     /// Returns when something may be written.

@@ -256,6 +256,11 @@ impl Sets {
         }
     }
 
+    /// Returns whether a run of this host has taken the set of an owner before.
+    pub(super) fn contains(&self, uid: &str) -> bool {
+        self.known().sets.contains_key(uid)
+    }
+
     /// Takes the set of an owner into a run.
     pub(super) fn take(&self, owner: &ObjectRef, uid: &str) -> Taken {
         let inbox = Arc::<Inbox>::default();

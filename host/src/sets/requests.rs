@@ -1,7 +1,5 @@
 //! The requests that read and write members, authorized like those of handlers.
 
-use std::collections::BTreeMap;
-
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::desired::marks::{self, Marks, PRUNING};
 use configurator_core::desired::{DesiredEntry, managed_fields};
@@ -15,7 +13,6 @@ use configurator_core::request::{
 };
 use configurator_core::run::Run;
 use serde::Serialize;
-use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Value, json};
 
 use super::kinds::ServedKind;
@@ -88,7 +85,11 @@ impl<'a> MemberRequests<'a> {
                 (object, None)
             }
         };
-        request.body = Some(marked(&object, marks, version)?);
+        let marked = marks.put_on(&object, version).map_err(|error| {
+            let message = format!("the object of an entry is {error}");
+            Fault::new(FaultKind::ResourceGeneric, message)
+        })?;
+        request.body = Some(marked);
         request.force = force;
         self.authorize(request, &field_manager::of_sets(self.configurator()))
     }
@@ -220,30 +221,6 @@ fn precondition(uid: &str, version: Option<&str>) -> Precondition {
         uid: Some(uid.to_owned()),
         resource_version: version.map(str::to_owned),
     }
-}
-
-/// Puts the marks, and a version if one is given, on an object. All fields but `metadata` stay as they were written.
-fn marked(object: &Document, marks: Marks<'_>, version: Option<&str>) -> Result<Document, Fault> {
-    let unreadable = |error: serde_json::Error| {
-        let message = format!("the object of an entry cannot be read: {error}");
-        Fault::new(FaultKind::ResourceGeneric, message)
-    };
-    let mut fields: BTreeMap<String, &RawValue> =
-        serde_json::from_str(object.as_str()).map_err(unreadable)?;
-    let metadata: Value = match fields.get("metadata") {
-        Some(text) => serde_json::from_str(text.get()).map_err(unreadable)?,
-        None => Value::Null,
-    };
-    let mut marked = Value::from_iter([("metadata", metadata)]);
-    marks.put_on(&mut marked);
-    let metadata = marked.get_mut("metadata").map(Value::take);
-    let mut metadata = metadata.unwrap_or_default();
-    if let (Some(version), Value::Object(metadata)) = (version, &mut metadata) {
-        metadata.insert("resourceVersion".to_owned(), json!(version));
-    }
-    let metadata = to_raw_value(&metadata).map_err(unreadable)?;
-    fields.insert("metadata".to_owned(), &metadata);
-    document(&fields)
 }
 
 fn document(value: &impl Serialize) -> Result<Document, Fault> {

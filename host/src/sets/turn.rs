@@ -16,9 +16,6 @@ use configurator_core::graph::plan::{Action, PlanInput, Pruning, plan};
 use configurator_core::plan::Failure;
 use configurator_core::retry::{self, Decision};
 use configurator_core::time::Timestamp;
-use futures::StreamExt as _;
-use futures::future::FutureExt as _;
-use futures::stream::FuturesUnordered;
 use serde_json::Value;
 
 use super::actions::{Done, FIELDS_OF_OTHERS, Prepared};
@@ -29,6 +26,7 @@ use super::registry::{Inbox, WatchedKind};
 use super::rest::{PlannedState, Rest, at_rest, counts};
 use super::seen::ReadFor;
 use super::status;
+use super::window::{Starts, Window};
 use crate::clock::until;
 use crate::events::HostEvent;
 use crate::metrics::{MemberCounts, SetCounts};
@@ -84,12 +82,13 @@ impl SetRun<'_> {
         }
         let actions = self.actions();
         let parallel = self.run.configurator().concurrency;
-        let mut under_way = FuturesUnordered::new();
+        let starts = Starts::new(parallel);
+        let mut window = Window::new(&starts, parallel);
         let mut is_dirty = false;
         let mut published = self.clock.now();
         loop {
             inbox.take_in(set, self.clock.now());
-            let mut planned = self.plan(set, goal, parallel);
+            let mut planned = self.plan(set, goal, window.capacity());
             let mut held = Vec::new();
             if hold.is_some() {
                 let is_held = |action: &mut Action| !matches!(action, Action::Observe(_));
@@ -121,18 +120,12 @@ impl SetRun<'_> {
             if has_records {
                 continue;
             }
-            for action in &to_perform {
-                if let Some(prepared) = Prepared::new(action, set) {
-                    set.members.get_mut(&prepared.key).observation.is_busy = true;
-                    under_way.push(actions.perform(prepared));
-                }
-            }
-            // A plan takes time. When all actions are under way that may be, a quarter of them ends before the next plan.
-            let plan_from = match under_way.len() < parallel {
-                true => parallel,
-                false => parallel.saturating_sub((parallel / 4).max(1)),
-            };
-            if under_way.is_empty() {
+            window.extend(to_perform.iter().filter_map(|action| {
+                let prepared = Prepared::new(action, set)?;
+                set.members.get_mut(&prepared.key).observation.is_busy = true;
+                Some(actions.perform(prepared, starts.wait()))
+            }));
+            if window.is_empty() {
                 self.watch(set).await?;
                 let (mut rest, mut status) = at_rest(&planned.state, &set.members);
                 match (hold, goal) {
@@ -161,15 +154,12 @@ impl SetRun<'_> {
             }
             loop {
                 tokio::select! {
-                    Some(done) = under_way.next() => {
-                        let (key, done) = done?;
-                        self.on_done(set, &key, done);
-                        // A plan takes in all that is there.
-                        while let Some(Some(done)) = under_way.next().now_or_never() {
-                            let (key, done) = done?;
+                    (outcomes, is_plan_due) = window.next() => {
+                        for outcome in outcomes {
+                            let (key, done) = outcome?;
                             self.on_done(set, &key, done);
                         }
-                        if under_way.len() <= plan_from {
+                        if is_plan_due {
                             break;
                         }
                     }

@@ -1,10 +1,15 @@
 //! The marks that the host puts on Kubernetes objects which are members of a set.
 
+use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::fmt;
 
-use serde_json::{Map, Value, json};
+use serde::Serialize;
+use serde_json::Value;
+use serde_json::value::RawValue;
 use sha2::{Digest as _, Sha256};
 
+use crate::document::{Document, DocumentError};
 use crate::field;
 use crate::graph::observation::MemberOwner;
 use crate::request::ObjectRef;
@@ -117,8 +122,15 @@ pub struct Marks<'a> {
 }
 
 impl Marks<'_> {
-    /// Puts the marks on an object.
-    pub fn put_on(&self, object: &mut Value) {
+    /// Returns an object with the marks, and with a `resourceVersion` if one is given. The values of all other fields stay as they were written.
+    ///
+    /// # Errors
+    /// When the document is not a JSON object.
+    pub fn put_on(
+        &self,
+        object: &Document,
+        version: Option<&str>,
+    ) -> Result<Document, DocumentError> {
         let name = self.object_set.to_string();
         let labels = [
             (PART_OF, self.set.as_str()),
@@ -129,28 +141,49 @@ impl Marks<'_> {
             (NONCE, self.nonce),
             (DIGEST, self.digest),
         ];
-        insert(object, "labels", &labels);
-        insert(object, "annotations", &annotations);
+        let mut fields = Field::parse(object.as_str())
+            .map_err(|error| DocumentError::Malformed(error.to_string()))?;
+        let mut metadata = Field::take_object(&mut fields, "metadata");
+        for (field, marks) in [("labels", &labels[..]), ("annotations", &annotations)] {
+            let mut texts = Field::take_object(&mut metadata, field);
+            for (name, text) in marks {
+                texts.insert((*name).into(), Field::Text(text));
+            }
+            metadata.insert(field.into(), Field::Object(texts));
+        }
+        if let Some(version) = version {
+            metadata.insert("resourceVersion".into(), Field::Text(version));
+        }
+        fields.insert("metadata".into(), Field::Object(metadata));
+        Document::of(&fields)
     }
 }
 
-/// Adds texts to the labels or annotations of an object. A field that is no object is replaced.
-fn insert(object: &mut Value, field: &str, texts: &[(&str, &str)]) {
-    let mut at = object;
-    for name in ["metadata", field] {
-        if !at.is_object() {
-            *at = Value::Object(Map::new());
-        }
-        let Value::Object(fields) = at else { return };
-        at = fields.entry(name).or_insert(Value::Null);
+/// A field of a JSON object that is parsed only as deep as it is changed.
+#[derive(Serialize)]
+#[serde(untagged)]
+enum Field<'a> {
+    Raw(&'a RawValue),
+    Text(&'a str),
+    Object(Fields<'a>),
+}
+
+type Fields<'a> = BTreeMap<Cow<'a, str>, Field<'a>>;
+
+impl<'a> Field<'a> {
+    fn parse(object: &'a str) -> serde_json::Result<Fields<'a>> {
+        let fields: BTreeMap<Cow<'a, str>, &RawValue> = serde_json::from_str(object)?;
+        let fields = fields.into_iter();
+        Ok(fields.map(|(name, raw)| (name, Self::Raw(raw))).collect())
     }
-    let mut all = match at.take() {
-        Value::Object(fields) => fields,
-        _ => Map::new(),
-    };
-    let texts = texts.iter();
-    all.extend(texts.map(|(name, text)| ((*name).to_owned(), json!(text))));
-    *at = Value::Object(all);
+
+    /// Removes a field and returns its fields. Any value other than an object has none.
+    fn take_object(fields: &mut Fields<'a>, name: &str) -> Fields<'a> {
+        match fields.remove(name) {
+            Some(Self::Raw(raw)) => Self::parse(raw.get()).unwrap_or_default(),
+            _ => Fields::new(),
+        }
+    }
 }
 
 /// Returns the reserved label or annotation that an object has.
@@ -215,6 +248,7 @@ fn controller_of(object: &Value) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use expect_test::{Expect, expect};
+    use serde_json::json;
 
     use super::*;
 
@@ -227,7 +261,7 @@ mod tests {
         (object_set, id)
     }
 
-    fn marked(mut object: Value) -> Value {
+    fn marked(object: impl Serialize) -> Value {
         let (object_set, set) = set();
         let marks = Marks {
             set: &set,
@@ -236,8 +270,8 @@ mod tests {
             nonce: "n",
             digest: "d",
         };
-        marks.put_on(&mut object);
-        object
+        let object = Document::of(&object).unwrap();
+        marks.put_on(&object, None).unwrap().to_value()
     }
 
     #[expect(

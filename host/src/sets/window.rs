@@ -1,0 +1,114 @@
+//! The actions of a set that are under way, and those that wait for their start.
+
+use futures::stream::FuturesUnordered;
+use futures::{FutureExt as _, StreamExt as _};
+use tokio::sync::Semaphore;
+
+/// Lets an action send its requests. An action prepares them first, while earlier ones wait for the server.
+pub(super) struct Starts(Semaphore);
+
+impl Starts {
+    /// Allows `parallel` actions to start.
+    pub(super) fn new(parallel: usize) -> Self {
+        Self(Semaphore::new(parallel.min(Semaphore::MAX_PERMITS)))
+    }
+
+    /// Returns when the action may start. Actions start in the order in which they ask.
+    pub(super) async fn wait(&self) {
+        if let Ok(permit) = self.0.acquire().await {
+            // The window returns permits in batches.
+            permit.forget();
+        }
+    }
+}
+
+/// Runs at most `parallel` actions at a time. Each must [wait](Starts::wait) once.
+///
+/// While the window is full, further actions start only when a quarter has ended. Their requests then share system calls, and one plan covers them.
+pub(super) struct Window<'a, F> {
+    actions: FuturesUnordered<F>,
+    starts: &'a Starts,
+    parallel: usize,
+    /// The actions that have ended since the last start.
+    ended: usize,
+}
+
+impl<'a, F: Future> Window<'a, F> {
+    pub(super) fn new(starts: &'a Starts, parallel: usize) -> Self {
+        Self {
+            actions: FuturesUnordered::new(),
+            starts,
+            parallel,
+            ended: 0,
+        }
+    }
+
+    /// Returns how many actions to plan: those under way, and as many that are prepared meanwhile.
+    pub(super) const fn capacity(&self) -> usize {
+        self.parallel.saturating_mul(2)
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.actions.is_empty()
+    }
+
+    /// Adds actions, and fills the window.
+    pub(super) fn extend(&mut self, actions: impl IntoIterator<Item = F>) {
+        self.actions.extend(actions);
+        self.fill();
+    }
+
+    /// Waits for actions to end. Returns their outcomes, and whether it is time for the next plan. Cancel safe.
+    pub(super) async fn next(&mut self) -> (Vec<F::Output>, bool) {
+        let is_full = self.actions.len() + self.ended >= self.parallel;
+        let mut outcomes = Vec::from_iter(self.actions.next().await);
+        self.ended += outcomes.len();
+        self.take_ended(&mut outcomes);
+        let is_due = !is_full || self.ended >= self.parallel / 4;
+        if is_due {
+            // The next requests leave before the caller handles the outcomes.
+            self.fill();
+            self.take_ended(&mut outcomes);
+        }
+        (outcomes, is_due)
+    }
+
+    fn fill(&mut self) {
+        self.starts.0.add_permits(std::mem::take(&mut self.ended));
+    }
+
+    fn take_ended(&mut self, outcomes: &mut Vec<F::Output>) {
+        while let Some(Some(outcome)) = self.actions.next().now_or_never() {
+            self.ended += 1;
+            outcomes.push(outcome);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+
+    use tokio::sync::oneshot;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn waiting_actions_start_when_a_quarter_of_the_window_has_ended() {
+        let (starts, started) = (Starts::new(8), Cell::new(0));
+        let mut window = Window::new(&starts, 8);
+        let (mut answers, awaited): (Vec<_>, Vec<_>) = (0..window.capacity())
+            .map(|_| oneshot::channel::<()>())
+            .unzip();
+        window.extend(awaited.into_iter().map(async |answer| {
+            starts.wait().await;
+            started.set(started.get() + 1);
+            answer.await
+        }));
+        for expected in [(false, 8), (true, 10), (false, 10), (true, 12)] {
+            answers.remove(0).send(()).unwrap();
+            let (outcomes, is_due) = window.next().await;
+            assert_eq!((outcomes.len(), (is_due, started.get())), (1, expected));
+        }
+    }
+}
