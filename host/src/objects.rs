@@ -6,7 +6,7 @@ use std::time::Duration;
 pub use configurator_core::field::text;
 use configurator_core::request::ObjectRef;
 use kube::api::{Api, ApiResource, DynamicObject, ListMeta, ListParams, Patch, PatchParams};
-use kube::core::{GroupVersionKind, Status};
+use kube::core::{GroupVersionKind, Request, Status};
 use kube::discovery::{self, Scope};
 use kube::{Client, ResourceExt};
 use serde::Deserialize;
@@ -138,7 +138,7 @@ pub async fn apply(
     client: &Client,
     object: &Value,
     params: &PatchParams,
-) -> Result<DynamicObject, ObjectError> {
+) -> Result<(), ObjectError> {
     let namespace = text(object, "/metadata/namespace");
     let api = api(
         client,
@@ -148,11 +148,12 @@ pub async fn apply(
     )
     .await?;
     let name = text(object, "/metadata/name");
-    let applied = api.patch(name, params, &Patch::Apply(object)).await?;
+    let request = Request::new(api.resource_url()).patch(name, params, &Patch::Apply(object));
+    Written::by(client, request).await?;
     if text(object, "/kind") == "CustomResourceDefinition" {
         served(client, object).await?;
     }
-    Ok(applied)
+    Ok(())
 }
 
 /// Returns when every version of the definition is served: a server tells of new kinds a moment after it has accepted

@@ -30,6 +30,11 @@ impl Draft {
         upsert(args, self.output.pass_through_args.clone(), |arg| &arg.0);
     }
 
+    /// Returns whether no step has returned anything but reads.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.output == HandlerOutput::default()
+    }
+
     /// Returns the bytes of the merged output as JSON.
     pub(crate) fn size(&self) -> u64 {
         serde_json::to_vec(&self.output).map_or(u64::MAX, |json| json.len() as u64)

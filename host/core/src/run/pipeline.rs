@@ -118,7 +118,12 @@ impl Run {
 
     fn merge(&mut self, output: HandlerOutput) -> Result<&mut PipelineRun, Fault> {
         let pipeline = self.pipeline.get_or_insert_default();
+        let is_first = pipeline.draft.is_empty();
         pipeline.draft.merge(output).map_err(invalid)?;
+        // The call has checked the size of a single output.
+        if is_first {
+            return Ok(pipeline);
+        }
         let (size, limit) = (pipeline.draft.size(), self.configurator.limits.output_size);
         if size > limit {
             return Err(invalid(format!(

@@ -40,8 +40,10 @@ pub(super) fn read_page(
     };
     let mut items = ListItems::new(page.into_parts());
     let mut objects = Vec::new();
-    let prefix = type_prefix(request);
+    let mut prefix = type_prefix(request);
     while let Some(item) = items.next().map_err(|error| unreadable(&error))? {
+        // A server writes all items of a list alike.
+        prefix.take_if(|prefix| objects.is_empty() && has_kind(item, prefix));
         let object = parsed(with_type(item, prefix.as_deref()))?;
         objects.push(object);
         rest_if_due();
@@ -59,15 +61,20 @@ fn type_prefix(request: &KubernetesRequest) -> Option<String> {
     (!request.kind.is_empty()).then(|| format!("{{\"apiVersion\":{api_version},\"kind\":{kind}"))
 }
 
-/// Adds the [`type_prefix`] to an item without a kind. Kubernetes lists built-in kinds that way.
-fn with_type<'a>(item: &'a str, prefix: Option<&str>) -> Cow<'a, str> {
+/// Returns whether an item names its kind. Kubernetes lists built-in kinds without it.
+fn has_kind(item: &str, prefix: &str) -> bool {
     #[derive(Deserialize)]
     struct Typed {
         kind: Option<IgnoredAny>,
     }
-    let has_kind = || serde_json::from_str::<Typed>(item).is_ok_and(|typed| typed.kind.is_some());
+    item.starts_with(prefix)
+        || serde_json::from_str::<Typed>(item).is_ok_and(|typed| typed.kind.is_some())
+}
+
+/// Adds the [`type_prefix`] to an item.
+fn with_type<'a>(item: &'a str, prefix: Option<&str>) -> Cow<'a, str> {
     match (item.strip_prefix('{'), prefix) {
-        (Some(rest), Some(prefix)) if !item.starts_with(prefix) && !has_kind() => {
+        (Some(rest), Some(prefix)) => {
             let separator = if rest.trim_start().starts_with('}') {
                 ""
             } else {
@@ -89,15 +96,16 @@ mod tests {
 
     #[test]
     fn items_of_a_list_get_their_type() {
-        let mut request = KubernetesRequest::new(KubernetesVerb::List, "", "v1", "pods");
-        request.kind = "Pod".into();
-        let typed = |item| with_type(item, type_prefix(&request).as_deref()).into_owned();
-        assert_eq!(typed("{}"), r#"{"apiVersion":"v1","kind":"Pod"}"#);
-        assert_eq!(
-            typed(r#"{"a":1}"#),
-            r#"{"apiVersion":"v1","kind":"Pod","a":1}"#
+        check(
+            r#"{"items":[{},{"a":1}]}"#,
+            expect![[
+                r#"([{"apiVersion":"v1","kind":"Pod"}, {"apiVersion":"v1","kind":"Pod","a":1}], None)"#
+            ]],
         );
-        assert_eq!(typed(r#"{"kind":"X"}"#), r#"{"kind":"X"}"#);
+        check(
+            r#"{"items":[{"kind":"X"},{"kind":"Y"}]}"#,
+            expect![[r#"([{"kind":"X"}, {"kind":"Y"}], None)"#]],
+        );
     }
 
     #[track_caller]
