@@ -11,6 +11,7 @@ spec:
       - {apiVersion: apps/v1, kind: ReplicaSet, relation: Adoptable, interval: 30ms}
       - {apiVersion: apps/v1, kind: Deployment, relation: SameName, interval: 1s}  # a new generation may have the same content
   module: {file: workloads.wasm}
+  instancePolicy: Reuse
   chain:
     phases:
       - {name: reconcile, pipeline: [{name: deployment}]}
@@ -33,6 +34,7 @@ spec:
       - {apiVersion: v1, kind: Pod, relation: Adoptable, interval: 20ms}
       - {apiVersion: apps/v1, kind: ReplicaSet, relation: SameName, interval: 1s}  # a new generation may have the same content
   module: {file: workloads.wasm}
+  instancePolicy: Reuse
   chain:
     phases:
       - {name: reconcile, pipeline: [{name: replica-set}]}
@@ -56,6 +58,7 @@ spec:
       - {apiVersion: v1, kind: Pod, relation: Adoptable, interval: 20ms}
       - {apiVersion: v1, kind: ReplicationController, relation: SameName, interval: 1s}  # a new generation may have the same content
   module: {file: workloads.wasm}
+  instancePolicy: Reuse
   chain:
     phases:
       - {name: reconcile, pipeline: [{name: replica-set}]}
@@ -81,6 +84,7 @@ spec:
       - {apiVersion: v1, kind: ResourceQuota, relation: Any, interval: 1s}  # retries refused Pods
       - {apiVersion: v1, kind: PersistentVolumeClaim, relation: Any, interval: 1s}  # replaces deleted claims
   module: {file: workloads.wasm}
+  instancePolicy: Reuse
   chain:
     phases:
       - {name: reconcile, pipeline: [{name: stateful-set}]}
@@ -109,6 +113,7 @@ spec:
       - {apiVersion: apps/v1, kind: DaemonSet, relation: SameName, interval: 1s}  # a new generation may have the same content
       - {apiVersion: v1, kind: ResourceQuota, relation: Any, interval: 1s}  # retries refused Pods
   module: {file: workloads.wasm}
+  instancePolicy: Reuse
   chain:
     phases:
       - {name: reconcile, pipeline: [{name: daemon-set}]}
@@ -134,6 +139,7 @@ spec:
       - {apiVersion: v1, kind: Pod, relation: Adoptable, interval: 20ms}
       - {apiVersion: v1, kind: ResourceQuota, relation: Any, interval: 1s}  # retries refused Pods
   module: {file: workloads.wasm}
+  instancePolicy: Reuse
   chain:
     phases:
       - {name: reconcile, pipeline: [{name: job}]}
@@ -156,6 +162,7 @@ spec:
     related:
       - {apiVersion: batch/v1, kind: Job, relation: Owned, interval: 20ms}
   module: {file: workloads.wasm}
+  instancePolicy: Reuse
   chain:
     phases:
       - {name: reconcile, pipeline: [{name: cron-job}]}
@@ -178,6 +185,7 @@ spec:
       - {apiVersion: v1, kind: Endpoints, relation: Owned, interval: 20ms}
       - {apiVersion: discovery.k8s.io/v1, kind: EndpointSlice, relation: Owned, interval: 20ms}
   module: {file: workloads.wasm}
+  instancePolicy: Reuse
   chain:
     phases:
       - {name: reconcile, pipeline: [{name: endpoints}]}
@@ -200,6 +208,7 @@ spec:
       - {apiVersion: v1, kind: Pod, relation: Any, interval: 100ms}
       - {apiVersion: policy/v1, kind: PodDisruptionBudget, relation: SameName, interval: 1s}  # a new generation may have the same content
   module: {file: workloads.wasm}
+  instancePolicy: Reuse
   chain:
     phases:
       - {name: reconcile, pipeline: [{name: disruption-budget}]}
@@ -226,6 +235,7 @@ spec:
     related:
       - {apiVersion: v1, kind: Pod, relation: Any, interval: 100ms}
   module: {file: workloads.wasm}
+  instancePolicy: Reuse
   chain:
     phases:
       - {name: reconcile, pipeline: [{name: quota}]}
@@ -247,6 +257,7 @@ spec:
       - {apiVersion: v1, kind: PersistentVolume, relation: Any, interval: 100ms}
       - {apiVersion: storage.k8s.io/v1, kind: StorageClass, relation: Any, interval: 100ms}
   module: {file: workloads.wasm}
+  instancePolicy: Reuse
   chain:
     phases:
       - {name: reconcile, pipeline: [{name: volume-claim}]}
@@ -269,6 +280,7 @@ spec:
     related:
       - {apiVersion: v1, kind: PersistentVolumeClaim, relation: Any, interval: 100ms}
   module: {file: workloads.wasm}
+  instancePolicy: Reuse
   chain:
     phases:
       - {name: reconcile, pipeline: [{name: volume}]}
@@ -288,6 +300,7 @@ spec:
     apiVersion: v1
     kind: Node
   module: {file: workloads.wasm}
+  instancePolicy: Reuse
   chain:
     phases:
       - {name: reconcile, pipeline: [{name: node}]}
@@ -313,6 +326,7 @@ spec:
     related:
       - {apiVersion: v1, kind: Node, relation: Any, interval: 100ms}
   module: {file: workloads.wasm}
+  instancePolicy: Reuse
   chain:
     phases:
       - {name: reconcile, pipeline: [{name: scheduler}]}
@@ -335,6 +349,7 @@ spec:
     kind: Pod
     fieldSelector: spec.nodeName!=
   module: {file: workloads.wasm}
+  instancePolicy: Reuse
   chain:
     phases:
       - {name: reconcile, pipeline: [{name: kubelet}]}
@@ -353,6 +368,7 @@ metadata: {name: stage.workloads.configurator.dev}
 spec:
   watch: {apiVersion: kwok.x-k8s.io/v1alpha1, kind: Stage}
   module: {file: workloads.wasm}
+  instancePolicy: Reuse
   chain:
     phases:
       - {name: reconcile, pipeline: [{name: stage}]}

@@ -1,8 +1,9 @@
-//! An allocator that never frees.
+//! A bump allocator.
 //!
-//! An instance lives for one call, so what is freed within it is seldom worth the work of reusing it. Memory is handed
-//! out upwards from the end of the module's data and grown in steps. Only the newest block can be resized in place or
-//! given back, which is what a growing `Vec` or `String` mostly is.
+//! A call is short, so memory that it frees is seldom worth reusing. The allocator hands out memory upwards from the end of the module's data, and
+//! grows it in steps. Only the newest block can be resized in place or given back, which is what a growing `Vec` or `String` mostly is.
+//!
+//! When all blocks are free, it starts over. So a reused instance needs no more memory than its largest call, unless a global holds a block.
 
 /// Bytes of a page of linear memory.
 const PAGE: usize = 64 * 1024;
@@ -13,17 +14,26 @@ const STEP: usize = 16;
 /// Where the next block goes. Addresses, not pointers: it is arithmetic, and is tested as such.
 #[derive(Debug)]
 pub(crate) struct Bump {
+    first: usize,
     next: usize,
     end: usize,
+    /// The number of blocks in use.
+    blocks: usize,
 }
 
 impl Bump {
     pub(crate) const fn new() -> Bump {
-        Bump { next: 0, end: 0 }
+        Bump {
+            first: 0,
+            next: 0,
+            end: 0,
+            blocks: 0,
+        }
     }
 
     /// Takes over `from..to`, the memory that no block has.
     pub(crate) fn start(&mut self, from: usize, to: usize) {
+        self.first = from;
         self.next = from;
         self.end = to;
     }
@@ -37,6 +47,19 @@ impl Bump {
     /// `grow` adds pages and returns the address of the first.
     #[inline]
     pub(crate) fn place(
+        &mut self,
+        size: usize,
+        align: usize,
+        grow: impl FnMut(usize) -> Option<usize>,
+    ) -> Option<usize> {
+        let address = self.take(size, align, grow)?;
+        self.blocks += 1;
+        Some(address)
+    }
+
+    /// Takes the next free bytes, and returns their address.
+    #[inline]
+    fn take(
         &mut self,
         size: usize,
         align: usize,
@@ -56,6 +79,7 @@ impl Bump {
             };
             if first != self.end {
                 // Someone else grew the memory in between: what is left below is lost.
+                self.first = first;
                 self.next = first;
             }
             self.end = first.checked_add(pages.checked_mul(PAGE)?)?;
@@ -81,7 +105,7 @@ impl Bump {
             return false;
         }
         let (next, end) = (self.next, self.end);
-        if self.place(new - old, 1, grow) == Some(next) {
+        if self.take(new - old, 1, grow) == Some(next) {
             return true;
         }
         if self.end == end {
@@ -90,10 +114,13 @@ impl Bump {
         false
     }
 
-    /// Gives the block back where it is the newest.
+    /// Frees a block. Its memory is used again if it is the newest block, or the only one.
     #[inline]
     pub(crate) fn release(&mut self, address: usize, size: usize) {
-        if address + size == self.next {
+        self.blocks -= 1;
+        if self.blocks == 0 {
+            self.next = self.first;
+        } else if address + size == self.next {
             self.next = address;
         }
     }
@@ -169,6 +196,7 @@ mod global {
             if !moved.is_null() {
                 // SAFETY: both blocks are ours, do not overlap, and hold at least the old size, the smaller of the two.
                 unsafe { ptr::copy_nonoverlapping(block, moved, layout.size()) };
+                self.bump().release(block.addr(), layout.size());
             }
             moved
         }
@@ -210,6 +238,19 @@ mod tests {
         assert!(bump.resize(b, 10, 2 * PAGE, &mut grow));
         bump.release(b, 2 * PAGE);
         assert_eq!(bump.place(1, 1, &mut grow), Some(b));
+    }
+
+    #[test]
+    fn memory_is_used_again_when_all_blocks_are_free() {
+        let (mut bump, mut grow) = (started(), memory(100));
+        let [a, b] = [(); 2].map(|()| bump.place(10, 1, &mut grow).unwrap());
+        assert!(bump.resize(b, 10, 20, &mut grow));
+        bump.release(a, 10);
+        let c = bump.place(10, 1, &mut grow).unwrap();
+        assert_eq!(c, b + 20);
+        bump.release(b, 20);
+        bump.release(c, 10);
+        assert_eq!(bump.place(1, 1, &mut grow), Some(a));
     }
 
     #[test]

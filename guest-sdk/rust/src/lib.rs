@@ -96,8 +96,8 @@
 //!
 //! # Features
 //!
-//! - `bump-allocator` (default): on wasm32, an allocator that never frees. It suits an instance that lives for one
-//!   call, and every instance does. Without it a module has Rust's own.
+//! - `bump-allocator` (default): on wasm32, a fast allocator that reuses memory only between calls, and only if no global holds any. Without it a
+//!   module has Rust's own.
 //! - `k8s-openapi`: `kubernetes::Resource::of`, requests for the types of `k8s-openapi`.
 
 pub mod bindings;

@@ -47,7 +47,7 @@ macro_rules! module {
                     handler: ::std::string::String,
                     input: $crate::Input,
                 ) -> ::std::result::Result<$crate::Output, $crate::HandlerError> {
-                    $crate::export::handle(&HANDLERS, &handler, input)
+                    $crate::export::handle(&HANDLERS, &handler, &input)
                 }
             }
 
@@ -71,14 +71,10 @@ pub mod export {
     pub fn handle(
         registry: &Registry,
         handler: &str,
-        input: Input,
+        input: &Input,
     ) -> Result<Output, HandlerError> {
         enter();
-        let result = registry.call(handler, &input);
-        // Dropping it would walk the whole input to free nothing.
-        #[cfg(feature = "bump-allocator")]
-        std::mem::forget(input);
-        result
+        registry.call(handler, input)
     }
 
     fn enter() {
