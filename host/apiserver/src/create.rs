@@ -28,38 +28,24 @@ pub(crate) async fn create(server: &Arc<Inner>, call: &Call) -> Result<Reply> {
     let document = decode(call, document, repeated, &mut warnings)?;
     let name = object::name(&document).to_owned();
     let prefix = object::meta(&document, "generateName").to_owned();
-    let generates = name.is_empty() && !prefix.is_empty();
-    if generates {
-        let mut errors = admission::generate_name_errors(&call.resource, &prefix);
-        if !errors.is_empty() {
-            let mut object = document;
-            let name = admission::generated_name(server, &prefix);
-            object::set_meta(&mut object, "name", json!(name));
-            errors.extend(admission::metadata_errors(&call.resource, &object));
-            return Err(Status::invalid(&call.resource, &name, &errors));
-        }
+    if !name.is_empty() || prefix.is_empty() {
+        return insert(server, call, document, &name, warnings).await;
+    }
+    let mut errors = admission::generate_name_errors(&call.resource, &prefix);
+    if !errors.is_empty() {
+        let mut object = document;
+        let name = admission::generated_name(server, &prefix);
+        object::set_meta(&mut object, "name", json!(name));
+        errors.extend(admission::metadata_errors(&call.resource, &object));
+        return Err(Status::invalid(&call.resource, &name, &errors));
     }
     for attempt in 1.. {
         let mut object = document.clone();
-        let name = if generates {
-            admission::generated_name(server, &prefix)
-        } else {
-            name.clone()
-        };
-        if generates {
-            object::set_meta(&mut object, "name", json!(name));
-        }
-        match insert(server, call, object, &name, &mut warnings).await {
-            Err(status) if generates && status.reason == "AlreadyExists" && attempt < NAMES => {}
-            result => {
-                let stored = result?;
-                let body = call.output.one(&call.resource, &stored)?;
-                return Ok(Reply {
-                    code: StatusCode::CREATED,
-                    body: body.into(),
-                    warnings,
-                });
-            }
+        let name = admission::generated_name(server, &prefix);
+        object::set_meta(&mut object, "name", json!(name));
+        match insert(server, call, object, &name, warnings.clone()).await {
+            Err(status) if status.reason == "AlreadyExists" && attempt < NAMES => {}
+            result => return result,
         }
     }
     Err(Status::already_exists(&call.resource, &name))
@@ -70,9 +56,9 @@ async fn insert(
     call: &Call,
     object: Value,
     name: &str,
-    warnings: &mut Vec<String>,
-) -> Result<bytes::Bytes> {
-    let prepared = prepare(server, call, object, Recording::Update, warnings)?;
+    mut warnings: Vec<String>,
+) -> Result<Reply> {
+    let prepared = prepare(server, call, object, Recording::Update, &mut warnings)?;
     if quota::applies_to(server, call, name)? {
         quota::admit(server, call, name).await?;
     }
@@ -88,7 +74,11 @@ async fn insert(
             None => Ok(Next::Put(prepared.clone())),
         })
         .await?;
-    Ok(outcome.object)
+    Ok(Reply {
+        code: StatusCode::CREATED,
+        body: call.output.one(&call.resource, &outcome.object)?.into(),
+        warnings,
+    })
 }
 
 /// Who has already written down which fields the manager owns.

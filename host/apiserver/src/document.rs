@@ -74,7 +74,9 @@ pub(crate) fn parse(
 }
 
 fn parse_json(body: &[u8], depth: usize, purpose: Purpose<'_>) -> Result<(Value, Vec<String>)> {
-    if depth_of(body) > depth {
+    // Counting is quick, and most bodies have too few brackets to be too deep.
+    let has_many_brackets = memchr::memchr2_iter(b'{', b'[', body).nth(depth).is_some();
+    if has_many_brackets && depth_of(body) > depth {
         return Err(too_deep(depth));
     }
     let read = json::parse(body).map_err(|why| match purpose {

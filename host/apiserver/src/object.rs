@@ -189,7 +189,7 @@ pub(crate) struct Encoded {
 
 impl Encoded {
     pub(crate) fn new(object: &Value, api_version: &str) -> Result<Self> {
-        let mut bytes = Vec::with_capacity(1024);
+        let mut bytes = Vec::with_capacity(4096);
         let empty = Map::new();
         let fields = object.as_object().unwrap_or(&empty);
         let metadata = fields
