@@ -32,6 +32,8 @@ use crate::row;
 const MEMBERS: usize = 100;
 const FEW_MEMBERS: usize = 20;
 const ROUNDS: usize = 15;
+/// Rounds on the embedded API, where each takes milliseconds and depends on the disk.
+const EMBEDDED_ROUNDS: usize = 51;
 /// Changes of an owner that change nothing of its set.
 const TOUCHES: usize = 200;
 pub const CONCURRENCY: usize = 32;
@@ -103,9 +105,9 @@ enum Side {
     Owner,
 }
 
-/// Returns each side [`ROUNDS`] times, in a rotating order, with a unique name.
-fn turns(members: usize) -> impl Iterator<Item = (Side, String)> {
-    (0..ROUNDS).flat_map(move |round| {
+/// Returns each side once per round, in a rotating order, with a unique name.
+fn turns(rounds: usize, members: usize) -> impl Iterator<Item = (Side, String)> {
+    (0..rounds).flat_map(move |round| {
         let mut sides = [Side::Host, Side::Bare, Side::Replay, Side::Owner];
         sides.rotate_left(round % 4);
         sides.map(|side| (side, format!("{side:?}-{members}-{round}").to_lowercase()))
@@ -284,7 +286,7 @@ pub async fn embedded(figures: &mut Vec<(String, f64)>) -> Result<()> {
     let maps = host.maps();
     let replay = Replay::of(&host.world, "warm", MEMBERS).await?;
     let mut times: [Vec<f64>; 4] = Default::default();
-    for (side, name) in turns(MEMBERS) {
+    for (side, name) in turns(EMBEDDED_ROUNDS, MEMBERS) {
         let owner = side.owner(&name, MEMBERS);
         let since = Instant::now();
         match side {
@@ -380,7 +382,7 @@ pub async fn real(figures: &mut Vec<(String, f64)>) -> Result<()> {
         let replay = Replay::of(&host.world, &model, members).await?;
         let mut costs: [Vec<f64>; 4] = Default::default();
         let requests = host.requests();
-        for (side, name) in turns(members) {
+        for (side, name) in turns(ROUNDS, members) {
             let owner = side.owner(&name, members);
             let (wall, cpu) = (Instant::now(), cpu_time());
             match side {
