@@ -138,7 +138,7 @@ fn authorize_as(
             if call.reads_uid() {
                 may_read.clone()?;
             }
-            request.clone_from(call.request());
+            request.name.clone_from(&call.request().name);
             let reads = matches!(request.verb, KubernetesVerb::Get | KubernetesVerb::List);
             kubernetes = Some(Box::new(call));
             all_or_identity(reads || may_read.is_ok())

@@ -73,6 +73,11 @@ impl Document {
         &self.0
     }
 
+    /// Returns the text without copying it.
+    pub(crate) fn shared(&self) -> Arc<str> {
+        self.0.clone()
+    }
+
     /// Length of the text in bytes.
     #[must_use]
     pub fn size(&self) -> usize {

@@ -10,7 +10,7 @@ use configurator_core::desired::{DesiredEntry, OnConflict};
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::graph::member::MemberKey;
-use configurator_core::graph::observation::{Found, MemberOwner, Present};
+use configurator_core::graph::observation::{Found, MemberOwner};
 use configurator_core::graph::plan::Action;
 use configurator_core::request::ObjectRef;
 use configurator_core::result::Answer;
@@ -106,18 +106,27 @@ impl Prepared {
     /// Prepares an action. `None`: the set does not have what it is about, so there is nothing to do.
     pub(super) fn new(action: &Action, live: &LiveSet) -> Option<Self> {
         let wanted = live.wanted.as_ref();
-        let is_present = |key: &MemberKey, is_so: fn(&Present) -> bool| {
-            let known = live.members.get(key).map(|known| &known.observation.found);
-            matches!(known, Some(Found::Present(present)) if is_so(present))
+        let key = match action {
+            Action::Apply { entry, .. } => &wanted?.checked.graph.entries().get(*entry)?.key,
+            Action::Observe(key)
+            | Action::Mark(key, _)
+            | Action::Delete(key, _)
+            | Action::Release(key, _) => key,
+            Action::Record(..) | Action::Confirm(..) | Action::Remove(..) | Action::Forget(_) => {
+                return None;
+            }
         };
-        let is_marked = |key: &MemberKey| is_present(key, |present| present.is_marked);
-        let (key, step) = match action {
-            Action::Observe(key) => (key, PreparedStep::Observe),
+        let known = live.members.get(key);
+        let member = known.and_then(|known| known.member.as_ref());
+        let present = known.and_then(|known| match &known.observation.found {
+            Found::Present(present) => Some(present),
+            Found::Unknown | Found::NoKind | Found::Absent => None,
+        });
+        let is_marked = present.is_some_and(|present| present.is_marked);
+        let step = match action {
             Action::Apply { entry: index, uid } => {
                 let wanted = wanted?;
-                let key = &wanted.checked.graph.entries().get(*index)?.key;
                 let (_, entry) = wanted.entry(*index)?;
-                let member = live.members.get(key)?.member.as_ref();
                 let prepared = Box::new(Entry {
                     wanted: wanted.checked.clone(),
                     index: *index,
@@ -126,44 +135,36 @@ impl Prepared {
                     set: live.id.clone(),
                     object_set: live.stored.object_set.clone(),
                 });
-                let step = match uid {
+                match uid {
                     None => PreparedStep::Create(prepared),
                     Some(uid) => PreparedStep::Update {
                         entry: prepared,
                         uid: uid.clone(),
-                        is_marked: is_marked(key),
-                        is_adopted: is_present(key, |present| {
-                            present.owner == MemberOwner::Unowned
-                        }),
+                        is_marked,
+                        is_adopted: present.is_some_and(|one| one.owner == MemberOwner::Unowned),
                         is_drift: live.is_applied(key, entry),
                     },
-                };
-                (key, step)
+                }
             }
-            Action::Mark(key, _) => (key, PreparedStep::Mark(live.stored.version)),
-            Action::Delete(key, uid) => {
-                let step = PreparedStep::Delete {
-                    uid: uid.clone(),
-                    is_marked: is_marked(key),
-                };
-                (key, step)
-            }
-            Action::Release(key, _) => (key, PreparedStep::Release),
-            Action::Record(..) | Action::Confirm(..) | Action::Remove(..) | Action::Forget(_) => {
-                return None;
-            }
+            Action::Mark(..) => PreparedStep::Mark(live.stored.version),
+            Action::Delete(_, uid) => PreparedStep::Delete {
+                uid: uid.clone(),
+                is_marked,
+            },
+            Action::Release(..) => PreparedStep::Release,
+            _ => PreparedStep::Observe,
         };
+        let seen = live.seen.get(key);
         let entry = wanted.and_then(|wanted| wanted.entry_of(key));
         let unserved = entry.filter(|(_, wanted)| wanted.kind.is_none());
         Some(Self {
             kind: entry.and_then(|(_, wanted)| wanted.kind.clone()),
             name: unserved.and_then(|(entry, _)| KindName::of(entry)),
-            version: live.version_of(key),
-            generation: live.generation_of(key),
-            unconfirmed: live.members.get(key).and_then(|known| {
-                let member = known.member.as_ref()?;
-                member.uid.is_none().then(|| member.nonce.clone())
-            }),
+            version: seen.and_then(|seen| seen.version),
+            generation: seen.and_then(|seen| seen.generation),
+            unconfirmed: member
+                .filter(|one| one.uid.is_none())
+                .map(|one| one.nonce.clone()),
             key: key.clone(),
             step,
         })

@@ -214,6 +214,8 @@ impl LiveSet {
             known.observation.rejection = None;
             self.tries.remove(&graph_entry.key);
         }
+        self.seen
+            .reserve(wanted.entries.len().saturating_sub(self.seen.len()));
         self.wanted = Some(wanted);
         self.completed = None;
         self.is_watched = false;
@@ -397,13 +399,14 @@ impl LiveSet {
 
     /// Ends the action of a member, after its answer was taken in.
     pub(crate) fn end_action(&mut self, key: &MemberKey, rejection: Option<Rejection>) {
+        let is_doubted = self.doubted.remove(key);
+        let rejection = rejection.or_else(|| self.contested(key).filter(|_| !is_doubted));
         let observation = &mut self.members.get_mut(key).observation;
         observation.is_busy = false;
-        if self.doubted.remove(key) {
+        observation.rejection = rejection;
+        if is_doubted {
             observation.found = Found::Unknown;
         }
-        let rejection = rejection.or_else(|| self.contested(key));
-        self.members.get_mut(key).observation.rejection = rejection;
     }
 
     /// The members in the stores that exist, as far as is known: all of them, or those that are not ready.
@@ -420,16 +423,6 @@ impl LiveSet {
             Found::Unknown | Found::NoKind | Found::Absent => false,
         });
         polled.map(|(key, _)| key)
-    }
-
-    /// The version of the object that was read last.
-    pub(crate) fn version_of(&self, key: &MemberKey) -> Option<u64> {
-        self.seen.get(key)?.version
-    }
-
-    /// The generation of the object that was read last. `None`: it has none.
-    pub(crate) fn generation_of(&self, key: &MemberKey) -> Option<u64> {
-        self.seen.get(key)?.generation
     }
 
     /// Whether the object that was read last carries the digest of its entry: the host has applied it since the entry last changed.

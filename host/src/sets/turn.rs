@@ -84,7 +84,7 @@ impl SetRun<'_> {
         let parallel = self.run.configurator().concurrency;
         let starts = Starts::new(parallel);
         let mut window = Window::new(&starts, parallel);
-        let mut is_dirty = false;
+        let (mut is_dirty, mut has_new_members) = (false, false);
         let mut published = self.clock.now();
         loop {
             inbox.take_in(set, self.clock.now());
@@ -112,11 +112,7 @@ impl SetRun<'_> {
             }
             is_dirty |= has_records;
             set.is_watched &= !has_records;
-            // A member is in the inventory before it exists. All else is written at the end of the turn.
-            if is_new {
-                self.save(set).await?;
-                is_dirty = false;
-            }
+            has_new_members |= is_new;
             if has_records {
                 continue;
             }
@@ -125,6 +121,12 @@ impl SetRun<'_> {
                 set.members.get_mut(&prepared.key).observation.is_busy = true;
                 Some(actions.perform(prepared, starts.wait()))
             }));
+            // A member is in the inventory before it exists. All else is written at the end of the turn.
+            if std::mem::take(&mut has_new_members) {
+                window.prepare_during(self.save(set)).await?;
+                is_dirty = false;
+            }
+            window.fill();
             if window.is_empty() {
                 self.watch(set).await?;
                 let (mut rest, mut status) = at_rest(&planned.state, &set.members);

@@ -4,6 +4,9 @@ use futures::stream::FuturesUnordered;
 use futures::{FutureExt as _, StreamExt as _};
 use tokio::sync::Semaphore;
 
+/// The queues that a request of the host passes before it reaches the server.
+const CLIENT_QUEUES: usize = 2;
+
 /// Lets an action send its requests. An action prepares them first, while earlier ones wait for the server.
 pub(super) struct Starts(Semaphore);
 
@@ -25,12 +28,13 @@ impl Starts {
 /// Runs at most `parallel` actions at a time. Each must [wait](Starts::wait) once.
 ///
 /// While the window is full, further actions start only when a quarter has ended. Their requests then share system calls, and one plan covers them.
-pub(super) struct Window<'a, F> {
+pub(super) struct Window<'a, F: Future> {
     actions: FuturesUnordered<F>,
     starts: &'a Starts,
     parallel: usize,
-    /// The actions that have ended since the last start.
-    ended: usize,
+    /// The places that are free, and not yet offered to waiting actions.
+    free: usize,
+    outcomes: Vec<F::Output>,
 }
 
 impl<'a, F: Future> Window<'a, F> {
@@ -39,7 +43,8 @@ impl<'a, F: Future> Window<'a, F> {
             actions: FuturesUnordered::new(),
             starts,
             parallel,
-            ended: 0,
+            free: 0,
+            outcomes: Vec::new(),
         }
     }
 
@@ -49,38 +54,55 @@ impl<'a, F: Future> Window<'a, F> {
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.actions.is_empty()
+        self.actions.is_empty() && self.outcomes.is_empty()
     }
 
-    /// Adds actions, and fills the window.
+    /// Adds actions. They run when the window is awaited.
     pub(super) fn extend(&mut self, actions: impl IntoIterator<Item = F>) {
         self.actions.extend(actions);
-        self.fill();
+    }
+
+    /// Lets the actions prepare their requests, but starts none until `first` has ended.
+    pub(super) async fn prepare_during<T>(&mut self, first: impl Future<Output = T>) -> T {
+        self.free += self.starts.0.forget_permits(usize::MAX);
+        let prepare = async {
+            // Each yield lets the request of `first` advance through the queues of the client.
+            for _ in 0..CLIENT_QUEUES {
+                tokio::task::yield_now().await;
+            }
+            self.collect();
+        };
+        futures::future::join(first, prepare).await.0
+    }
+
+    /// Starts as many waiting actions as the window has room for.
+    pub(super) fn fill(&mut self) {
+        self.starts.0.add_permits(std::mem::take(&mut self.free));
     }
 
     /// Waits for actions to end. Returns their outcomes, and whether it is time for the next plan. Cancel safe.
     pub(super) async fn next(&mut self) -> (Vec<F::Output>, bool) {
-        let is_full = self.actions.len() + self.ended >= self.parallel;
-        let mut outcomes = Vec::from_iter(self.actions.next().await);
-        self.ended += outcomes.len();
-        self.take_ended(&mut outcomes);
-        let is_due = !is_full || self.ended >= self.parallel / 4;
+        let is_full = self.actions.len() + self.free >= self.parallel;
+        if self.outcomes.is_empty() {
+            let outcome = self.actions.next().await;
+            self.free += usize::from(outcome.is_some());
+            self.outcomes.extend(outcome);
+        }
+        self.collect();
+        let is_due = !is_full || self.actions.is_empty() || self.free >= self.parallel / 4;
         if is_due {
             // The next requests leave before the caller handles the outcomes.
             self.fill();
-            self.take_ended(&mut outcomes);
+            self.collect();
         }
-        (outcomes, is_due)
+        (std::mem::take(&mut self.outcomes), is_due)
     }
 
-    fn fill(&mut self) {
-        self.starts.0.add_permits(std::mem::take(&mut self.ended));
-    }
-
-    fn take_ended(&mut self, outcomes: &mut Vec<F::Output>) {
+    /// Polls the actions, and keeps the outcomes of those that end.
+    fn collect(&mut self) {
         while let Some(Some(outcome)) = self.actions.next().now_or_never() {
-            self.ended += 1;
-            outcomes.push(outcome);
+            self.free += 1;
+            self.outcomes.push(outcome);
         }
     }
 }
@@ -110,5 +132,21 @@ mod tests {
             let (outcomes, is_due) = window.next().await;
             assert_eq!((outcomes.len(), (is_due, started.get())), (1, expected));
         }
+    }
+
+    #[tokio::test]
+    async fn actions_are_prepared_but_not_started_during_the_first_write() {
+        let (starts, stage) = (Starts::new(1), Cell::new("added"));
+        let mut window = Window::new(&starts, 1);
+        window.extend([async {
+            stage.set("prepared");
+            starts.wait().await;
+            stage.set("started");
+        }]);
+        window.prepare_during(async {}).await;
+        assert_eq!(stage.get(), "prepared");
+        window.fill();
+        window.next().await;
+        assert_eq!(stage.get(), "started");
     }
 }

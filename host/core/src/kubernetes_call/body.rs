@@ -44,7 +44,7 @@ pub(super) fn complete(request: &KubernetesRequest) -> Result<Arc<str>, String> 
     };
     check_generate_name(&metadata, request)?;
     if is_complete {
-        return Ok(body.as_str().into());
+        return Ok(body.shared());
     }
     let mut object = match body.to_value() {
         Value::Object(object) => object,

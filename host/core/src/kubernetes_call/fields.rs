@@ -62,7 +62,8 @@ impl<'a> Fields<'a> {
 
     /// Whether the field is a string with this value. An absent field is not.
     pub(super) fn is(&self, name: &str, value: &str) -> bool {
-        self.string(name).is_some_and(|own| own == value)
+        let own = self.raw(name).map(serde_json::from_str::<Name<'_>>);
+        matches!(own, Some(Ok(Name(own))) if own == value)
     }
 
     /// The value of a field that is a string.

@@ -124,36 +124,34 @@ fn is_name(text: &str) -> bool {
 
 /// The path of the request's group and version.
 pub(super) fn root(request: &KubernetesRequest) -> String {
-    if request.group.is_empty() {
-        format!("/api/{}", request.version)
-    } else {
-        format!("/apis/{}/{}", request.group, request.version)
+    // Most URLs fit, with their query.
+    let mut path = String::with_capacity(256);
+    match request.group.as_str() {
+        "" => path.extend(["/api/", &request.version]),
+        group => path.extend(["/apis/", group, "/", &request.version]),
     }
+    path
 }
 
 /// The path of all objects of the request's resource, in its namespace where it names one.
 pub(super) fn collection(request: &KubernetesRequest) -> String {
-    let root = root(request);
-    let namespace = if request.namespace.is_empty() {
-        String::new()
-    } else {
-        format!("/namespaces/{}", request.namespace)
-    };
-    format!("{root}{namespace}/{}", request.plural)
+    let mut path = root(request);
+    if !request.namespace.is_empty() {
+        path.extend(["/namespaces/", &request.namespace]);
+    }
+    path.extend(["/", &request.plural]);
+    path
 }
 
 /// The path of the object, or of its subresource.
 pub(super) fn object(request: &KubernetesRequest) -> String {
-    let subresource = request
-        .subresource
-        .as_ref()
-        .map(|subresource| format!("/{subresource}"))
-        .unwrap_or_default();
-    format!(
-        "{}/{}{subresource}",
-        collection(request),
-        encoded(&request.name)
-    )
+    let mut path = collection(request);
+    path.push('/');
+    path.extend(utf8_percent_encode(&request.name, SEGMENT));
+    if let Some(subresource) = &request.subresource {
+        path.extend(["/", subresource]);
+    }
+    path
 }
 
 pub(super) fn append_query(url: &mut String, query: &[(&str, &str)]) {
@@ -161,10 +159,6 @@ pub(super) fn append_query(url: &mut String, query: &[(&str, &str)]) {
         url.push(if url.contains('?') { '&' } else { '?' });
         url.push_str(name);
         url.push('=');
-        url.push_str(&encoded(value));
+        url.extend(utf8_percent_encode(value, SEGMENT));
     }
-}
-
-fn encoded(text: &str) -> String {
-    utf8_percent_encode(text, SEGMENT).to_string()
 }

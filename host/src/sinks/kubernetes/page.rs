@@ -67,8 +67,9 @@ fn has_kind(item: &str, prefix: &str) -> bool {
     struct Typed {
         kind: Option<IgnoredAny>,
     }
-    item.starts_with(prefix)
-        || serde_json::from_str::<Typed>(item).is_ok_and(|typed| typed.kind.is_some())
+    let is_typed = || serde_json::from_str::<Typed>(item).is_ok_and(|typed| typed.kind.is_some());
+    // Servers write the kind before the metadata.
+    item.starts_with(prefix) || !item.starts_with(r#"{"metadata":"#) && is_typed()
 }
 
 /// Adds the [`type_prefix`] to an item.
