@@ -288,6 +288,9 @@ impl Capabilities {
         verb: KubernetesVerb,
     ) -> Result<(), Fault> {
         let request = call.request();
+        if request.is_discovery() {
+            return self.check_group(&request.group);
+        }
         // A generated name is unknown when the rule is written, so it matches like an empty one.
         let name = match call.is_name_generated() {
             true => "",
@@ -295,6 +298,20 @@ impl Capabilities {
         };
         let resource = (&*request.plural, request.subresource.as_deref());
         self.check_verb(&request.group, resource, &request.namespace, name, verb)
+    }
+
+    /// Checks that some rule is for an API group, which allows looking up its kinds.
+    fn check_group(&self, group: &str) -> Result<(), Fault> {
+        match self
+            .kubernetes
+            .iter()
+            .any(|rule| any(&rule.api_groups, group))
+        {
+            true => Ok(()),
+            false => Err(missing(&format!(
+                "kubernetes: {{apiGroups: [{group:?}]}} with any resource and verb"
+            ))),
+        }
     }
 
     /// Checks that a rule allows this verb on an object.

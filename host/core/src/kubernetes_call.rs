@@ -26,7 +26,7 @@ pub const PAGE_SIZE: usize = 500;
 ///
 /// # Guarantees
 /// - Every part of the URL is one path segment, and the URL addresses the object, or for `list` the collection, that
-///   [`request`](Self::request) names.
+///   [`request`](Self::request) names. That of a [lookup of a kind](KubernetesRequest::is_discovery) addresses its group and version.
 /// - `apiVersion`, `kind`, `metadata.name` and `metadata.namespace` of the body are those of the request, and no patch
 ///   changes them. The body of a subresource has its own `apiVersion` and `kind`, such as those of a `Scale`.
 /// - A name that the host generated is the same for each attempt of one effect.
@@ -234,6 +234,7 @@ impl fmt::Display for KubernetesCall {
 
 fn url_of(request: &KubernetesRequest, manager: &str) -> String {
     let mut url = match (request.verb, &request.subresource) {
+        _ if request.is_discovery() => path::root(request),
         (KubernetesVerb::List, _) | (KubernetesVerb::Create, None) => path::collection(request),
         _ => path::object(request),
     };

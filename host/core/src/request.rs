@@ -480,7 +480,10 @@ pub struct KubernetesRequest {
 /// What it is about, for people: `plural.group/subresource namespace/name`, without the parts that are empty.
 impl fmt::Display for KubernetesRequest {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.plural)?;
+        match self.is_discovery() {
+            true => write!(f, "the kind {}", self.kind)?,
+            false => f.write_str(&self.plural)?,
+        }
         if !self.group.is_empty() {
             write!(f, ".{}", self.group)?;
         }
@@ -496,6 +499,16 @@ impl fmt::Display for KubernetesRequest {
 }
 
 impl KubernetesRequest {
+    /// Returns whether the request looks up a kind: a `get` that names the kind, and neither a plural nor an object.
+    #[must_use]
+    pub fn is_discovery(&self) -> bool {
+        let parts = [&self.plural, &self.namespace, &self.name];
+        self.verb == KubernetesVerb::Get
+            && !self.kind.is_empty()
+            && self.subresource.is_none()
+            && parts.into_iter().all(String::is_empty)
+    }
+
     /// A request with the protocol's defaults; the kind is left empty.
     #[must_use]
     pub fn new(verb: KubernetesVerb, group: &str, version: &str, plural: &str) -> Self {

@@ -1,9 +1,9 @@
 //! The Kubernetes API as a sink.
 
+mod discovery;
 mod list_items;
 mod page;
 mod pieces;
-mod subresources;
 mod verbs;
 mod versions;
 
@@ -25,8 +25,8 @@ use http::{Request, header};
 use http_body_util::BodyExt;
 use kube::client::Body;
 
+use self::discovery::Subresources;
 use self::pieces::Pieces;
-use self::subresources::Subresources;
 use self::verbs::Sender;
 use self::versions::Versions;
 use super::throttle::Throttle;

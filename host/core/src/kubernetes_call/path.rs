@@ -36,7 +36,7 @@ pub(crate) fn check(request: &KubernetesRequest) -> Result<(), String> {
     } = request;
     let verb = *verb;
     for (field, value) in [("version", version), ("plural", plural)] {
-        if value.is_empty() {
+        if value.is_empty() && !(field == "plural" && request.is_discovery()) {
             return Err(format!("`{}` needs `{field}`", verb.name()));
         }
     }
@@ -44,6 +44,9 @@ pub(crate) fn check(request: &KubernetesRequest) -> Result<(), String> {
         if !value.is_empty() && !is_segment(value) {
             return Err(refused(field, value));
         }
+    }
+    if request.is_discovery() {
+        return Ok(());
     }
     if !namespace.is_empty() && !is_namespace(namespace) {
         return Err(refused("namespace", namespace));

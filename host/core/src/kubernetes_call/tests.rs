@@ -55,6 +55,33 @@ fn patch(patch_type: PatchType, text: &str) -> KubernetesRequest {
 }
 
 #[test]
+fn a_get_of_nothing_but_a_kind_asks_discovery() {
+    let lookup = |verb, group: &str, kind: &str| KubernetesRequest {
+        kind: kind.to_owned(),
+        ..KubernetesRequest::new(verb, group, "v1", "")
+    };
+    check_table(
+        [
+            ("core", lookup(KubernetesVerb::Get, "", "Pod")),
+            ("apps", lookup(KubernetesVerb::Get, "apps", "Deployment")),
+            (
+                "a path as group",
+                lookup(KubernetesVerb::Get, "../x", "Pod"),
+            ),
+            ("no kind", lookup(KubernetesVerb::Get, "", "")),
+            ("list", lookup(KubernetesVerb::List, "", "Pod")),
+        ],
+        expect![[r#"
+            core: GET /api/v1
+            apps: GET /apis/apps/v1
+            a path as group: refused: `group` cannot be part of a path: "../x"
+            no kind: refused: `get` needs `plural`
+            list: refused: `list` needs `plural`
+        "#]],
+    );
+}
+
+#[test]
 fn each_verb_needs_the_fields_that_it_uses() {
     let mut cases = Vec::new();
     for verb in KubernetesVerb::ALL {

@@ -12,6 +12,7 @@ use http::{Request, StatusCode, header};
 use kube::client::Body;
 use serde_json::{Map, Value};
 
+use super::discovery::find_kind;
 use super::page::read_page;
 use super::pieces::Pieces;
 use super::versions::version_of;
@@ -64,6 +65,10 @@ impl Sender<'_> {
                 .await?;
         }
         match self.request().verb {
+            KubernetesVerb::Get if self.request().is_discovery() => Ok(Answer {
+                query_objects: vec![find_kind(self.sink, self.call, self.owner).await?],
+                ..Answer::default()
+            }),
             KubernetesVerb::Get => self.get().await,
             KubernetesVerb::List => self.list().await,
             KubernetesVerb::Create => self.create().await,

@@ -1,14 +1,15 @@
-//! Which subresources a server has, so that none is taken for something else.
+//! Asks a server which resources and subresources it has.
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use configurator_background::owners::Owner;
+use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::kubernetes_call::KubernetesCall;
 use http::Request;
 use kube::client::Body;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use super::{KubernetesSink, generic, text};
 use crate::answers::AnswerRoom;
@@ -26,9 +27,32 @@ struct ResourceList {
     resources: Vec<Resource>,
 }
 
-#[derive(Deserialize)]
+/// A resource or a subresource. Handlers see these fields.
+#[derive(Default, Deserialize, Serialize)]
+#[serde(default)]
 struct Resource {
     name: String,
+    kind: String,
+    namespaced: bool,
+    verbs: Vec<String>,
+}
+
+/// Returns the resource of the kind that a call names.
+///
+/// # Errors
+/// [`FaultKind::ResourceNotFound`] when the server does not serve the kind, and how asking failed.
+pub(super) async fn find_kind(
+    sink: &KubernetesSink,
+    call: &KubernetesCall,
+    owner: Owner,
+) -> Result<Document, Fault> {
+    let resources = ask(sink, call, call.url(), owner).await?;
+    let is_wanted = |one: &&Resource| one.kind == call.request().kind && !one.name.contains('/');
+    let resource = resources.iter().find(is_wanted).ok_or_else(|| {
+        let message = format!("{call}: the server does not serve it");
+        Fault::new(FaultKind::ResourceNotFound, message)
+    })?;
+    Document::of(resource).map_err(|error| generic(format!("{call}: {error}")))
 }
 
 impl Subresources {
@@ -49,7 +73,8 @@ impl Subresources {
         if known.is_some_and(|names| names.contains(&name)) {
             return Ok(());
         }
-        let names = ask(sink, call, &path, owner).await?;
+        let resources = ask(sink, call, &path, owner).await?.into_iter();
+        let names: Names = Arc::new(resources.map(|resource| resource.name).collect());
         let has = names.contains(&name);
         self.lock().insert(path, names);
         match has {
@@ -71,7 +96,7 @@ async fn ask(
     call: &KubernetesCall,
     path: &str,
     owner: Owner,
-) -> Result<Names, Fault> {
+) -> Result<Vec<Resource>, Fault> {
     let what = format!("{call}: get {path}");
     let outgoing = Request::get(path)
         .body(Body::empty())
@@ -86,8 +111,7 @@ async fn ask(
     let read = sink.read(&what, body, owner, move |body| {
         let list: ResourceList = serde_json::from_str(&text(body)?)
             .map_err(|error| generic(format!("{unread}: the answer cannot be read: {error}")))?;
-        let names = list.resources.into_iter().map(|resource| resource.name);
-        Ok(Arc::new(names.collect()))
+        Ok(list.resources)
     });
     read.await
 }
