@@ -80,14 +80,18 @@ pub fn find_workloads(folders: &mut Vec<PathBuf>) -> anyhow::Result<()> {
     if folders.iter().any(has_module) {
         return Ok(());
     }
-    let built = user_folder("XDG_CACHE_HOME", ".cache").map(|cache| cache.join("guests"));
-    folders.push(built.filter(has_module).with_context(|| {
+    folders.push(built_modules().filter(has_module).with_context(|| {
         format!(
             "--workloads needs the module {}: build it with `cargo xtask guests workloads stages`, or name its folder with --modules",
             workloads::MODULE
         )
     })?);
     Ok(())
+}
+
+/// Returns the folder that `cargo xtask guests` fills.
+pub fn built_modules() -> Option<PathBuf> {
+    user_folder("XDG_CACHE_HOME", ".cache").map(|cache| cache.join("guests"))
 }
 
 /// Creates a background as the settings say.

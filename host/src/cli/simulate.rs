@@ -121,7 +121,7 @@ pub fn simulate(args: &SimulateArgs) -> anyhow::Result<ExitCode> {
 }
 
 /// Few digits, so that they are easy to repeat.
-fn seed() -> anyhow::Result<u64> {
+pub(super) fn seed() -> anyhow::Result<u64> {
     let mut seed = [0; 4];
     getrandom::fill(&mut seed).context("the system has no random numbers")?;
     Ok(u32::from_le_bytes(seed).into())

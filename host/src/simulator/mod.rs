@@ -20,13 +20,14 @@ mod answers;
 pub mod explore;
 mod extensions;
 mod faults;
+pub(crate) mod loops;
 mod modules;
 mod observer;
 pub mod outcome;
-mod play;
+pub(crate) mod play;
 mod record;
 pub mod scenario;
-mod ties;
+pub(crate) mod ties;
 mod view;
 
 use configurator_guest::options::GuestOptions;

@@ -121,7 +121,7 @@ pub(super) fn play_and_look(
                 end.map_or(Err(Unsettled::Late(limit)), Ok)
             }
             max = recorder.too_many_calls() => Err(Unsettled::Calls(max)),
-            found = world.observer.found_loop() => Err(Unsettled::NoProgress(found)),
+            found = world.observer.loops.found_loop() => Err(Unsettled::NoProgress(found)),
         };
         Ok::<_, Failed>(Played {
             is_machine: world.is_machine(),
@@ -133,6 +133,20 @@ pub(super) fn play_and_look(
         })
     });
     played.map_err(|error| setup(error.to_string()))
+}
+
+/// Returns the options of an embedded API in virtual time, whose uids and generated names follow from a seed.
+pub(crate) fn api_options(clock: VirtualClock, seed: u64) -> ApiServerOptions {
+    let chance = Mutex::new(seed);
+    let now =
+        move || jiff::Timestamp::from_millisecond(clock.now().as_millis()).unwrap_or_default();
+    ApiServerOptions::new(now).with_random(move |buffer| {
+        let mut chance = chance.lock().unwrap_or_else(PoisonError::into_inner);
+        for byte in buffer {
+            *chance = mix(*chance);
+            *byte = chance.to_be_bytes()[0];
+        }
+    })
 }
 
 struct World<'a> {
@@ -226,17 +240,7 @@ impl<'a> World<'a> {
             .parse()
             .map_err(|error| format!("start: {:?} is no time: {error}", scenario.start))?;
         let clock = VirtualClock::starting_at(start);
-        let chance = Mutex::new(scenario.seed);
-        let mut options = ApiServerOptions::new(move || {
-            jiff::Timestamp::from_millisecond(clock.now().as_millis()).unwrap_or_default()
-        })
-        .with_random(move |buffer| {
-            let mut chance = chance.lock().unwrap_or_else(PoisonError::into_inner);
-            for byte in buffer {
-                *chance = mix(*chance);
-                *byte = chance.to_be_bytes()[0];
-            }
-        });
+        let mut options = api_options(clock, scenario.seed);
         options.namespace_defaults = scenario.workloads;
         let server = ApiServer::open(Store::memory(), options).await?;
         let client = Client::new(server, "default");

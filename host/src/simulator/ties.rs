@@ -15,7 +15,7 @@ use crate::sinks::{Scope, Sink, Sinks};
 const YIELDS: u64 = 16;
 
 /// Wraps the sinks. The same seed gives the same order.
-pub(super) fn break_ties(sinks: Sinks, seed: u64) -> Sinks {
+pub(crate) fn break_ties(sinks: Sinks, seed: u64) -> Sinks {
     let state = Arc::new(AtomicU64::new(mix(seed)));
     sinks.wrap(|inner| YieldingSink {
         inner,
