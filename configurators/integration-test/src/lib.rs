@@ -1,0 +1,19 @@
+//! Runs IntegrationTests. `docs/testing.md` describes the resource.
+
+mod round;
+mod running;
+mod spec;
+
+use configurator_sdk::Handler;
+use testplane::{Aborting, enter};
+
+use crate::running::Running;
+use crate::spec::Pending;
+
+configurator_sdk::module! {
+    handlers: [
+        Handler::new("check", enter::<Pending>).description("Checks the spec."),
+        Handler::new("run", enter::<Running>).description("Runs the rounds of the test."),
+        Handler::new("abort", enter::<Aborting>).description("Tears down a cancelled test."),
+    ],
+}

@@ -1,0 +1,111 @@
+//! The spec of an IntegrationTest, and its check.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::task::Poll;
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
+use testplane::{Conclusion, Context, Expectations, Order, Phase, Step, TeardownSpec, Verdict};
+
+/// The most combinations of a matrix.
+const MAX_COMBINATIONS: usize = 256;
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub struct Spec {
+    pub mode: Order,
+    pub steps: Vec<Step>,
+    /// The final expectations of each round.
+    pub expectations: Expectations,
+    pub catch: Vec<Step>,
+    #[serde(flatten)]
+    pub teardown: TeardownSpec,
+    /// `None`: one round for each combination of the matrix.
+    pub repeat: Option<Repeat>,
+    matrix: BTreeMap<String, Vec<Value>>,
+    /// The reason not to run the test.
+    skip: Option<String>,
+}
+
+/// When to start another round. Zero means no limit.
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct Repeat {
+    /// The number of rounds for each combination of the matrix.
+    pub count: u32,
+    pub max_duration_seconds: u32,
+    pub until_failure: bool,
+    /// In seconds.
+    pub delay_between_rounds: u32,
+}
+
+impl Spec {
+    /// Returns the number of combinations of the matrix. Without a matrix there is one.
+    pub fn combinations(&self) -> usize {
+        let sizes = self.matrix.values().map(Vec::len);
+        sizes.fold(1, usize::saturating_mul)
+    }
+
+    /// Returns a combination of the matrix. After the last one they repeat.
+    pub fn combination(&self, mut index: usize) -> Map<String, Value> {
+        let mut combination = Map::new();
+        for (name, values) in self.matrix.iter().rev() {
+            let value = index
+                .checked_rem(values.len())
+                .and_then(|at| values.get(at));
+            combination.extend(value.map(|value| (name.clone(), value.clone())));
+            index /= values.len().max(1);
+        }
+        combination
+    }
+
+    fn check(&self) -> Result<(), Conclusion> {
+        let combinations = self.combinations();
+        if !(1..=MAX_COMBINATIONS).contains(&combinations) {
+            return Err(Conclusion::invalid(format!(
+                "the matrix has {combinations} combinations; it must have 1 to {MAX_COMBINATIONS}"
+            )));
+        }
+        if self.steps.is_empty() && self.expectations.is_empty() {
+            return Err(Conclusion::invalid(
+                "the test has neither steps nor expectations",
+            ));
+        }
+        let mut names = BTreeSet::new();
+        for step in self
+            .steps
+            .iter()
+            .chain(&self.catch)
+            .chain(&self.teardown.finally)
+        {
+            if !names.insert(&step.name) {
+                return Err(Conclusion::invalid(format!(
+                    "two steps are named {:?}",
+                    step.name
+                )));
+            }
+            step.check()
+                .map_err(|mistake| Conclusion::invalid(mistake).at(&step.name))?;
+        }
+        let checked = self.expectations.check();
+        checked.map_err(|mistake| Conclusion::invalid(mistake).at("expectations"))
+    }
+}
+
+/// The first phase. It ends a test that is invalid or skipped, before anything is written.
+#[derive(Default, Serialize, Deserialize)]
+pub struct Pending {}
+
+impl Phase for Pending {
+    type Spec = Spec;
+
+    fn advance(&mut self, spec: &Spec, context: &mut Context<'_>) -> Poll<&'static str> {
+        Poll::Ready(match (spec.check(), &spec.skip) {
+            (Err(mistake), _) => context.report_end(&mistake),
+            (Ok(()), Some(why)) => {
+                context.report_end(&Conclusion::new(Verdict::Skipped, "Skipped", why))
+            }
+            (Ok(()), None) => "Running",
+        })
+    }
+}

@@ -1,0 +1,296 @@
+//! Turns the reads and writes of a test into requests, and finds their answers in the next call.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{DefaultHasher, Hash, Hasher as _};
+use std::time::Duration;
+
+use configurator_sdk::bindings::configurator::handler::requests::{
+    KubernetesResourceRequest, KubernetesVerb,
+};
+use configurator_sdk::http::Http;
+use configurator_sdk::{ErrorKind, Input, Operation, Output, Request, RequestError, RequestResult};
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::conclusion::{Conclusion, Stall, Verdict};
+use crate::selector::Selector;
+
+/// The most rounds of reads that the host allows in one entry.
+const MAX_ROUNDS: u32 = 16;
+const HTTP_TIMEOUT: Duration = Duration::from_secs(10);
+/// The most bytes of the body of an HTTP answer. The notes hold it until it is judged.
+const MAX_BODY: usize = 64 << 10;
+
+/// The state of a [`Client`] between two calls.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub(crate) struct ClientState {
+    /// By `apiVersion` and kind.
+    kinds: BTreeMap<String, Kind>,
+    /// The names of the requests of the last entry.
+    awaited: BTreeSet<String>,
+    answers: BTreeMap<String, Answer>,
+    /// The rounds of reads in the current entry.
+    rounds: u32,
+}
+
+/// A kind, as discovery describes it.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct Kind {
+    #[serde(rename = "name")]
+    plural: String,
+    pub(crate) namespaced: bool,
+}
+
+/// The answer to a write or an HTTP request.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub(crate) struct Answer {
+    pub(crate) problem: Option<Problem>,
+    /// The HTTP status, or 0.
+    pub(crate) status: u16,
+    /// The body of an HTTP answer, or the message of a problem.
+    pub(crate) text: String,
+    pub(crate) millis: i64,
+}
+
+/// The class of a failed request.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Problem {
+    Forbidden,
+    Unavailable,
+    Other,
+}
+
+/// Reads objects, and sends writes and HTTP requests. Reads always go to the server.
+pub(crate) struct Client<'a> {
+    input: &'a Input,
+    pub(crate) namespace: String,
+    pub(crate) state: ClientState,
+    /// All reads of this call, also the answered ones: the next round replaces all results.
+    reads: BTreeMap<String, Request>,
+    lacks_read: bool,
+    requests: Vec<Request>,
+}
+
+impl<'a> Client<'a> {
+    pub(crate) fn new(input: &'a Input, namespace: String, mut state: ClientState) -> Self {
+        // After a restart of the host the results are gone, and the requests are sent again.
+        for name in std::mem::take(&mut state.awaited) {
+            if let Some(result) = input.answer(&name) {
+                state.answers.insert(name, Answer::of(result));
+            }
+        }
+        Self {
+            input,
+            namespace,
+            state,
+            reads: BTreeMap::new(),
+            lacks_read: false,
+            requests: Vec::new(),
+        }
+    }
+
+    /// Looks up the plural and the scope of a kind.
+    pub(crate) fn kind(&mut self, selector: &Selector) -> Result<Kind, Stall> {
+        let name = format!("{} {}", selector.api_version, selector.kind);
+        if let Some(kind) = self.state.kinds.get(&name) {
+            return Ok(kind.clone());
+        }
+        let found = self.read(&name, request(selector, KubernetesVerb::Get))?;
+        let Some(kind) = found.first().and_then(|kind| Kind::deserialize(kind).ok()) else {
+            let message = format!("the API does not serve the kind {name}");
+            let conclusion = Conclusion::new(Verdict::Error, "UnknownKind", message);
+            return Err(Stall::Unmet(conclusion));
+        };
+        self.state.kinds.insert(name, kind.clone());
+        Ok(kind)
+    }
+
+    /// Returns a request for the objects of a selector.
+    pub(crate) fn request(
+        &mut self,
+        selector: &Selector,
+        verb: KubernetesVerb,
+    ) -> Result<KubernetesResourceRequest, Stall> {
+        let Kind { plural, namespaced } = self.kind(selector)?;
+        let namespace = match (namespaced, &*selector.namespace) {
+            (false, _) => "",
+            (true, "") => &self.namespace,
+            (true, namespace) => namespace,
+        };
+        Ok(KubernetesResourceRequest {
+            plural,
+            namespace: namespace.to_owned(),
+            name: selector.name.clone(),
+            label_selector: selector.label_query(),
+            ..request(selector, verb)
+        })
+    }
+
+    /// Returns the objects that a selector matches.
+    pub(crate) fn objects(&mut self, selector: &Selector) -> Result<Vec<Value>, Stall> {
+        let verb = match selector.name.is_empty() {
+            true => KubernetesVerb::List,
+            false => KubernetesVerb::Get,
+        };
+        let request = self.request(selector, verb)?;
+        let mut objects = self.read(selector, request)?;
+        objects.retain(|object| selector.has_annotations_of(object));
+        Ok(objects)
+    }
+
+    fn read(
+        &mut self,
+        key: &impl Hash,
+        request: KubernetesResourceRequest,
+    ) -> Result<Vec<Value>, Stall> {
+        let name = format!("read-{:016x}", digest(key));
+        let answer = self.input.answer(&name).filter(|_| self.state.rounds > 0);
+        let request = Request::new(&name, Operation::Kubernetes(request));
+        self.reads.insert(name, request.catch_error());
+        let Some(answer) = answer else {
+            self.lacks_read = true;
+            return Err(Stall::Pending);
+        };
+        let objects = answer.query_objects.iter();
+        match &answer.error {
+            None => Ok(objects
+                .filter_map(|o| serde_json::from_str(o).ok())
+                .collect()),
+            Some(error) if error.kind == ErrorKind::ResourceNotFound => Ok(Vec::new()),
+            Some(error) if error.kind == ErrorKind::ResourcePermission => {
+                Err(Stall::Refused(error.message.clone()))
+            }
+            Some(error) => {
+                let conclusion = Conclusion::new(Verdict::Error, "ReadFailed", &error.message);
+                Err(Stall::Final(conclusion))
+            }
+        }
+    }
+
+    /// Returns the answer to the request of this name, until [`forget`](Self::forget) drops it.
+    pub(crate) fn answer(&self, name: &str) -> Option<&Answer> {
+        self.state.answers.get(name)
+    }
+
+    /// Sends a write. A second write to the same object waits for the next call, because the host refuses two applies in one output.
+    pub(crate) fn write(&mut self, name: &str, write: KubernetesResourceRequest) {
+        let is_same_object = |other: &Request| {
+            matches!(&other.operation, Operation::Kubernetes(other)
+                if (&other.plural, &other.namespace, &other.name) == (&write.plural, &write.namespace, &write.name))
+        };
+        if !self.requests.iter().any(is_same_object) {
+            let request = Request::new(name, Operation::Kubernetes(write));
+            self.requests.push(request.catch_error());
+        }
+    }
+
+    /// Returns the answer of an HTTP endpoint, with any status.
+    pub(crate) fn http(&mut self, name: &str, http: Http) -> Result<Answer, Stall> {
+        let Some(answer) = self.answer(name) else {
+            let request = Request::new(name, http).timeout(HTTP_TIMEOUT);
+            self.requests.push(request.catch_error());
+            return Err(Stall::Pending);
+        };
+        let conclusion = || Conclusion::new(Verdict::Error, "HttpFailed", &answer.text);
+        match answer.problem {
+            None => Ok(answer.clone()),
+            Some(Problem::Forbidden) => Err(Stall::Refused(answer.text.clone())),
+            Some(Problem::Unavailable) => Err(Stall::Unmet(conclusion())),
+            Some(Problem::Other) => Err(Stall::Final(conclusion())),
+        }
+    }
+
+    /// Drops the answers whose names begin with `scope/`, so that their requests can be sent again.
+    pub(crate) fn forget(&mut self, scope: &str) {
+        let prefix = format!("{scope}/");
+        let answers = &mut self.state.answers;
+        answers.retain(|name, _| !name.starts_with(&prefix));
+    }
+
+    /// Returns an output with the missing reads or, if there are none, with the other requests. `None`: the test needs nothing.
+    pub(crate) fn take_output(&mut self) -> Option<Output> {
+        let rounds = std::mem::take(&mut self.state.rounds);
+        if self.lacks_read && rounds < MAX_ROUNDS {
+            self.state.rounds = rounds + 1;
+            let reads = std::mem::take(&mut self.reads).into_values();
+            return Some(reads.fold(Output::new(), Output::read));
+        }
+        let requests = std::mem::take(&mut self.requests);
+        let names = requests.iter().map(|request| request.request_name.clone());
+        self.state.awaited = names.collect();
+        (self.lacks_read || !requests.is_empty())
+            .then(|| Output::new().with_requests(requests).serial().again())
+    }
+}
+
+impl Answer {
+    fn of(result: &RequestResult) -> Self {
+        let millis = |time: &str| time.parse().map_or(0, Timestamp::as_millisecond);
+        let finished = result.finished_timestamp.as_deref();
+        let started = millis(&result.created_timestamp);
+        match (&result.error, &result.http_response) {
+            (Some(error), _) => Self::of_error(error),
+            (None, None) => Self::default(),
+            (None, Some(response)) if response.body.len() > MAX_BODY => Self {
+                problem: Some(Problem::Other),
+                text: format!(
+                    "the answer has {} bytes; the limit is {MAX_BODY}",
+                    response.body.len()
+                ),
+                ..Self::default()
+            },
+            (None, Some(response)) => Self {
+                problem: None,
+                status: response.status,
+                text: String::from_utf8_lossy(&response.body).into_owned(),
+                millis: finished.map_or(0, |finished| millis(finished) - started),
+            },
+        }
+    }
+
+    fn of_error(error: &RequestError) -> Self {
+        Self {
+            problem: Some(match error.kind {
+                ErrorKind::ResourcePermission => Problem::Forbidden,
+                ErrorKind::HttpUnavailable => Problem::Unavailable,
+                _ => Problem::Other,
+            }),
+            status: error.status.unwrap_or_default(),
+            text: error.message.clone(),
+            millis: 0,
+        }
+    }
+}
+
+/// Returns a request without a plural and a name. As a `get`, it looks up the kind.
+fn request(selector: &Selector, verb: KubernetesVerb) -> KubernetesResourceRequest {
+    let api_version = selector.api_version.as_str();
+    let (group, version) = api_version.split_once('/').unwrap_or(("", api_version));
+    KubernetesResourceRequest {
+        group: group.to_owned(),
+        version: version.to_owned(),
+        plural: String::new(),
+        kind: selector.kind.clone(),
+        namespace: String::new(),
+        name: String::new(),
+        verb,
+        subresource: None,
+        field_selector: None,
+        label_selector: None,
+        resource_body: None,
+        patch_type: None,
+        precheck_exist: None,
+        force: None,
+        cached: None,
+        propagation_policy: None,
+        precondition: None,
+    }
+}
+
+/// Hashes a value. The result is the same in every call of one module.
+pub(crate) fn digest(value: &impl Hash) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    value.hash(&mut hasher);
+    hasher.finish()
+}

@@ -1,0 +1,93 @@
+//! The outcome of a test or a step, and the reasons why it has none yet.
+
+use serde::{Deserialize, Serialize};
+
+/// The most characters of a message in a status or an Event.
+const MAX_MESSAGE: usize = 256;
+
+/// The judgment of a test. Later variants are worse.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Verdict {
+    /// All expectations were met.
+    Passed,
+    /// The spec says not to run it.
+    Skipped,
+    /// There was too little data to judge, or the test was cancelled.
+    Inconclusive,
+    /// The system under test did not behave as expected.
+    Failed,
+    /// The test could not be carried out.
+    Error,
+}
+
+/// A verdict with its explanation.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Conclusion {
+    /// The judgment.
+    pub verdict: Verdict,
+    /// One CamelCase word.
+    pub reason: String,
+    /// A sentence of at most 256 characters.
+    pub message: String,
+}
+
+impl Conclusion {
+    /// Creates a conclusion, and cuts its message.
+    pub fn new(verdict: Verdict, reason: &str, message: impl AsRef<str>) -> Self {
+        Self {
+            verdict,
+            reason: reason.to_owned(),
+            message: cut(message.as_ref()),
+        }
+    }
+
+    /// Creates the conclusion for a mistake in the spec.
+    pub fn invalid(message: impl AsRef<str>) -> Self {
+        Self::new(Verdict::Error, "InvalidSpec", message)
+    }
+
+    /// Puts the place of the problem before the message.
+    #[must_use]
+    pub fn at(self, place: &str) -> Self {
+        let message = format!("{place}: {}", self.message);
+        Self::new(self.verdict, &self.reason, message)
+    }
+}
+
+/// The reason why an operation has no result.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Stall {
+    /// The answer to a request is missing. The next call has it.
+    Pending,
+    /// A condition does not hold yet. The conclusion applies if time runs out.
+    Unmet(Conclusion),
+    /// A request was refused for now. The caller retries with backoff.
+    Refused(String),
+    /// Waiting does not help.
+    Final(Conclusion),
+}
+
+impl Stall {
+    /// Creates the stall for a mistake in the spec.
+    pub fn invalid(message: impl AsRef<str>) -> Self {
+        Self::Final(Conclusion::invalid(message))
+    }
+
+    /// Creates the stall for a condition whose absence fails the test when time runs out.
+    pub(crate) fn unmet(message: impl AsRef<str>) -> Self {
+        Self::Unmet(Conclusion::new(Verdict::Failed, "Timeout", message))
+    }
+}
+
+/// Collects results. Unlike `collect`, it goes on after a stall, so that all requests are sent together.
+pub(crate) fn all<T>(results: impl IntoIterator<Item = Result<T, Stall>>) -> Result<Vec<T>, Stall> {
+    Vec::from_iter(results).into_iter().collect()
+}
+
+/// Cuts a text to the length of a message.
+pub(crate) fn cut(text: &str) -> String {
+    match text.chars().nth(MAX_MESSAGE) {
+        None => text.to_owned(),
+        Some(_) => text.chars().take(MAX_MESSAGE - 1).chain(['…']).collect(),
+    }
+}

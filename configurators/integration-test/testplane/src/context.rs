@@ -1,0 +1,169 @@
+//! The surroundings of a running test.
+
+use configurator_sdk::EventType;
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value, json};
+
+use crate::client::Client;
+use crate::clock::Clock;
+use crate::conclusion::{Conclusion, Stall, Verdict, all, cut};
+use crate::field_path::text;
+use crate::resource::Action;
+use crate::selector::Selector;
+use crate::step::Step;
+use crate::variables::Variables;
+
+/// The state that all phases of a test share.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Shared {
+    pub(crate) clock: Clock,
+    pub(crate) variables: Variables,
+    pub(crate) conditions: Vec<Condition>,
+    /// The objects that the test has created and not deleted, oldest first.
+    pub(crate) created: Vec<Selector>,
+}
+
+/// A condition in the status.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Condition {
+    #[serde(rename = "type")]
+    kind: String,
+    status: String,
+    reason: String,
+    message: String,
+    last_transition_time: String,
+}
+
+/// One call of a test: its clock and its client, and the status and Events that it reports.
+pub struct Context<'a> {
+    pub(crate) test: &'a Value,
+    pub(crate) shared: Shared,
+    pub(crate) client: Client<'a>,
+    pub(crate) status: Map<String, Value>,
+    pub(crate) events: Vec<(EventType, String, String)>,
+}
+
+impl Context<'_> {
+    /// Returns the clock of the test.
+    pub const fn clock(&mut self) -> &mut Clock {
+        &mut self.shared.clock
+    }
+
+    /// Returns the variables of the test.
+    pub const fn variables(&mut self) -> &mut Variables {
+        &mut self.shared.variables
+    }
+
+    /// Sets a field of the status. Null removes it.
+    pub fn set_status(&mut self, field: &str, value: impl Serialize) {
+        self.status.insert(field.to_owned(), json!(value));
+    }
+
+    /// Sets a condition.
+    pub fn set_condition(&mut self, kind: &str, holds: bool, reason: &str, message: &str) {
+        let mut new = Condition {
+            kind: kind.to_owned(),
+            status: if holds { "True" } else { "False" }.to_owned(),
+            reason: reason.to_owned(),
+            message: cut(message),
+            last_transition_time: self.shared.clock.timestamp(),
+        };
+        let conditions = &mut self.shared.conditions;
+        let Some(old) = conditions.iter_mut().find(|old| old.kind == kind) else {
+            return conditions.push(new);
+        };
+        if old.status == new.status {
+            new.last_transition_time = std::mem::take(&mut old.last_transition_time);
+        }
+        *old = new;
+    }
+
+    /// Publishes a normal Event.
+    pub fn event(&mut self, reason: &str, message: &str) {
+        let event = (EventType::Normal, reason.to_owned(), cut(message));
+        self.events.push(event);
+    }
+
+    /// Publishes a warning Event.
+    pub fn warning(&mut self, reason: &str, message: &str) {
+        let event = (EventType::Warning, reason.to_owned(), cut(message));
+        self.events.push(event);
+    }
+
+    /// Reports the start of the test.
+    pub fn report_start(&mut self) {
+        let kind = text(self.test, "/kind");
+        self.set_status("startTime", self.shared.clock.timestamp());
+        self.set_status("observedGeneration", &self.test["metadata"]["generation"]);
+        self.set_condition("Progressing", true, "Running", "");
+        self.event(&format!("{kind}Started"), "the test has started");
+    }
+
+    /// Reports the end of the test, and returns its terminal phase.
+    pub fn report_end(&mut self, conclusion: &Conclusion) -> &'static str {
+        let Conclusion {
+            verdict,
+            reason,
+            message,
+        } = conclusion;
+        let has_succeeded = *verdict <= Verdict::Skipped;
+        self.set_status("verdict", verdict);
+        self.set_status("reason", reason);
+        self.set_status("message", message);
+        self.set_status("completionTime", self.shared.clock.timestamp());
+        self.set_condition("Progressing", false, reason, "");
+        self.set_condition("Complete", true, reason, "");
+        self.set_condition("Ready", has_succeeded, reason, message);
+        let kind = text(self.test, "/kind");
+        match (has_succeeded, reason.as_str()) {
+            (true, _) => self.event(&format!("{kind}Succeeded"), message),
+            (false, "Timeout") if kind == "IntegrationTest" => {
+                self.warning("IntegrationTestTimeout", message);
+            }
+            (false, _) => self.warning(&format!("{kind}Failed"), message),
+        }
+        if has_succeeded { "Succeeded" } else { "Failed" }
+    }
+
+    /// Reports the outcome of the expectations of a test.
+    pub fn report_expectations(&mut self, failure: Option<&Conclusion>) {
+        match failure {
+            None => {
+                self.set_condition("ExpectationsMet", true, "Passed", "");
+                self.event("ExpectationPassed", "the expectations are met");
+            }
+            Some(Conclusion { message, .. }) => {
+                self.set_condition("ExpectationsMet", false, "Failed", message);
+                self.warning("ExpectationFailed", message);
+            }
+        }
+    }
+
+    /// Returns the subjects of steps that have passed, without the deleted and the refused ones.
+    #[must_use]
+    pub fn subjects_left_by(&self, steps: &[Step]) -> Vec<Selector> {
+        let accepted = steps.iter().filter(|step| step.expect_error.is_none());
+        let resources =
+            accepted.filter_map(|step| self.shared.variables.render(step.resource.as_ref()?).ok());
+        let mut left = Vec::new();
+        for resource in resources {
+            for subject in resource.subjects() {
+                let subject = subject.relative_to(&self.client.namespace);
+                left.retain(|other| *other != subject);
+                left.extend((resource.action != Action::Delete).then_some(subject));
+            }
+        }
+        left
+    }
+
+    /// Returns the objects that the selectors match.
+    ///
+    /// # Errors
+    /// While they have not been read, or may not be.
+    pub fn objects(&mut self, selectors: &[Selector]) -> Result<Vec<Value>, Stall> {
+        let objects = selectors.iter().map(|one| self.client.objects(one));
+        Ok(all(objects)?.concat())
+    }
+}

@@ -1,0 +1,218 @@
+//! Expectations, and their evaluation.
+
+use configurator_sdk::http::Http;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use crate::client::Client;
+use crate::conclusion::{Conclusion, Stall, Verdict, all, cut};
+use crate::context::Context;
+use crate::function::{Finding, Function, Quantifier, State};
+use crate::selector::Selector;
+use crate::variables::has_reference;
+
+/// Expectations that pass together: all of `allOf`, and one of `anyOf` if it has any.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct Expectations {
+    /// All of these must pass.
+    pub all_of: Vec<Expectation>,
+    any_of: Vec<Expectation>,
+    /// If one of these passes, the test fails at once.
+    never: Vec<Expectation>,
+    /// The time that they have to pass.
+    pub timeout_seconds: Option<u32>,
+    /// The time for which they must keep passing.
+    pub(crate) holds_seconds: u32,
+}
+
+/// A call of a built-in function, or of a webhook.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Expectation {
+    function: String,
+    params: Option<Value>,
+    webhook: Option<String>,
+    /// Replaces the objects of the step.
+    resource: Option<Selector>,
+    quantifier: Quantifier,
+}
+
+/// The outcome of one expectation, as the status shows it.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct ExpectationResult {
+    expect: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    params: Option<Value>,
+    passed: bool,
+    actual: String,
+    message: String,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    diff: Vec<String>,
+}
+
+impl Expectations {
+    /// Checks the functions and their parameters. Parameters with variables are checked when they are used.
+    ///
+    /// # Errors
+    /// Describes the first mistake.
+    pub fn check(&self) -> Result<(), String> {
+        let mut all = self.all_of.iter().chain(&self.any_of).chain(&self.never);
+        all.try_for_each(Expectation::check)
+    }
+
+    /// Returns whether there is nothing to evaluate.
+    #[must_use]
+    pub const fn is_empty(&self) -> bool {
+        self.all_of.is_empty() && self.any_of.is_empty() && self.never.is_empty()
+    }
+
+    /// Returns whether a short-lived state can decide the outcome.
+    pub(crate) const fn watches(&self) -> bool {
+        self.holds_seconds > 0 || !self.never.is_empty()
+    }
+
+    /// Evaluates every expectation once, and replaces `results`. `scope` is unique among the evaluations under way.
+    ///
+    /// # Errors
+    /// Unless they pass. [`Stall::Final`] if they never will.
+    pub fn evaluate(
+        &self,
+        scope: &str,
+        subjects: &[Selector],
+        results: &mut Vec<ExpectationResult>,
+        context: &mut Context<'_>,
+    ) -> Result<(), Stall> {
+        let expectations = self.all_of.iter().chain(&self.any_of).chain(&self.never);
+        let findings = all(expectations.enumerate().map(|(index, expectation)| {
+            let name = format!("{scope}/{index}");
+            let finding = expectation.evaluate(&name, subjects, &mut context.client)?;
+            Ok((expectation, finding))
+        }));
+        if !matches!(findings, Err(Stall::Pending)) {
+            context.client.forget(scope);
+        }
+        let mut findings = findings?;
+        let (wanted, never) = findings.split_at_mut(self.all_of.len() + self.any_of.len());
+        never.iter_mut().for_each(|(_, finding)| finding.forbid());
+        let (all_of, any_of) = wanted.split_at(self.all_of.len());
+        // The worst of those that must pass decides, and the best of the alternatives.
+        let best = any_of.iter().min_by_key(|(_, finding)| finding.state);
+        let deciding = all_of.iter().chain(best).chain(&*never).rev();
+        let worst = deciding.max_by_key(|(_, finding)| finding.state);
+        let outcome = worst.map_or(Ok(()), |(expectation, finding)| expectation.judge(finding));
+        *results = findings.into_iter().map(ExpectationResult::of).collect();
+        outcome
+    }
+}
+
+impl Expectation {
+    /// Returns the expectation that every subject exists.
+    #[must_use]
+    pub fn exists() -> Self {
+        Self {
+            function: "ResourceExists".to_owned(),
+            ..Self::default()
+        }
+    }
+
+    fn check(&self) -> Result<(), String> {
+        self.resource.iter().try_for_each(Selector::check)?;
+        if self.webhook.is_some() {
+            return Ok(());
+        }
+        match &self.params {
+            Some(params) if has_reference(&params.to_string()) => Ok(()),
+            params => Function::parse(&self.function, params.as_ref()).map(drop),
+        }
+    }
+
+    fn evaluate(
+        &self,
+        name: &str,
+        subjects: &[Selector],
+        client: &mut Client<'_>,
+    ) -> Result<Finding, Stall> {
+        let subjects = self
+            .resource
+            .as_ref()
+            .map_or(subjects, std::slice::from_ref);
+        let found = match &self.webhook {
+            Some(url) => self.ask_webhook(name, url, subjects, client),
+            None => Function::parse(&self.function, self.params.as_ref())
+                .map_err(Stall::invalid)?
+                .evaluate(name, subjects, self.quantifier, client),
+        };
+        match found {
+            Err(Stall::Unmet(conclusion)) => Ok(Finding::new(State::Unknown, conclusion.message)),
+            found => found,
+        }
+    }
+
+    /// Posts the function, its parameters and the objects, by `Kind/name`.
+    fn ask_webhook(
+        &self,
+        name: &str,
+        url: &str,
+        subjects: &[Selector],
+        client: &mut Client<'_>,
+    ) -> Result<Finding, Stall> {
+        #[derive(Deserialize)]
+        struct Reply {
+            passed: bool,
+            #[serde(default)]
+            message: String,
+        }
+        let objects = match client.answer(name) {
+            Some(_) => Vec::new(),
+            None => all(subjects.iter().map(|subject| client.objects(subject)))?.concat(),
+        };
+        let state = Value::from_iter(objects.into_iter().map(|mut object| {
+            let Selector { kind, name, .. } = Selector::of(&object);
+            if kind == "Secret" {
+                // Annotations may hold a copy of the data.
+                object = json!({"apiVersion": "v1", "kind": kind, "metadata": {"name": name}});
+            }
+            (format!("{kind}/{name}"), object)
+        }));
+        let body = json!({"function": self.function, "params": self.params, "state": state});
+        let post = Http::post(url).header("content-type", "application/json");
+        let answer = client.http(name, post.body(body.to_string()))?;
+        Ok(match (answer.status, serde_json::from_str(&answer.text)) {
+            (200, Ok(Reply { passed, message })) => Finding::of(passed, message),
+            (200, Err(error)) => Finding::new(
+                State::Unknown,
+                format!("the webhook's answer is not {{passed, message}} in JSON: {error}"),
+            ),
+            (status, _) => Finding::new(
+                State::Unknown,
+                format!("the webhook answered with the status {status}"),
+            ),
+        })
+    }
+
+    fn judge(&self, finding: &Finding) -> Result<(), Stall> {
+        let message = format!("{}: {}", self.function, finding.message);
+        let conclude = |verdict, reason| Conclusion::new(verdict, reason, &message);
+        Err(match finding.state {
+            State::Passed => return Ok(()),
+            State::Unknown => Stall::Unmet(conclude(Verdict::Error, "EvaluationFailed")),
+            State::NoData => Stall::Unmet(conclude(Verdict::Inconclusive, "NoData")),
+            State::Unmet => Stall::unmet(&message),
+            State::Impossible => Stall::Final(conclude(Verdict::Failed, "ExpectationsFailed")),
+        })
+    }
+}
+
+impl ExpectationResult {
+    fn of((expectation, finding): (&Expectation, Finding)) -> Self {
+        Self {
+            expect: expectation.function.clone(),
+            params: expectation.params.clone(),
+            passed: finding.state == State::Passed,
+            actual: cut(&finding.actual),
+            message: cut(&finding.message),
+            diff: finding.diff,
+        }
+    }
+}

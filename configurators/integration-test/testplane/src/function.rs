@@ -1,0 +1,232 @@
+//! The built-in functions of expectations.
+
+mod endpoint;
+mod finding;
+mod object;
+mod partial;
+mod workload;
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use self::endpoint::EndpointFunction;
+pub(crate) use self::finding::{Finding, State};
+use self::object::ObjectFunction;
+use self::workload::WorkloadFunction;
+use crate::client::Client;
+use crate::conclusion::{Stall, all};
+use crate::field_path::text;
+use crate::selector::Selector;
+
+/// A function with its parameters.
+pub(crate) enum Function {
+    Set(SetFunction),
+    Object(ObjectFunction),
+    Workload(WorkloadFunction),
+    Endpoint(EndpointFunction),
+}
+
+/// A function of all objects together.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) enum SetFunction {
+    ResourceExists {},
+    ResourceNotExists {},
+    Count {
+        #[serde(default)]
+        operator: Operator,
+        value: u32,
+    },
+    PodsReady {
+        count: u32,
+    },
+    EventSeen {
+        reason: String,
+        #[serde(default)]
+        message: String,
+    },
+}
+
+/// How many of the objects a function of one object must pass for.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Quantifier {
+    #[default]
+    All,
+    Any,
+    None,
+}
+
+/// A comparison of numbers.
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
+pub(crate) enum Operator {
+    #[default]
+    #[serde(rename = "==")]
+    Equal,
+    #[serde(rename = "!=")]
+    NotEqual,
+    #[serde(rename = "<")]
+    Less,
+    #[serde(rename = "<=")]
+    AtMost,
+    #[serde(rename = ">")]
+    Greater,
+    #[serde(rename = ">=")]
+    AtLeast,
+}
+
+impl Operator {
+    /// Compares the number that `what` names.
+    fn compare(self, what: &str, actual: f64, wanted: f64) -> Finding {
+        let passed = match self {
+            Self::Equal => actual == wanted,
+            Self::NotEqual => actual != wanted,
+            Self::Less => actual < wanted,
+            Self::AtMost => actual <= wanted,
+            Self::Greater => actual > wanted,
+            Self::AtLeast => actual >= wanted,
+        };
+        let sign = json!(self);
+        let message = format!("{what} is {actual}, expected {} {wanted}", text(&sign, ""));
+        Finding::of(passed, message).with_actual(actual)
+    }
+}
+
+impl Function {
+    /// Looks up a function, and checks its parameters.
+    pub(crate) fn parse(name: &str, params: Option<&Value>) -> Result<Self, String> {
+        let call = json!({name: params.unwrap_or(&json!({}))});
+        let attempts = [
+            SetFunction::deserialize(&call).map(Self::Set),
+            ObjectFunction::deserialize(&call).map(Self::Object),
+            WorkloadFunction::deserialize(&call).map(Self::Workload),
+            EndpointFunction::deserialize(&call).map(Self::Endpoint),
+        ];
+        let unknown = format!("unknown variant `{name}`");
+        let mut attempts = attempts.into_iter().map(|a| a.map_err(|e| e.to_string()));
+        match attempts.find(|found| !found.as_ref().is_err_and(|e| e.starts_with(&unknown))) {
+            Some(found) => found.map_err(|error| format!("invalid params of {name}: {error}")),
+            None => Err(format!(
+                "unknown function {name:?}; docs/testing.md lists the functions"
+            )),
+        }
+    }
+
+    /// Evaluates the function. `name` is for its HTTP request.
+    pub(crate) fn evaluate(
+        &self,
+        name: &str,
+        subjects: &[Selector],
+        quantifier: Quantifier,
+        client: &mut Client<'_>,
+    ) -> Result<Finding, Stall> {
+        match self {
+            Self::Endpoint(function) => function.evaluate(name, client),
+            Self::Set(function) => function.evaluate(&read(subjects, None, client)?, client),
+            Self::Object(function) => {
+                let matches = read(subjects, None, client)?;
+                Ok(quantifier.apply(&matches, |object| function.judge(object)))
+            }
+            Self::Workload(function) => {
+                let matches = read(subjects, Some(function.kind()), client)?;
+                Ok(quantifier.apply(&matches, |object| function.judge(object)))
+            }
+        }
+    }
+}
+
+/// The objects of each selector.
+type Matches<'s> = [(&'s Selector, Vec<Value>)];
+
+/// Reads the subjects, or only those of one kind.
+fn read<'s>(
+    subjects: &'s [Selector],
+    kind: Option<&str>,
+    client: &mut Client<'_>,
+) -> Result<Box<Matches<'s>>, Stall> {
+    let is_wanted = |subject: &&Selector| kind.is_none_or(|kind| subject.kind == kind);
+    let subjects = subjects.iter().filter(is_wanted);
+    let matches = all(subjects.map(|subject| Ok((subject, client.objects(subject)?))))?;
+    if matches.is_empty() {
+        let what = kind.unwrap_or("object");
+        return Err(Stall::invalid(format!(
+            "the expectation has no {what} to look at; set its `resource`"
+        )));
+    }
+    Ok(matches.into())
+}
+
+fn absent(subject: &Selector) -> Finding {
+    Finding::of(false, format!("{subject} does not exist"))
+}
+
+impl Quantifier {
+    fn apply(self, matches: &Matches<'_>, judge: impl Fn(&Value) -> Finding) -> Finding {
+        let mut findings = Vec::new();
+        for (subject, objects) in matches {
+            findings.extend(objects.iter().map(|object| judge(object).about(object)));
+            findings.extend(objects.is_empty().then(|| absent(subject)));
+        }
+        let findings = findings.into_iter();
+        // Among equals, the object with the shortest diff is the closest.
+        let closest = |finding: &Finding| (finding.state, finding.diff.len());
+        let chosen = match self {
+            Self::All => findings.min_by_key(|f| (std::cmp::Reverse(f.state), f.diff.len())),
+            Self::Any | Self::None => findings.min_by_key(closest),
+        };
+        let mut finding = chosen.unwrap_or_else(|| Finding::of(false, "no object matches"));
+        match (self, finding.state) {
+            (Self::None, State::Passed) => finding.state = State::Unmet,
+            (Self::None, _) => finding.state = State::Passed,
+            // A selector may match a better object later.
+            (Self::Any, State::Impossible) => finding.state = State::Unmet,
+            _ => {}
+        }
+        finding
+    }
+}
+
+impl SetFunction {
+    fn evaluate(&self, matches: &Matches<'_>, client: &mut Client<'_>) -> Result<Finding, Stall> {
+        let mut objects = matches.iter().flat_map(|(_, objects)| objects);
+        Ok(match self {
+            Self::ResourceExists {} => match matches.iter().find(|(_, found)| found.is_empty()) {
+                Some((subject, _)) => absent(subject),
+                None => Finding::of(true, "the objects exist"),
+            },
+            Self::ResourceNotExists {} => match objects.next() {
+                Some(object) => Finding::of(false, "it exists").about(object),
+                None => Finding::of(true, "no object matches"),
+            },
+            Self::Count { operator, value } => {
+                operator.compare("the count", objects.count() as f64, f64::from(*value))
+            }
+            Self::PodsReady { count } => {
+                let ready = objects.filter(|object| workload::is_ready_pod(object));
+                let (ready, wanted) = (ready.count() as f64, f64::from(*count));
+                Operator::AtLeast.compare("the number of ready Pods", ready, wanted)
+            }
+            Self::EventSeen { reason, message } => {
+                let events = all(objects.map(|object| events_about(object, client)))?.concat();
+                let is_wanted = |event: &Value| {
+                    event["reason"] == **reason && text(event, "/message").contains(message)
+                };
+                let reasons = events.iter().map(|event| text(event, "/reason"));
+                let reasons = Vec::from_iter(std::collections::BTreeSet::from_iter(reasons));
+                let message = format!("the Events have the reasons {reasons:?}, expected {reason}");
+                Finding::of(events.iter().any(is_wanted), message)
+            }
+        })
+    }
+}
+
+fn events_about(object: &Value, client: &mut Client<'_>) -> Result<Vec<Value>, Stall> {
+    let namespace = object["metadata"]["namespace"].as_str();
+    let mut events = client.objects(&Selector {
+        api_version: "v1".to_owned(),
+        kind: "Event".to_owned(),
+        namespace: namespace.unwrap_or("default").to_owned(),
+        ..Selector::default()
+    })?;
+    events.retain(|event| event["involvedObject"]["uid"] == object["metadata"]["uid"]);
+    Ok(events)
+}

@@ -1,0 +1,116 @@
+//! Functions that ask an HTTP endpoint.
+
+use configurator_sdk::http::Http;
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
+use serde::Deserialize;
+use serde_json::Value;
+
+use super::{Finding, Operator, State};
+use crate::client::{Answer, Client};
+use crate::conclusion::Stall;
+use crate::field_path::{items, text};
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields, rename_all_fields = "camelCase")]
+pub(crate) enum EndpointFunction {
+    HttpProbe {
+        url: String,
+        status: Option<u16>,
+        #[serde(default)]
+        body_contains: String,
+        max_latency_millis: Option<i64>,
+    },
+    #[serde(rename = "PromQL")]
+    Query {
+        url: String,
+        query: String,
+        operator: Operator,
+        value: f64,
+        #[serde(default)]
+        require_samples: usize,
+    },
+}
+
+impl EndpointFunction {
+    pub(super) fn evaluate(&self, name: &str, client: &mut Client<'_>) -> Result<Finding, Stall> {
+        match self {
+            Self::HttpProbe {
+                url,
+                status,
+                body_contains,
+                max_latency_millis,
+            } => {
+                let answer = match client.http(name, Http::get(url)) {
+                    // The endpoint is under test, so its absence is a finding about it.
+                    Err(Stall::Unmet(down)) => return Ok(Finding::of(false, down.message)),
+                    answer => answer?,
+                };
+                let finding = probe(&answer, *status, body_contains, *max_latency_millis);
+                Ok(finding.with_actual(answer.status))
+            }
+            Self::Query {
+                url,
+                query,
+                operator,
+                value,
+                require_samples,
+            } => {
+                let query = utf8_percent_encode(query, NON_ALPHANUMERIC);
+                let url = format!("{}/api/v1/query?query={query}", url.trim_end_matches('/'));
+                let answer = client.http(name, Http::get(url))?;
+                Ok(match samples(&answer) {
+                    Ok(samples) => judge(&samples, *require_samples, *operator, *value),
+                    Err(message) => Finding::new(State::Unknown, message),
+                })
+            }
+        }
+    }
+}
+
+fn probe(answer: &Answer, status: Option<u16>, part: &str, max_millis: Option<i64>) -> Finding {
+    let (actual, wanted, millis) = (answer.status, status.unwrap_or(200), answer.millis);
+    if actual != wanted {
+        Finding::of(false, format!("the status is {actual}, expected {wanted}"))
+    } else if !answer.text.contains(part) {
+        Finding::of(false, format!("the body lacks {part:?}"))
+    } else {
+        let is_in_time = max_millis.is_none_or(|max| millis <= max);
+        Finding::of(is_in_time, format!("the answer took {millis} ms"))
+    }
+}
+
+/// Returns the values of an instant query. NaN, which a quantile of nothing yields, is left out.
+fn samples(answer: &Answer) -> Result<Vec<f64>, String> {
+    let body: Value = serde_json::from_str(&answer.text).unwrap_or_default();
+    let values = match text(&body, "/data/resultType") {
+        "scalar" => vec![text(&body, "/data/result/1")],
+        "vector" => Vec::from_iter(
+            items(&body, "/data/result")
+                .iter()
+                .map(|s| text(s, "/value/1")),
+        ),
+        _ => {
+            let (status, error) = (answer.status, text(&body, "/error"));
+            return Err(format!(
+                "expected a vector or a scalar, got status {status} {error}"
+            ));
+        }
+    };
+    let numbers = values.into_iter().filter_map(|value| value.parse().ok());
+    Ok(numbers.filter(|number: &f64| !number.is_nan()).collect())
+}
+
+/// Passes if there are enough samples, and each meets the threshold.
+fn judge(samples: &[f64], required: usize, operator: Operator, value: f64) -> Finding {
+    let findings = samples
+        .iter()
+        .map(|sample| operator.compare("a sample", *sample, value));
+    match findings.max_by_key(|finding| finding.state) {
+        Some(worst) if samples.len() >= required => worst,
+        _ => {
+            let (found, required) = (samples.len(), required.max(1));
+            let message = format!("the query has {found} samples, expected at least {required}");
+            Finding::new(State::NoData, message)
+        }
+    }
+}

@@ -1,0 +1,167 @@
+//! Runs one phase of a test as the only step of a pipeline.
+
+use std::task::Poll;
+use std::time::Duration;
+
+use configurator_sdk::{Cause, HandlerError, Input, Output, Wake};
+use jiff::Timestamp;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
+
+use crate::client::{Client, ClientState, digest};
+use crate::conclusion::Conclusion;
+use crate::context::{Context, Shared};
+use crate::field_path::text;
+
+/// The signal that stops a test and its clock.
+const PAUSE: &str = "pause";
+/// The signal that continues it.
+const RESUME: &str = "resume";
+/// The argument in which a phase passes its [`Execution`] to the next.
+const EXECUTION: &str = "execution";
+
+/// The state of one phase of a test.
+pub trait Phase: Default + Serialize + DeserializeOwned {
+    /// The spec of the test.
+    type Spec: DeserializeOwned;
+
+    /// A field of the spec whose changes take effect while the test runs. Changes of all others are ignored.
+    const LIVE_FIELD: Option<&str> = None;
+
+    /// Does all that is possible now. Returns the next phase when this one is over.
+    fn advance(&mut self, spec: &Self::Spec, context: &mut Context<'_>) -> Poll<&'static str>;
+}
+
+/// The notes of the handler.
+#[derive(Serialize, Deserialize)]
+struct Notes<P> {
+    phase: P,
+    execution: Execution,
+    client: ClientState,
+    is_paused: bool,
+    /// The digest of the status that was written last.
+    status: u64,
+}
+
+/// The state that outlives a phase.
+#[derive(Serialize, Deserialize)]
+struct Execution {
+    /// The spec at the start of the test.
+    spec: Value,
+    shared: Shared,
+}
+
+impl Execution {
+    fn start(test: &Value, now: i64) -> Self {
+        let mut shared = Shared::default();
+        shared.clock.skip_to(now);
+        for name in ["name", "namespace"] {
+            let value = test["metadata"][name].clone();
+            shared.variables.set("test", name, value);
+        }
+        for (name, value) in test["spec"]["bindings"].as_object().into_iter().flatten() {
+            shared.variables.set("bindings", name, value.clone());
+        }
+        let spec = test["spec"].clone();
+        Self { spec, shared }
+    }
+}
+
+/// Handles one call for a phase.
+///
+/// # Errors
+/// Fatal, if the input or the notes cannot be read.
+pub fn enter<P: Phase>(input: &Input) -> Result<Output, HandlerError> {
+    let test: Value = input.object()?;
+    let now = input.context.now.parse().map(Timestamp::as_millisecond);
+    let now = now.map_err(|error| HandlerError::fatal(format!("invalid time: {error}")))?;
+    let mut notes = input.notes()?.unwrap_or_else(|| Notes {
+        phase: P::default(),
+        execution: (input.arg(EXECUTION)).unwrap_or_else(|_| Execution::start(&test, now)),
+        client: ClientState::default(),
+        is_paused: false,
+        status: 0,
+    });
+    let Execution {
+        mut spec,
+        mut shared,
+    } = notes.execution;
+    match notes.is_paused {
+        true => shared.clock.skip_to(now),
+        false => shared.clock.advance_to(now),
+    }
+    let namespace = text(&test, "/metadata/namespace").to_owned();
+    let mut context = Context {
+        test: &test,
+        shared,
+        client: Client::new(input, namespace, notes.client),
+        status: Map::new(),
+        events: Vec::new(),
+    };
+    follow_spec::<P>(&mut spec, &mut context);
+    if let Cause::Signal(signal) = &input.context.cause {
+        notes.is_paused = signal.name == PAUSE;
+        let reason = if notes.is_paused { "Paused" } else { "Running" };
+        context.set_condition("Progressing", !notes.is_paused, reason, "");
+    }
+    let next = match P::Spec::deserialize(&spec) {
+        _ if notes.is_paused => Poll::Pending,
+        Ok(spec) => notes.phase.advance(&spec, &mut context),
+        Err(error) => Poll::Ready(context.report_end(&Conclusion::invalid(error.to_string()))),
+    };
+    context.set_status(
+        "conditions",
+        serde_json::to_value(&context.shared.conditions)?,
+    );
+    context.set_status(
+        "createdObjects",
+        serde_json::to_value(&context.shared.created)?,
+    );
+    let mut output = match next {
+        Poll::Ready(phase) => Output::new().next_phase(phase),
+        Poll::Pending => wait(&mut context, notes.is_paused),
+    };
+    let status = Value::Object(context.status);
+    let written = std::mem::replace(&mut notes.status, digest(&status));
+    if written != notes.status {
+        output = output.status(status);
+    }
+    for (kind, reason, message) in context.events {
+        output = output.event(kind, reason, message);
+    }
+    let shared = context.shared;
+    (notes.execution, notes.client) = (Execution { spec, shared }, context.client.state);
+    match next {
+        // Empty notes keep the status of a finished test small.
+        Poll::Ready(_) => output.data(Value::Null).pass(EXECUTION, &notes.execution),
+        Poll::Pending => Ok(output.data(serde_json::to_value(&notes)?)),
+    }
+}
+
+/// Takes over the live field of a changed spec, and reports any other change.
+fn follow_spec<P: Phase>(spec: &mut Value, context: &mut Context<'_>) {
+    let live = &context.test["spec"];
+    if let Some(field) = P::LIVE_FIELD
+        && let Some(value) = spec.get_mut(field)
+    {
+        value.clone_from(&live[field]);
+    }
+    if spec != live {
+        let message = "the test goes on with the spec that it had at its start";
+        context.set_condition("SpecChangedIgnored", true, "SpecChanged", message);
+    }
+}
+
+/// Returns the output of a phase that goes on.
+fn wait(context: &mut Context<'_>, is_paused: bool) -> Output {
+    let requests = context.client.take_output();
+    let wait = context.shared.clock.plan_wait(requests.is_none());
+    let signals = Wake::new().signal(PAUSE).signal(RESUME);
+    requests.unwrap_or_else(|| {
+        Output::new().wait(match is_paused {
+            true => signals,
+            false => signals.after(Duration::from_millis(wait.unsigned_abs())),
+        })
+    })
+}

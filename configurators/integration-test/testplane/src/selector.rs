@@ -1,0 +1,96 @@
+//! Selects objects of one kind.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::field_path::text;
+
+/// Selects objects by exactly one of name, labels and annotations.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct Selector {
+    pub(crate) api_version: String,
+    pub(crate) kind: String,
+    /// Empty: the namespace of the test. A cluster-scoped kind ignores it.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub(crate) namespace: String,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub(crate) name: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) label_selector: Option<BTreeMap<String, String>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) annotation_selector: Option<BTreeMap<String, String>>,
+}
+
+impl Selector {
+    /// Returns the selector of one object.
+    pub(crate) fn of(object: &Value) -> Self {
+        Self {
+            api_version: text(object, "/apiVersion").to_owned(),
+            kind: text(object, "/kind").to_owned(),
+            namespace: text(object, "/metadata/namespace").to_owned(),
+            name: text(object, "/metadata/name").to_owned(),
+            ..Self::default()
+        }
+    }
+
+    /// Returns the selector without a namespace if it names this one, so that equal objects have equal selectors.
+    pub(crate) fn relative_to(mut self, namespace: &str) -> Self {
+        if self.namespace == namespace {
+            self.namespace.clear();
+        }
+        self
+    }
+
+    pub(crate) fn check(&self) -> Result<(), String> {
+        let ways = [
+            !self.name.is_empty(),
+            self.label_selector.is_some(),
+            self.annotation_selector.is_some(),
+        ];
+        if self.api_version.is_empty() || self.kind.is_empty() {
+            return Err("a selector needs apiVersion and kind".to_owned());
+        }
+        match ways.iter().filter(|is_given| **is_given).count() {
+            1 => Ok(()),
+            _ => Err(
+                "a selector needs exactly one of name, labelSelector and annotationSelector".into(),
+            ),
+        }
+    }
+
+    /// Returns the label selector as the API takes it.
+    pub(crate) fn label_query(&self) -> Option<String> {
+        self.label_selector.as_ref().map(query)
+    }
+
+    /// Returns whether an object has the annotations. The API cannot select by them.
+    pub(crate) fn has_annotations_of(&self, object: &Value) -> bool {
+        let mut wanted = self.annotation_selector.iter().flatten();
+        wanted.all(|(name, value)| object["metadata"]["annotations"][name] == **value)
+    }
+}
+
+fn query(pairs: &BTreeMap<String, String>) -> String {
+    let pairs = pairs.iter().map(|(name, value)| format!("{name}={value}"));
+    Vec::from_iter(pairs).join(",")
+}
+
+impl fmt::Display for Selector {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let kind = &self.kind;
+        let pairs = self.label_selector.as_ref();
+        match (
+            pairs.or(self.annotation_selector.as_ref()),
+            &*self.namespace,
+        ) {
+            (None, "") => write!(f, "{kind} {}", self.name),
+            (None, namespace) => write!(f, "{kind} {namespace}/{}", self.name),
+            (Some(pairs), "") => write!(f, "{kind} {{{}}}", query(pairs)),
+            (Some(pairs), namespace) => write!(f, "{kind} {namespace}/{{{}}}", query(pairs)),
+        }
+    }
+}

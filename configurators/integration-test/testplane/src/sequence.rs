@@ -1,0 +1,168 @@
+//! The progress of a list of steps.
+
+use std::collections::BTreeMap;
+use std::task::Poll;
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use crate::conclusion::{Conclusion, Verdict};
+use crate::context::Context;
+use crate::step::Step;
+use crate::step_run::StepRun;
+
+/// The most bytes of one list of steps in the status. By default, the host allows 64 KiB for the whole status.
+const MAX_SHOWN: usize = 14 << 10;
+
+/// The order in which steps run.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
+pub enum Order {
+    /// Each step starts after the one before has passed.
+    #[default]
+    Sequential,
+    /// All steps act before any is checked.
+    Parallel,
+    /// Each step starts after the one before has finished, even if that failed.
+    #[serde(skip)]
+    Regardless,
+}
+
+/// The first step that failed.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct Failure {
+    /// Its name.
+    pub step: String,
+    /// Its conclusion. The message names the step.
+    pub conclusion: Conclusion,
+}
+
+impl Failure {
+    /// Creates the failure of a step.
+    #[must_use]
+    pub fn new(step: &str, conclusion: Conclusion) -> Self {
+        Self {
+            step: step.to_owned(),
+            conclusion: conclusion.at(step),
+        }
+    }
+}
+
+/// The states of a list of steps.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct Sequence(Vec<StepRun>);
+
+impl Sequence {
+    /// Advances the steps, and publishes their Events. Returns the first failure, or `None`, once they have finished.
+    ///
+    /// `field` is the field of the status that shows them.
+    pub fn advance(
+        &mut self,
+        field: &str,
+        steps: &[Step],
+        order: Order,
+        context: &mut Context<'_>,
+    ) -> Poll<Option<Failure>> {
+        self.0.resize_with(steps.len(), StepRun::default);
+        let id = |index: usize| format!("{field}/{index}");
+        let is_parallel = order == Order::Parallel;
+        if is_parallel {
+            for (index, (run, step)) in self.0.iter_mut().zip(steps).enumerate() {
+                announcing(run, step, context, |run, context| {
+                    run.act(&id(index), step, context)
+                });
+            }
+        }
+        let has_acted = |run: &StepRun| run.is_applied() || run.verdict().is_some();
+        if !is_parallel || self.0.iter().all(has_acted) {
+            for (index, (run, step)) in self.0.iter_mut().zip(steps).enumerate() {
+                announcing(run, step, context, |run, context| {
+                    let _ = run.advance(&id(index), step, context);
+                });
+                match (order, run.verdict()) {
+                    (Order::Parallel, _) | (_, Some(Verdict::Passed)) => {}
+                    (Order::Regardless, Some(_)) => {}
+                    _ => break,
+                }
+            }
+        }
+        let failure = (self.0.iter().zip(steps))
+            .find_map(|(run, step)| Some(Failure::new(&step.name, run.failure()?.clone())));
+        if failure.is_some() && order != Order::Regardless {
+            for (index, run) in self.0.iter_mut().enumerate() {
+                run.skip(&id(index), context);
+            }
+        }
+        self.report(field, steps, context);
+        match self.0.iter().all(|run| run.verdict().is_some()) {
+            true => Poll::Ready(failure),
+            false => Poll::Pending,
+        }
+    }
+
+    /// Shows as many steps as fit: first those that failed, then those nearest to the current one.
+    fn report(&self, field: &str, steps: &[Step], context: &mut Context<'_>) {
+        let mut order = Vec::from_iter(self.0.iter().zip(steps).enumerate());
+        let current = self.current();
+        order.sort_by_key(|(index, (run, _))| (run.failure().is_none(), index.abs_diff(current)));
+        let (mut shown, mut size) = (BTreeMap::new(), 0);
+        for (index, (run, step)) in order {
+            let mut status = run.status(context);
+            if let Value::Object(fields) = &mut status {
+                fields.retain(|_, value| !value.is_null());
+                fields.insert("name".to_owned(), json!(step.name));
+                fields.insert("index".to_owned(), json!(index));
+            }
+            size += status.to_string().len();
+            if size > MAX_SHOWN {
+                break;
+            }
+            shown.insert(index, status);
+        }
+        let statuses = Vec::from_iter(shown.into_values());
+        context.set_status(field, (!statuses.is_empty()).then_some(statuses));
+    }
+
+    /// Returns the index of the first step that has not passed, or that of the last one.
+    #[must_use]
+    pub fn current(&self) -> usize {
+        let open = |run: &StepRun| run.verdict() != Some(Verdict::Passed);
+        (self.0.iter().position(open)).unwrap_or(self.0.len().saturating_sub(1))
+    }
+
+    /// Returns the number of steps that have passed.
+    #[must_use]
+    pub fn passed(&self) -> usize {
+        let runs = self.0.iter();
+        runs.filter(|run| run.verdict() == Some(Verdict::Passed))
+            .count()
+    }
+
+    /// Returns whether a step passed only after a retry.
+    #[must_use]
+    pub fn is_flaky(&self) -> bool {
+        self.0.iter().any(StepRun::is_flaky)
+    }
+}
+
+/// Publishes an Event if `advance` starts or finishes the step.
+fn announcing(
+    run: &mut StepRun,
+    step: &Step,
+    context: &mut Context<'_>,
+    advance: impl FnOnce(&mut StepRun, &mut Context<'_>),
+) {
+    if run.verdict().is_some() {
+        return;
+    }
+    if !run.has_started() {
+        context.event("StepStarted", &step.name);
+    }
+    advance(run, context);
+    match (run.verdict(), run.failure()) {
+        (_, Some(failure)) => {
+            context.warning("StepFailed", &failure.clone().at(&step.name).message)
+        }
+        (Some(_), None) => context.event("StepSucceeded", &step.name),
+        (None, None) => {}
+    }
+}

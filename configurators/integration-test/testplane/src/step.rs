@@ -1,0 +1,88 @@
+//! The spec of a step.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use crate::expectation::Expectations;
+use crate::field_path::FieldPath;
+use crate::resource::Resource;
+use crate::selector::Selector;
+
+/// One step: it acts, waits for its objects to converge, and then checks `readyCondition` and `expectations`.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct Step {
+    /// The name in the status and in variables.
+    pub name: String,
+    /// The objects that it writes or reads.
+    pub resource: Option<Resource>,
+    /// An HTTP request in place of a resource.
+    pub http: Option<HttpCall>,
+    /// The refusal that each write must get.
+    pub expect_error: Option<ExpectedError>,
+    /// The pause after the action.
+    pub wait_seconds: u32,
+    /// The precondition of the expectations.
+    pub ready_condition: Expectations,
+    /// The expectations.
+    pub expectations: Expectations,
+    /// The paths of the fields that become variables, by name.
+    pub outputs: BTreeMap<String, String>,
+    /// The time for all stages. Default: 600.
+    pub timeout_seconds: Option<u32>,
+    /// The number of further attempts after a failure.
+    pub retries: u32,
+    /// The objects that expectations look at if there is no resource.
+    #[serde(skip)]
+    pub subjects: Vec<Selector>,
+}
+
+/// An HTTP request. Any status but 2xx fails the step.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct HttpCall {
+    pub(crate) method: String,
+    pub(crate) url: String,
+    #[serde(default)]
+    pub(crate) headers: BTreeMap<String, String>,
+    pub(crate) body: Option<String>,
+}
+
+/// A refusal by the API server.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ExpectedError {
+    pub(crate) code: Option<u16>,
+    /// A part of the message.
+    pub(crate) message: String,
+}
+
+impl Step {
+    /// Checks what the schema of the CustomResourceDefinition cannot.
+    ///
+    /// # Errors
+    /// Describes the first mistake.
+    pub fn check(&self) -> Result<(), String> {
+        let has_manifest = (self.resource.as_ref()).is_some_and(|r| r.manifest.is_some());
+        if self.resource.is_some() && self.http.is_some() {
+            return Err("a step has at most one of resource and http".to_owned());
+        }
+        if self.expect_error.is_some() && !has_manifest {
+            return Err("expectError needs a manifest".to_owned());
+        }
+        let is_idle = self.http.is_none() && self.wait_seconds == 0 && self.outputs.is_empty();
+        if !has_manifest
+            && is_idle
+            && self.ready_condition.is_empty()
+            && self.expectations.is_empty()
+        {
+            return Err("the step neither does nor checks anything".to_owned());
+        }
+        self.resource.iter().try_for_each(Resource::check)?;
+        for path in self.outputs.values() {
+            FieldPath::try_from(path.clone())?;
+        }
+        self.ready_condition.check()?;
+        self.expectations.check()
+    }
+}

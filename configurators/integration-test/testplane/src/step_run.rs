@@ -1,0 +1,422 @@
+//! The progress of one step.
+
+mod action;
+
+use std::task::Poll;
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use crate::clock::{Millis, seconds};
+use crate::conclusion::{Conclusion, Stall, Verdict, all, cut};
+use crate::context::Context;
+use crate::expectation::{ExpectationResult, Expectations};
+use crate::field_path::{FieldPath, integer};
+use crate::resource::Action;
+use crate::selector::Selector;
+use crate::step::Step;
+
+const DEFAULT_TIMEOUT: u32 = 600;
+/// The shortest wait between two checks. The wait grows with the time that the stage has taken.
+const MIN_POLL: Millis = 100;
+const MAX_POLL: Millis = 5_000;
+/// The longest wait between two checks of `never` and `holdsSeconds`.
+const MAX_WATCH_POLL: Millis = 1_000;
+const MAX_BACKOFF: Millis = 30_000;
+/// The time that the API gets to serve a kind whose definition was just applied.
+const KIND_PATIENCE: Millis = 10_000;
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+enum Stage {
+    #[default]
+    Pending,
+    Act,
+    Wait,
+    Converge,
+    Ready,
+    Expect,
+    Outputs,
+    Finished,
+}
+
+/// The state of one step in one round.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct StepRun {
+    stage: Stage,
+    stage_since: Millis,
+    deadline: Millis,
+    next_poll: Millis,
+    holds_since: Option<Millis>,
+    /// The number of objects of the manifest that are written.
+    written: usize,
+    is_applied: bool,
+    /// The refusals in a row.
+    refusals: u32,
+    retries: u32,
+    started_at: Option<String>,
+    finished_at: Option<String>,
+    waits_for: String,
+    conclusion: Option<Conclusion>,
+    ready_results: Vec<ExpectationResult>,
+    results: Vec<ExpectationResult>,
+    /// The deleted objects that still exist.
+    remaining: Vec<String>,
+}
+
+impl StepRun {
+    /// Returns the state of a step that has passed.
+    #[must_use]
+    pub fn passed() -> Self {
+        Self {
+            stage: Stage::Finished,
+            is_applied: true,
+            conclusion: Some(Conclusion::new(Verdict::Passed, "Succeeded", "")),
+            ..Self::default()
+        }
+    }
+
+    /// Makes the step start over.
+    pub fn reset(&mut self, id: &str, context: &mut Context<'_>) {
+        context.client.forget(id);
+        *self = Self::default();
+    }
+
+    /// Advances the step. Returns its failure, or `None`, once it has finished. `id` is unique among the steps under way.
+    pub fn advance(
+        &mut self,
+        id: &str,
+        step: &Step,
+        context: &mut Context<'_>,
+    ) -> Poll<Option<Conclusion>> {
+        self.advance_to(Stage::Finished, id, step, context);
+        match self.stage {
+            Stage::Finished => Poll::Ready(self.failure().cloned()),
+            _ => Poll::Pending,
+        }
+    }
+
+    /// Advances the step through its action only.
+    pub(crate) fn act(&mut self, id: &str, step: &Step, context: &mut Context<'_>) {
+        self.advance_to(Stage::Wait, id, step, context);
+    }
+
+    fn advance_to(&mut self, end: Stage, id: &str, step: &Step, context: &mut Context<'_>) {
+        if self.stage == Stage::Pending {
+            self.started_at = Some(context.clock().timestamp());
+            self.begin(step, context.clock().now());
+        }
+        if self.stage >= end || !context.clock().has_reached(self.next_poll) {
+            return;
+        }
+        let rendered = context.variables().render(step).map(|rendered| Step {
+            subjects: step.subjects.clone(),
+            ..rendered
+        });
+        let step = match rendered {
+            Ok(step) => step,
+            Err(mistake) => return self.finish(Conclusion::invalid(mistake), context),
+        };
+        while self.stage < end {
+            match self.try_stage(id, &step, context) {
+                Ok(Stage::Finished) => {
+                    self.finish(Conclusion::new(Verdict::Passed, "Succeeded", ""), context);
+                }
+                Ok(next) => self.enter(next, context.clock().now()),
+                Err(stall) => return self.on_stall(stall, id, &step, context),
+            }
+        }
+    }
+
+    /// Begins an attempt.
+    fn begin(&mut self, step: &Step, now: Millis) {
+        self.deadline = now + seconds(step.timeout_seconds.unwrap_or(DEFAULT_TIMEOUT));
+        (self.written, self.is_applied) = (0, false);
+        self.enter(Stage::Act, now);
+    }
+
+    fn enter(&mut self, stage: Stage, now: Millis) {
+        (self.stage, self.stage_since) = (stage, now);
+        (self.holds_since, self.refusals) = (None, 0);
+        self.waits_for.clear();
+    }
+
+    /// Tries to complete the current stage, and returns the next one.
+    fn try_stage(
+        &mut self,
+        id: &str,
+        step: &Step,
+        context: &mut Context<'_>,
+    ) -> Result<Stage, Stall> {
+        let subjects = match &step.resource {
+            Some(resource) => resource.subjects(),
+            None => step.subjects.clone(),
+        };
+        Ok(match self.stage {
+            Stage::Pending | Stage::Act => {
+                action::perform(id, step, &mut self.written, context)?;
+                self.is_applied = true;
+                Stage::Wait
+            }
+            Stage::Wait => {
+                let end = self.stage_since + seconds(step.wait_seconds);
+                if !context.clock().has_reached(end) {
+                    return Err(Stall::Pending);
+                }
+                Stage::Converge
+            }
+            Stage::Converge => {
+                self.converge(step, &subjects, context)?;
+                Stage::Ready
+            }
+            Stage::Ready => {
+                self.expect(id, &step.ready_condition, &subjects, context)?;
+                Stage::Expect
+            }
+            Stage::Expect => {
+                self.expect(id, &step.expectations, &subjects, context)?;
+                Stage::Outputs
+            }
+            Stage::Outputs | Stage::Finished => {
+                if step.http.is_none() && !step.outputs.is_empty() {
+                    let objects = context.objects(&subjects)?;
+                    set_outputs(step, objects.first().unwrap_or(&Value::Null), context)?;
+                }
+                Stage::Finished
+            }
+        })
+    }
+
+    /// Waits until deleted objects are gone, and the controllers of all others have seen their generation.
+    fn converge(
+        &mut self,
+        step: &Step,
+        subjects: &[Selector],
+        context: &mut Context<'_>,
+    ) -> Result<(), Stall> {
+        let Some(resource) = step
+            .resource
+            .as_ref()
+            .filter(|_| step.expect_error.is_none())
+        else {
+            return Ok(());
+        };
+        let found = all(subjects
+            .iter()
+            .map(|subject| context.client.objects(subject)))?;
+        let found = subjects.iter().zip(found);
+        if resource.action == Action::Delete {
+            self.remaining.clear();
+            for (subject, objects) in found {
+                self.remaining
+                    .extend(objects.first().map(|_| subject.to_string()));
+            }
+            if !self.remaining.is_empty() {
+                return Err(Stall::unmet(format!(
+                    "not deleted: {}",
+                    self.remaining.join(", ")
+                )));
+            }
+            let namespace = &context.client.namespace;
+            let deleted = Vec::from_iter(subjects.iter().map(|s| s.clone().relative_to(namespace)));
+            context.shared.created.retain(|one| !deleted.contains(one));
+            return Ok(());
+        }
+        for (subject, objects) in found {
+            if objects.is_empty() && resource.manifest.is_some() {
+                return Err(Stall::unmet(format!("{subject} does not exist")));
+            }
+            if let Some((observed, generation)) = objects.iter().find_map(lag_of) {
+                return Err(Stall::unmet(format!(
+                    "{subject} has not converged: observedGeneration is {observed}, generation {generation}"
+                )));
+            }
+        }
+        Ok(())
+    }
+
+    /// Waits until the expectations pass, and have passed for as long as they must hold.
+    fn expect(
+        &mut self,
+        id: &str,
+        expectations: &Expectations,
+        subjects: &[Selector],
+        context: &mut Context<'_>,
+    ) -> Result<(), Stall> {
+        let results = match self.stage {
+            Stage::Ready => &mut self.ready_results,
+            _ => &mut self.results,
+        };
+        match expectations.evaluate(id, subjects, results, context) {
+            Err(Stall::Unmet(mut broken)) if self.holds_since.is_some() => {
+                broken.reason = "DidNotHold".to_owned();
+                return Err(Stall::Final(broken));
+            }
+            // An unobserved stretch does not count.
+            Err(Stall::Refused(message)) => {
+                self.holds_since = None;
+                return Err(Stall::Refused(message));
+            }
+            outcome => outcome?,
+        }
+        let now = context.clock().now();
+        let end = *self.holds_since.get_or_insert(now) + seconds(expectations.holds_seconds);
+        if now >= end {
+            return Ok(());
+        }
+        self.next_poll = end.min(now + MAX_WATCH_POLL);
+        context.clock().has_reached(self.next_poll);
+        Err(Stall::Pending)
+    }
+
+    /// Schedules the next check, or fails the attempt.
+    fn on_stall(&mut self, stall: Stall, id: &str, step: &Step, context: &mut Context<'_>) {
+        let now = context.clock().now();
+        let expectations = match self.stage {
+            Stage::Ready => Some(&step.ready_condition),
+            Stage::Expect => Some(&step.expectations),
+            _ => None,
+        };
+        let (conclusion, wait) = match stall {
+            Stall::Pending => return,
+            Stall::Final(conclusion) => (conclusion, None),
+            Stall::Unmet(conclusion) => {
+                let max = match expectations.is_some_and(Expectations::watches) {
+                    true => MAX_WATCH_POLL,
+                    false => MAX_POLL,
+                };
+                let wait = ((now - self.stage_since) / 4).clamp(MIN_POLL, max);
+                (conclusion, Some(wait))
+            }
+            Stall::Refused(message) => {
+                let wait = MAX_BACKOFF.min(1_000 << self.refusals.min(5));
+                self.refusals += 1;
+                (
+                    Conclusion::new(Verdict::Error, "Forbidden", message),
+                    Some(wait),
+                )
+            }
+        };
+        context.client.forget(id);
+        let patience = match (self.stage, conclusion.reason.as_str()) {
+            (Stage::Act, "UnknownKind") => Some(KIND_PATIENCE),
+            _ => expectations.and_then(|e| e.timeout_seconds).map(seconds),
+        };
+        let deadline = patience.map_or(self.deadline, |p| self.deadline.min(self.stage_since + p));
+        match wait {
+            Some(wait) if now < deadline => {
+                self.next_poll = deadline.min(now + wait);
+                self.waits_for = conclusion.message;
+            }
+            _ if conclusion.verdict == Verdict::Failed && self.retries < step.retries => {
+                self.retries += 1;
+                self.begin(step, now);
+                self.next_poll = now + MIN_POLL;
+            }
+            _ => return self.finish(conclusion, context),
+        }
+        context.clock().has_reached(self.next_poll);
+    }
+
+    fn finish(&mut self, conclusion: Conclusion, context: &mut Context<'_>) {
+        self.stage = Stage::Finished;
+        self.finished_at = Some(context.clock().timestamp());
+        self.conclusion = Some(conclusion);
+    }
+
+    /// Ends a step that has not finished, because another one has failed.
+    pub(crate) fn skip(&mut self, id: &str, context: &mut Context<'_>) {
+        if self.stage != Stage::Finished {
+            context.client.forget(id);
+            let conclusion = Conclusion::new(Verdict::Skipped, "Skipped", "another step failed");
+            self.finish(conclusion, context);
+        }
+    }
+
+    /// Returns whether the step has begun.
+    #[must_use]
+    pub fn has_started(&self) -> bool {
+        self.stage != Stage::Pending
+    }
+
+    /// Returns whether the action of the step is complete.
+    #[must_use]
+    pub const fn is_applied(&self) -> bool {
+        self.is_applied
+    }
+
+    /// Returns the verdict of a finished step.
+    #[must_use]
+    pub fn verdict(&self) -> Option<Verdict> {
+        self.conclusion
+            .as_ref()
+            .map(|conclusion| conclusion.verdict)
+    }
+
+    /// Returns whether the step passed only after a retry.
+    pub(crate) fn is_flaky(&self) -> bool {
+        self.retries > 0 && self.verdict() == Some(Verdict::Passed)
+    }
+
+    pub(crate) fn failure(&self) -> Option<&Conclusion> {
+        let conclusion = self.conclusion.as_ref();
+        conclusion.filter(|conclusion| conclusion.verdict > Verdict::Skipped)
+    }
+
+    pub(crate) fn remaining(&self) -> &[String] {
+        &self.remaining
+    }
+
+    /// Returns the step as the status shows it. An absent field is null.
+    #[must_use]
+    pub fn status(&self, context: &Context<'_>) -> Value {
+        let state = match self.verdict() {
+            None if self.has_started() => "Running",
+            None => "Pending",
+            Some(Verdict::Passed) => "Succeeded",
+            Some(Verdict::Skipped) => "Skipped",
+            Some(_) => "Failed",
+        };
+        let conclusion = self.conclusion.as_ref();
+        let message = conclusion.map_or(&self.waits_for, |conclusion| &conclusion.message);
+        let deadline =
+            (self.started_at.as_ref()).map(|_| context.shared.clock.timestamp_of(self.deadline));
+        let ready =
+            (!self.ready_results.is_empty()).then(|| json!({"results": self.ready_results}));
+        json!({
+            "state": state,
+            "applied": self.is_applied,
+            "reason": conclusion.map(|conclusion| &conclusion.reason),
+            "message": (!message.is_empty()).then(|| cut(message)),
+            "startedAt": self.started_at,
+            "deadline": deadline,
+            "finishedAt": self.finished_at,
+            "retries": (self.retries > 0).then_some(self.retries),
+            "readyConditionStatus": ready,
+            "expectationResults": (!self.results.is_empty()).then_some(&self.results),
+        })
+    }
+}
+
+/// Returns the observed and the current generation of an object whose controller is behind.
+fn lag_of(object: &Value) -> Option<(i64, i64)> {
+    let observed = integer(object, "/status/observedGeneration")?;
+    let generation = integer(object, "/metadata/generation")?;
+    (observed < generation && generation != 0).then_some((observed, generation))
+}
+
+/// Sets the variables `steps.STEP.NAME`.
+fn set_outputs(step: &Step, source: &Value, context: &mut Context<'_>) -> Result<(), Stall> {
+    if source["kind"] == "Secret" {
+        return Err(Stall::invalid(
+            "outputs cannot come from a Secret, because the status stores them",
+        ));
+    }
+    let scope = format!("steps.{}", step.name);
+    for (name, path) in &step.outputs {
+        let path = FieldPath::try_from(path.clone()).map_err(Stall::invalid)?;
+        let absent = || Stall::unmet(format!("output {name}: {path} is absent"));
+        let value = path.find(source).ok_or_else(absent)?.clone();
+        context.variables().set(&scope, name, value);
+    }
+    Ok(())
+}

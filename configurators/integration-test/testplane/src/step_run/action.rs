@@ -1,0 +1,192 @@
+//! The first stage of a step: its writes, or its HTTP request.
+
+use configurator_sdk::bindings::configurator::handler::requests::KubernetesVerb;
+use configurator_sdk::http::Http;
+use serde_json::{Value, json};
+
+use crate::client::{Answer, Problem};
+use crate::conclusion::{Conclusion, Stall, Verdict};
+use crate::context::Context;
+use crate::field_path::items;
+use crate::resource::Action;
+use crate::selector::Selector;
+use crate::step::{ExpectedError, HttpCall, Step};
+
+/// The most objects that a test may have created at one time. Its status lists them.
+const MAX_CREATED: usize = 1_000;
+
+/// Performs the action of a step. `written` counts the objects of the manifest that are done.
+pub(super) fn perform(
+    id: &str,
+    step: &Step,
+    written: &mut usize,
+    context: &mut Context<'_>,
+) -> Result<(), Stall> {
+    if let Some(call) = &step.http {
+        return send(id, step, call, context);
+    }
+    let Some(resource) = &step.resource else {
+        return Ok(());
+    };
+    let (objects, action) = (resource.objects(), resource.action);
+    let name = |index: usize| format!("{id}/write-{index}");
+    while let Some(object) = objects.get(*written)
+        && let Some(answer) = context.client.answer(&name(*written))
+    {
+        judge(answer, object, action, step.expect_error.as_ref())?;
+        *written += 1;
+    }
+    if *written == objects.len() {
+        context.client.forget(id);
+        return Ok(());
+    }
+    // The objects before the first stall go out together. A definition among them may end the stall.
+    let mut is_sending = false;
+    for (index, object) in objects.iter().enumerate().skip(*written) {
+        match write(&name(index), object, action, context) {
+            Ok(()) => is_sending = true,
+            Err(Stall::Pending) => {
+                let later = Vec::from_iter(objects.iter().skip(index).map(|o| Selector::of(o)));
+                // Reads the other objects in the same round.
+                let _ = context.objects(&later);
+                break;
+            }
+            Err(_) if is_sending => break,
+            Err(stall) => return Err(stall),
+        }
+    }
+    Err(Stall::Pending)
+}
+
+fn write(
+    name: &str,
+    object: &Value,
+    action: Action,
+    context: &mut Context<'_>,
+) -> Result<(), Stall> {
+    let selector = Selector::of(object).relative_to(&context.client.namespace);
+    let mut request = context.client.request(&selector, KubernetesVerb::Patch)?;
+    let mut body = object.clone();
+    match action {
+        Action::Apply | Action::Create => {
+            let is_own = claim(selector, context)?;
+            if is_own && request.namespace == context.client.namespace {
+                add_owner(&mut body, context.test);
+            }
+            match action {
+                Action::Apply => {
+                    (request.verb, request.force) = (KubernetesVerb::Apply, Some(true))
+                }
+                _ => {
+                    (request.verb, request.precheck_exist) = (KubernetesVerb::Create, Some(is_own))
+                }
+            }
+        }
+        Action::Patch => {}
+        Action::Scale => {
+            request.subresource = Some("scale".to_owned());
+            body = json!({"spec": {"replicas": object["spec"]["replicas"]}});
+        }
+        Action::Delete => request.verb = KubernetesVerb::Delete,
+    }
+    request.resource_body = (action != Action::Delete).then(|| body.to_string());
+    context.client.write(name, request);
+    Ok(())
+}
+
+/// Records an object that does not exist yet as created by the test. Returns whether it is the test's own.
+///
+/// An object that existed before is neither owned nor cleaned up.
+fn claim(selector: Selector, context: &mut Context<'_>) -> Result<bool, Stall> {
+    if context.shared.created.contains(&selector) {
+        return Ok(true);
+    }
+    let uid = &context.test["metadata"]["uid"];
+    let is_owned = |object: &Value| {
+        let mut owners = items(object, "/metadata/ownerReferences").iter();
+        owners.any(|owner| owner["uid"] == *uid)
+    };
+    if !context.client.objects(&selector)?.iter().all(is_owned) {
+        return Ok(false);
+    }
+    if context.shared.created.len() >= MAX_CREATED {
+        return Err(Stall::invalid(format!(
+            "a test may create at most {MAX_CREATED} objects; delete some, or set cleanup.policy"
+        )));
+    }
+    context.shared.created.push(selector);
+    Ok(true)
+}
+
+fn add_owner(object: &mut Value, test: &Value) {
+    let mut owners = items(object, "/metadata/ownerReferences").to_vec();
+    owners.push(json!({
+        "apiVersion": test["apiVersion"],
+        "kind": test["kind"],
+        "name": test["metadata"]["name"],
+        "uid": test["metadata"]["uid"],
+        "blockOwnerDeletion": true,
+    }));
+    if let Some(Value::Object(metadata)) = object.get_mut("metadata") {
+        metadata.insert("ownerReferences".to_owned(), owners.into());
+    }
+}
+
+/// Judges the answer to a write.
+fn judge(
+    answer: &Answer,
+    object: &Value,
+    action: Action,
+    expected: Option<&ExpectedError>,
+) -> Result<(), Stall> {
+    let subject = Selector::of(object);
+    let fail = |reason: &str, message: &str| {
+        let conclusion = Conclusion::new(Verdict::Failed, reason, message);
+        Err(Stall::Final(conclusion))
+    };
+    // Without a status, the host has refused the request, and the server has not seen it.
+    let is_expected = |expected: &ExpectedError| {
+        answer.status != 0
+            && expected.code.is_none_or(|code| code == answer.status)
+            && answer.text.contains(&expected.message)
+    };
+    match (answer.problem, expected) {
+        (None, None) => Ok(()),
+        (None, Some(_)) => fail("NotRefused", &format!("the API accepted {subject}")),
+        (Some(_), Some(expected)) if is_expected(expected) => Ok(()),
+        (Some(Problem::Forbidden), _) => Err(Stall::Refused(answer.text.clone())),
+        (Some(_), _) => fail(&format!("{action:?}Failed"), &answer.text),
+    }
+}
+
+/// Sends the HTTP request of a step. Its outputs come from `status` and `body` of the answer.
+fn send(id: &str, step: &Step, call: &HttpCall, context: &mut Context<'_>) -> Result<(), Stall> {
+    let mut http = Http::new(&call.method, &call.url);
+    for (name, value) in &call.headers {
+        http = http.header(name, value);
+    }
+    if let Some(body) = &call.body {
+        http = http.body(body.as_str());
+    }
+    let answer = context.client.http(&format!("{id}/http"), http)?;
+    context.client.forget(id);
+    let status = answer.status;
+    if !(200..300).contains(&status) {
+        let message = format!("the endpoint answered with the status {status}");
+        return Err(Stall::Final(Conclusion::new(
+            Verdict::Failed,
+            "HttpFailed",
+            message,
+        )));
+    }
+    let body = serde_json::from_str(&answer.text).unwrap_or(Value::String(answer.text));
+    match super::set_outputs(step, &json!({"status": status, "body": body}), context) {
+        // Waiting would send the request again.
+        Err(Stall::Unmet(absent)) => Err(Stall::Final(Conclusion::new(
+            Verdict::Failed,
+            "HttpFailed",
+            absent.message,
+        ))),
+        outcome => outcome,
+    }
+}

@@ -1,0 +1,125 @@
+//! The end of a round or a test: the steps of `finally`, and the cleanup.
+
+use std::task::{Poll, ready};
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use crate::conclusion::{Conclusion, Verdict};
+use crate::context::Context;
+use crate::phase::Phase;
+use crate::resource::{Action, Resource};
+use crate::sequence::{Failure, Order, Sequence};
+use crate::step::Step;
+use crate::step_run::StepRun;
+
+const DEFAULT_CLEANUP_TIMEOUT: u32 = 120;
+
+/// The fields of a spec that describe the teardown.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+pub struct TeardownSpec {
+    /// The steps that run after any outcome.
+    pub finally: Vec<Step>,
+    cleanup: Cleanup,
+}
+
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct Cleanup {
+    policy: CleanupPolicy,
+    timeout_seconds: Option<u32>,
+}
+
+#[derive(Debug, Clone, Copy, Default, Deserialize)]
+enum CleanupPolicy {
+    Always,
+    OnSuccess,
+    #[default]
+    Never,
+}
+
+/// The state of a teardown.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct Teardown {
+    finally: Sequence,
+    cleanup: StepRun,
+}
+
+impl Teardown {
+    /// Runs `finally`, and then deletes the created objects, newest first. Returns the first failure, or `None`, once both are over.
+    pub fn advance(
+        &mut self,
+        spec: &TeardownSpec,
+        has_passed: bool,
+        context: &mut Context<'_>,
+    ) -> Poll<Option<Failure>> {
+        let finally = &mut self.finally;
+        let failure = ready!(finally.advance("finally", &spec.finally, Order::Regardless, context));
+        match spec.cleanup.policy {
+            CleanupPolicy::Always => {}
+            CleanupPolicy::OnSuccess if has_passed && failure.is_none() => {}
+            CleanupPolicy::OnSuccess | CleanupPolicy::Never => return Poll::Ready(failure),
+        }
+        let created = context.shared.created.iter().rev().map(|object| {
+            let metadata = json!({"namespace": object.namespace, "name": object.name});
+            json!({"apiVersion": object.api_version, "kind": object.kind, "metadata": metadata})
+        });
+        let step = Step {
+            resource: Some(Resource {
+                manifest: Some(created.collect()),
+                selector: None,
+                action: Action::Delete,
+            }),
+            timeout_seconds: spec
+                .cleanup
+                .timeout_seconds
+                .or(Some(DEFAULT_CLEANUP_TIMEOUT)),
+            ..Step::default()
+        };
+        let leak = ready!(self.cleanup.advance("cleanup", &step, context));
+        let leaks = leak.as_ref().map(|_| self.cleanup.remaining());
+        context.set_status("leaks", leaks);
+        let leak = leak.map(|leak| Conclusion::new(leak.verdict, "CleanupFailed", leak.message));
+        Poll::Ready(failure.or(leak.map(|leak| Failure::new("cleanup", leak))))
+    }
+}
+
+/// The phase after a cancellation, or after the host has refused the requests of a test.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct Aborting(Option<Teardown>);
+
+impl Phase for Aborting {
+    type Spec = TeardownSpec;
+
+    fn advance(&mut self, spec: &TeardownSpec, context: &mut Context<'_>) -> Poll<&'static str> {
+        let teardown = self.0.get_or_insert_with(|| take_over(context));
+        let failure = ready!(teardown.advance(spec, false, context));
+        let phases = context.test["status"]["state"].as_object().into_iter();
+        let mut errors = phases.flatten().filter_map(|(_, phase)| phase.get("error"));
+        let mut message = errors
+            .find_map(Value::as_str)
+            .unwrap_or("aborted")
+            .to_owned();
+        if let Some(Failure { conclusion, .. }) = failure {
+            message = format!("{message}; {}", conclusion.message);
+        }
+        context.report_end(&Conclusion::new(Verdict::Inconclusive, "Aborted", message));
+        Poll::Ready("Aborted")
+    }
+}
+
+/// Continues from the status, because an interrupted phase passes nothing on. Its unfinished steps become skipped.
+fn take_over(context: &mut Context<'_>) -> Teardown {
+    let status = &context.test["status"];
+    context.shared.conditions = Vec::deserialize(&status["conditions"]).unwrap_or_default();
+    context.shared.created = Vec::deserialize(&status["createdObjects"]).unwrap_or_default();
+    if let Some(mut steps) = status["steps"].as_array().cloned() {
+        let states = steps.iter_mut().filter_map(|step| step.get_mut("state"));
+        for state in states.filter(|state| matches!(state.as_str(), Some("Pending" | "Running"))) {
+            *state = json!("Skipped");
+        }
+        context.set_status("steps", steps);
+    }
+    Teardown::default()
+}

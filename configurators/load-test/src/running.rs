@@ -1,0 +1,137 @@
+//! Applies the workload, and checks the target until the test ends.
+
+use std::task::{Poll, ready};
+
+use serde::{Deserialize, Serialize};
+use testplane::{
+    Conclusion, Context, Millis, Phase, Resource, Selector, Stall, Step, StepRun, Teardown,
+    Verdict, seconds,
+};
+
+use crate::checks::Checks;
+use crate::injection::{self, Values};
+use crate::spec::Spec;
+use crate::target::Target;
+
+#[derive(Default, Serialize, Deserialize)]
+pub struct Running {
+    target: Option<Target>,
+    values: Option<Values>,
+    workload: Vec<StepRun>,
+    /// The instant at which the workload was applied.
+    since: Option<Millis>,
+    checks: Checks,
+    conclusion: Option<Conclusion>,
+    teardown: Teardown,
+}
+
+impl Phase for Running {
+    type Spec = Spec;
+
+    const LIVE_FIELD: Option<&str> = Some("target");
+
+    fn advance(&mut self, spec: &Spec, context: &mut Context<'_>) -> Poll<&'static str> {
+        let conclusion = match self.conclusion.take() {
+            Some(conclusion) => conclusion,
+            None => match self.run(spec, context) {
+                Stall::Pending => return Poll::Pending,
+                Stall::Refused(why) => Conclusion::new(Verdict::Error, "Forbidden", why),
+                Stall::Unmet(conclusion) | Stall::Final(conclusion) => conclusion,
+            },
+        };
+        let conclusion = self.conclusion.insert(conclusion);
+        let has_passed = conclusion.verdict == Verdict::Passed;
+        let failure = ready!(self.teardown.advance(&spec.teardown, has_passed, context));
+        let failure = failure
+            .filter(|_| has_passed)
+            .map(|failure| failure.conclusion);
+        Poll::Ready(context.report_end(failure.as_ref().unwrap_or(conclusion)))
+    }
+}
+
+impl Running {
+    /// Advances the test. Any other stall than [`Stall::Pending`] ends it.
+    fn run(&mut self, spec: &Spec, context: &mut Context<'_>) -> Stall {
+        let since = match self.check(spec, context) {
+            Ok(since) => since,
+            Err(stall) => return stall,
+        };
+        let end = since + seconds(spec.duration_seconds);
+        match spec.duration_seconds > 0 && context.clock().has_reached(end) {
+            true => Stall::Final(self.checks.conclusion()),
+            false => Stall::Pending,
+        }
+    }
+
+    /// Keeps the target and the workload applied, and makes a check if one is due. Returns when the load began.
+    fn check(&mut self, spec: &Spec, context: &mut Context<'_>) -> Result<Millis, Stall> {
+        let target = self
+            .target
+            .get_or_insert_with(|| Target::ready(&spec.target));
+        completed(target.advance(&spec.target, context))?;
+        let resource = context.variables().render(&spec.target.resource);
+        let subjects = resource.map_err(Stall::invalid)?.subjects();
+        let since = match self.since {
+            Some(since) => since,
+            None => {
+                self.apply_workload(spec, &subjects, context)?;
+                *self.since.insert(context.clock().now())
+            }
+        };
+        self.checks
+            .advance(&spec.expectations, &subjects, context)?;
+        Ok(since)
+    }
+
+    fn apply_workload(
+        &mut self,
+        spec: &Spec,
+        target: &[Selector],
+        context: &mut Context<'_>,
+    ) -> Result<(), Stall> {
+        let values = match &mut self.values {
+            Some(values) => values,
+            values => {
+                let target = context.objects(target)?;
+                let extracted = injection::extract(&spec.workload.env_injection, &target);
+                values.insert(extracted.map_err(Stall::Final)?)
+            }
+        };
+        context.set_status("injectedValues", &values);
+        let resources = &spec.workload.resources;
+        self.workload.resize_with(resources.len(), StepRun::default);
+        for (index, (run, resource)) in self.workload.iter_mut().zip(resources).enumerate() {
+            let step = Step {
+                resource: Some(with_values(resource, values)),
+                ..Step::default()
+            };
+            let outcome = completed(run.advance(&format!("workload/{index}"), &step, context));
+            if let Err(Stall::Final(failure)) = outcome {
+                context.set_condition("WorkloadReady", false, &failure.reason, &failure.message);
+                context.warning("WorkloadApplyFailed", &failure.message);
+                return Err(Stall::Final(failure.at("workload")));
+            }
+            outcome?;
+        }
+        context.set_condition("WorkloadReady", true, "Applied", "");
+        context.event("WorkloadApplied", "the workload is applied");
+        context.event("LoadTestRunning", "the periodic checks begin");
+        Ok(())
+    }
+}
+
+fn with_values(resource: &Resource, values: &Values) -> Resource {
+    let objects = resource.objects().into_iter();
+    let objects = objects.map(|object| injection::inject(values, object.clone()));
+    let mut injected = resource.clone();
+    injected.manifest = resource.manifest.as_ref().map(|_| objects.collect());
+    injected
+}
+
+/// Turns a step that is under way, or has failed, into a stall.
+fn completed(outcome: Poll<Option<Conclusion>>) -> Result<(), Stall> {
+    match outcome {
+        Poll::Pending => Err(Stall::Pending),
+        Poll::Ready(failure) => failure.map_or(Ok(()), |failure| Err(Stall::Final(failure))),
+    }
+}

@@ -1,0 +1,61 @@
+//! The spec of a LoadTest, and its check.
+
+use std::task::Poll;
+
+use serde::{Deserialize, Serialize};
+use testplane::{Conclusion, Context, Phase, Resource, TeardownSpec};
+
+use crate::checks::CheckSpec;
+use crate::injection::Injection;
+use crate::target::TargetSpec;
+
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct Spec {
+    pub target: TargetSpec,
+    pub workload: Workload,
+    pub expectations: CheckSpec,
+    /// Zero: the test runs until it fails or is cancelled.
+    pub duration_seconds: u32,
+    #[serde(flatten)]
+    pub teardown: TeardownSpec,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct Workload {
+    pub env_injection: Vec<Injection>,
+    pub resources: Vec<Resource>,
+}
+
+impl Spec {
+    fn check(&self) -> Result<(), Conclusion> {
+        let at = |place: &str, checked: Result<(), String>| {
+            checked.map_err(|mistake| Conclusion::invalid(mistake).at(place))
+        };
+        at("target", self.target.step().check())?;
+        at(
+            "workload",
+            self.workload.resources.iter().try_for_each(Resource::check),
+        )?;
+        at("expectations", self.expectations.expectations.check())?;
+        let mut finally = self.teardown.finally.iter();
+        finally.try_for_each(|step| at(&step.name, step.check()))
+    }
+}
+
+/// The first phase. It ends an invalid test before anything is written.
+#[derive(Default, Serialize, Deserialize)]
+pub struct Pending {}
+
+impl Phase for Pending {
+    type Spec = Spec;
+
+    fn advance(&mut self, spec: &Spec, context: &mut Context<'_>) -> Poll<&'static str> {
+        if let Err(mistake) = spec.check() {
+            return Poll::Ready(context.report_end(&mistake));
+        }
+        context.report_start();
+        Poll::Ready("Initializing")
+    }
+}
