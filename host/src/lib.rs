@@ -40,6 +40,7 @@ pub mod observer;
 pub mod sinks;
 pub mod suspect_requests;
 pub mod tasks;
+pub mod testplane;
 mod watched;
 pub mod workloads;
 

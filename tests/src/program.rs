@@ -172,6 +172,21 @@ pub fn beside_tests(name: &str) -> PathBuf {
         .unwrap_or_default()
 }
 
+/// The text without what differs from one run to the next: how long things took.
+#[must_use]
+pub fn timeless(text: &str) -> String {
+    let words = text.split_inclusive([' ', '\n']).map(|word| {
+        let bare = word.trim_end();
+        let number = bare.trim_end_matches(['n', 'µ', 'm', 's']);
+        let is_time = number.len() < bare.len() && number.parse::<f64>().is_ok();
+        match word.strip_prefix(bare) {
+            Some(end) if is_time => format!("TIME{end}"),
+            _ => word.to_owned(),
+        }
+    });
+    words.collect()
+}
+
 /// A process under way. It is killed when this is dropped, so also when a test fails.
 pub struct Running {
     child: Child,

@@ -8,6 +8,7 @@ use async_trait::async_trait;
 use configurator_apiserver::{ApiServer, ApiServerOptions};
 use configurator_host::clock::{Clock as _, VirtualClock};
 use configurator_host::controller::call_mode::CallMode;
+use configurator_host::host::HostBuilder;
 use configurator_host::module_source::{
     Fetched, ModuleDirectory, ModulePolicies, ModuleSource, SourceError,
 };
@@ -51,32 +52,57 @@ impl ModuleSource for ReadOnce {
     }
 }
 
+/// An embedded API and stores in virtual time. The clock of the runtime must be paused.
+pub struct VirtualServers {
+    clock: VirtualClock,
+    servers: Servers,
+}
+
+impl VirtualServers {
+    /// Opens them in memory.
+    ///
+    /// # Errors
+    /// When one cannot be opened.
+    pub async fn open() -> Result<Self> {
+        let clock = VirtualClock::starting_at("2026-01-01T00:00:00Z".parse()?);
+        let options = ApiServerOptions::new(move || {
+            jiff::Timestamp::from_millisecond(clock.now().as_millis()).unwrap_or_default()
+        });
+        let server = ApiServer::open(Store::memory(), options).await?;
+        let servers = Servers {
+            cluster: Client::new(server.clone().map_request(without_scenes), "default").into(),
+            server: Some(server),
+            ..Place::default().open().await?
+        };
+        Ok(Self { clock, servers })
+    }
+
+    /// Starts a host on them.
+    ///
+    /// # Errors
+    /// When the host does not start.
+    pub async fn start(&self, change: impl FnOnce(HostBuilder) -> HostBuilder) -> Result<World> {
+        let modules = ReadOnce {
+            directory: ModuleDirectory::new(guests::folder()?),
+            modules: Mutex::default(),
+        };
+        World::start_on(self.servers.clone(), |builder| {
+            let builder = builder.clock(self.clock).call_mode(CallMode::Inline);
+            change(builder.modules(modules))
+        })
+        .await
+    }
+}
+
 /// Starts an embedded API with workloads in virtual time. The clock of the runtime must be paused.
 ///
 /// # Errors
 /// When the host does not start.
 pub async fn simulated() -> Result<World> {
-    let clock = VirtualClock::starting_at("2026-01-01T00:00:00Z".parse()?);
-    let options = ApiServerOptions::new(move || {
-        jiff::Timestamp::from_millisecond(clock.now().as_millis()).unwrap_or_default()
-    });
-    let server = ApiServer::open(Store::memory(), options).await?;
-    let servers = Servers {
-        cluster: Client::new(server.clone().map_request(without_scenes), "default").into(),
-        server: Some(server),
-        ..Place::default().open().await?
-    };
-    let modules = ReadOnce {
-        directory: ModuleDirectory::new(guests::folder()?),
-        modules: Mutex::default(),
-    };
-    let world = World::start_on(servers, |builder| {
-        builder
-            .clock(clock)
-            .call_mode(CallMode::Inline)
-            .modules(modules)
-    })
-    .await?;
+    let world = VirtualServers::open()
+        .await?
+        .start(|builder| builder)
+        .await?;
     let names = workloads::install(&world.client).await?;
     world
         .settled(&names.iter().map(String::as_str).collect::<Vec<_>>())

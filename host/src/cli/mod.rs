@@ -28,6 +28,7 @@ mod simulate;
 mod table;
 mod telemetry;
 pub mod terminal;
+mod test;
 mod validate;
 
 use std::path::PathBuf;
@@ -57,6 +58,8 @@ enum Command {
     Run(Box<run::RunArgs>),
     /// Test modules without a cluster: play scenarios against scripted servers in virtual time.
     Simulate(simulate::SimulateArgs),
+    /// Run IntegrationTests and LoadTests: in virtual time, on an embedded API, or on a cluster.
+    Test(test::TestArgs),
     /// Check Configurators and settings without running anything.
     Validate(validate::ValidateArgs),
     /// Show a module's handlers, imports, digest and size.
@@ -146,6 +149,7 @@ pub fn main() -> ExitCode {
         Command::Dev(args) => dev::dev(args),
         Command::Run(args) => run::run(*args),
         Command::Simulate(args) => simulate::simulate(&args),
+        Command::Test(args) => Ok(test::test(&args)),
         Command::Validate(args) => validate::validate(&args),
         Command::Inspect { module } => inspect::inspect(&module),
         Command::Push(args) => registry::push(&args),

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Result;
 use configurator_store::{Store, StoreOptions};
 use configurator_tests::guests;
+pub use configurator_tests::program::timeless;
 use configurator_tests::program::{Program, SECRET_KEY};
 use tempfile::TempDir;
 
@@ -105,20 +106,6 @@ spec:
   capabilities: {{http: [{{hosts: ["{server}"], methods: [POST]}}]}}
 "#
     )
-}
-
-/// The text without what differs from one run to the next: how long things took.
-pub fn timeless(text: &str) -> String {
-    let words = text.split_inclusive([' ', '\n']).map(|word| {
-        let bare = word.trim_end();
-        let number = bare.trim_end_matches(['n', 'µ', 'm', 's']);
-        let is_time = number.len() < bare.len() && number.parse::<f64>().is_ok();
-        match word.strip_prefix(bare) {
-            Some(end) if is_time => format!("TIME{end}"),
-            _ => word.to_owned(),
-        }
-    });
-    words.collect()
 }
 
 /// The text without the beginning of a digest, which changes with each build of the module.

@@ -1,0 +1,163 @@
+//! Creates one test, and waits for its end.
+
+use std::time::Duration;
+
+use anyhow::{Context as _, bail, ensure};
+use futures::StreamExt as _;
+use kube::api::{Api, DeleteParams, DynamicObject, Patch, PatchParams, PostParams};
+use kube::core::Request;
+use kube::runtime::{WatchStreamExt as _, watcher};
+use kube::{Client, ResourceExt as _};
+use serde_json::{Value, json};
+use tokio::time::timeout;
+use tokio_util::sync::CancellationToken;
+
+use crate::cli::manifests::Manifest;
+use crate::objects::{self, ObjectError, text};
+use crate::testplane::{API_VERSION, TestKind};
+
+/// The time for a host to take up a new test.
+const START_PATIENCE: Duration = Duration::from_secs(60);
+/// The time for a cancelled test to tear down, and for a deleted one to go.
+const END_PATIENCE: Duration = Duration::from_secs(600);
+
+/// A test of a file.
+#[derive(Clone)]
+pub struct Case {
+    pub kind: TestKind,
+    pub manifest: Manifest,
+}
+
+/// The reasons to cancel a test.
+#[derive(Clone)]
+pub struct Limits {
+    pub timeout: Duration,
+    pub cancel: CancellationToken,
+}
+
+impl Case {
+    /// Returns the namespace that the manifest names, or an empty string.
+    pub fn namespace(&self) -> &str {
+        text(&self.manifest.object, "/metadata/namespace")
+    }
+
+    /// Runs the test under its own name, and returns its last status.
+    pub async fn run(&self, client: &Client, limits: &Limits) -> anyhow::Result<Value> {
+        let (api, name) = self.create(client, self.manifest.object.clone()).await?;
+        self.until_end(&api, &name, limits).await
+    }
+
+    /// Runs the test under a generated name, and returns its last status. Deletes it with its objects, unless it is to be kept.
+    pub async fn run_on_cluster(
+        &self,
+        client: &Client,
+        keep: bool,
+        limits: &Limits,
+    ) -> anyhow::Result<Value> {
+        let mut object = self.manifest.object.clone();
+        if let Some(Value::Object(metadata)) = object.get_mut("metadata") {
+            metadata.remove("name");
+            metadata.insert(
+                "generateName".to_owned(),
+                json!(format!("{}-", self.manifest.name())),
+            );
+        }
+        let (api, name) = self.create(client, object).await?;
+        let status = self.until_end(&api, &name, limits).await;
+        if !keep && api.get_opt(&name).await?.is_some() {
+            api.delete(&name, &DeleteParams::foreground()).await?;
+            let gone = timeout(END_PATIENCE, until(&api, &name, |test| test.is_none())).await;
+            gone.with_context(|| format!("the objects of the deleted test {name} do not go"))?;
+        }
+        status
+    }
+
+    /// Creates the test, and returns its name. Unknown fields are an error.
+    async fn create(
+        &self,
+        client: &Client,
+        object: Value,
+    ) -> anyhow::Result<(Api<DynamicObject>, String)> {
+        let api = objects::api(client, API_VERSION, self.kind.kind, self.namespace()).await;
+        let api = api.context("cannot find the kind; docs/testing.md shows how to install it")?;
+        let mut request = Request::new(api.resource_url())
+            .create(&PostParams::default(), serde_json::to_vec(&object)?)?;
+        *request.uri_mut() = format!("{}?fieldValidation=Strict", api.resource_url()).parse()?;
+        let created: DynamicObject = client.request(request).await.map_err(ObjectError::from)?;
+        Ok((api, created.name_any()))
+    }
+
+    async fn until_end(
+        &self,
+        api: &Api<DynamicObject>,
+        name: &str,
+        limits: &Limits,
+    ) -> anyhow::Result<Value> {
+        let has_started = |test: Option<&Value>| test.is_none_or(|test| !phase(test).is_empty());
+        let started = timeout(START_PATIENCE, until(api, name, has_started)).await;
+        ensure!(
+            started.is_ok(),
+            "no host has taken up the test within {START_PATIENCE:?}; check the Configurator that runs {}s in its namespace",
+            self.kind.kind
+        );
+        let ended = timeout(limits.timeout, until(api, name, has_ended));
+        let test = match limits.cancel.run_until_cancelled(ended).await {
+            Some(Ok(test)) => test,
+            Some(Err(_)) | None => {
+                let mark = json!({"metadata": {"annotations": {"cancelled": "true"}}});
+                api.patch(name, &PatchParams::default(), &Patch::Merge(mark))
+                    .await?;
+                let ended = timeout(END_PATIENCE, until(api, name, has_ended)).await;
+                ended.context("the test was cancelled, and has not ended")?
+            }
+        };
+        let status = test.and_then(|mut test| test.get_mut("status").map(Value::take));
+        let status = status.context("the test was deleted before it ended")?;
+        if text(&status, "/verdict").is_empty() {
+            let phases = status.get("state").and_then(Value::as_object);
+            let mut errors = phases.into_iter().flatten().map(|(_, p)| text(p, "/error"));
+            let error = errors.rfind(|error| !error.is_empty()).unwrap_or_default();
+            bail!("the host ended the test without a verdict: {error}");
+        }
+        Ok(status)
+    }
+}
+
+fn phase(test: &Value) -> &str {
+    text(test, "/status/phase")
+}
+
+fn has_ended(test: Option<&Value>) -> bool {
+    test.is_none_or(|test| matches!(phase(test), "Succeeded" | "Failed" | "Aborted"))
+}
+
+/// Returns the test once a condition holds. `None` stands for a deleted test. Outlasts an outage of the API.
+async fn until(
+    api: &Api<DynamicObject>,
+    name: &str,
+    holds: fn(Option<&Value>) -> bool,
+) -> Option<Value> {
+    let config = watcher::Config::default().fields(&format!("metadata.name={name}"));
+    let mut events = watcher(api.clone(), config).default_backoff().boxed();
+    let mut test = None;
+    while let Some(event) = events.next().await {
+        match event {
+            Ok(watcher::Event::Apply(object)) => test = Some(object.data),
+            Ok(watcher::Event::Delete(_)) => test = None,
+            Ok(watcher::Event::InitDone) => {}
+            Ok(watcher::Event::Init) => {
+                test = None;
+                continue;
+            }
+            Ok(watcher::Event::InitApply(object)) => {
+                test = Some(object.data);
+                continue;
+            }
+            Err(_) => continue,
+        }
+        if holds(test.as_ref()) {
+            break;
+        }
+    }
+    test
+}

@@ -1,0 +1,106 @@
+//! IntegrationTests and LoadTests, for a cluster that exists only for tests.
+//!
+//! Their controllers are ordinary Configurators, with the modules of `configurators/integration-test` and `configurators/load-test`.
+
+use kube::Client;
+use kube::api::PatchParams;
+use serde_json::{Value, json};
+
+use crate::objects::{self, ObjectError, text};
+
+/// The API version of both kinds.
+pub const API_VERSION: &str = "infra.testplane.io/v1alpha1";
+/// The integration test.
+pub const INTEGRATION_TEST: TestKind = TestKind {
+    kind: "IntegrationTest",
+    module: "integration_test.wasm",
+    definition: include_str!("../../configurators/integration-test/crd.yaml"),
+    configurator: include_str!("../../configurators/integration-test/configurator.yaml"),
+};
+/// The load test.
+pub const LOAD_TEST: TestKind = TestKind {
+    kind: "LoadTest",
+    module: "load_test.wasm",
+    definition: include_str!("../../configurators/load-test/crd.yaml"),
+    configurator: include_str!("../../configurators/load-test/configurator.yaml"),
+};
+
+/// A kind of test, with its controller.
+#[derive(Debug, Clone, Copy)]
+pub struct TestKind {
+    /// The kind.
+    pub kind: &'static str,
+    /// The file name of the module. A module folder of the host must have it.
+    pub module: &'static str,
+    definition: &'static str,
+    configurator: &'static str,
+}
+
+/// Why a kind of test could not be installed.
+#[derive(Debug, thiserror::Error)]
+pub enum InstallError {
+    /// A built-in manifest is malformed.
+    #[error("a built-in manifest of the tests is malformed: {0}")]
+    Manifest(String),
+    /// The API refused an object.
+    #[error("cannot install the controller of the tests: {0}")]
+    Object(#[from] ObjectError),
+}
+
+impl TestKind {
+    /// Returns the kind of a test. `None` for any other object.
+    #[must_use]
+    pub fn of(object: &Value) -> Option<Self> {
+        let is_kind = |one: &Self| one.kind == text(object, "/kind");
+        let found = [INTEGRATION_TEST, LOAD_TEST].into_iter().find(is_kind);
+        found.filter(|_| text(object, "/apiVersion") == API_VERSION)
+    }
+
+    /// Applies the CustomResourceDefinition, and a ClusterConfigurator that may do anything in Kubernetes and over HTTP. Returns the name of the latter.
+    ///
+    /// Anyone who can then create a test acts with the rights of the host. On a shared cluster, apply the namespaced Configurator of the module instead.
+    ///
+    /// # Errors
+    /// When the API is unavailable or refuses an object. It is safe to call this again.
+    pub async fn install(self, client: &Client) -> Result<String, InstallError> {
+        let mut configurator = parse(self.configurator)?;
+        let name = text(&configurator, "/metadata/name").to_owned();
+        if let Value::Object(fields) = &mut configurator {
+            fields.insert("kind".to_owned(), json!("ClusterConfigurator"));
+        }
+        if let Some(Value::Object(spec)) = configurator.get_mut("spec") {
+            spec.remove("serviceAccountName");
+            spec.insert("capabilities".to_owned(), unrestricted());
+        }
+        let params = PatchParams::apply("testplane").force();
+        for object in [parse(self.definition)?, configurator] {
+            objects::apply(client, &object, &params).await?;
+        }
+        Ok(name)
+    }
+}
+
+fn parse(manifest: &str) -> Result<Value, InstallError> {
+    serde_saphyr::from_str(manifest).map_err(|error| InstallError::Manifest(error.to_string()))
+}
+
+fn unrestricted() -> Value {
+    // A pattern does not match the groups that extend rights.
+    let groups = [
+        "*",
+        "admissionregistration.k8s.io",
+        "apiextensions.k8s.io",
+        "apiregistration.k8s.io",
+        "certificates.k8s.io",
+        "configurator.dev",
+        "rbac.authorization.k8s.io",
+    ];
+    let verbs = ["get", "list", "create", "apply", "patch", "delete"];
+    json!({
+        "kubernetes": [
+            {"apiGroups": groups, "resources": ["*"], "namespaces": ["*"], "verbs": verbs},
+            {"apiGroups": ["*"], "resources": ["*"], "subresources": ["scale"], "namespaces": ["*"], "verbs": ["patch"]},
+        ],
+        "http": [{"hosts": ["*"], "methods": ["*"]}],
+    })
+}

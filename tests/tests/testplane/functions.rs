@@ -1,0 +1,221 @@
+//! The built-in functions of expectations.
+
+use configurator_host::objects::text;
+use expect_test::{Expect, expect};
+use serde_json::Value;
+
+use crate::scene::Scene;
+
+/// Evaluates each function on the objects of a manifest, and lists the results after ten seconds.
+async fn check(scene: Scene, manifest: &str, functions: &str, expected: Expect) {
+    let spec = format!(
+        "steps: [{{name: a, resource: {{manifest: {manifest}}}, waitSeconds: 10, expectations: {{timeoutSeconds: 1, anyOf: {functions}}}}}]"
+    );
+    let status = scene.start(&spec.replace('\n', " ")).await.end().await;
+    let results = status["steps"][0]["expectationResults"].as_array();
+    let results = results.unwrap_or_else(|| panic!("{status:#}")).iter();
+    let line = |one: &Value| {
+        format!(
+            "{} {}: {}\n",
+            one["passed"],
+            text(one, "/expect"),
+            text(one, "/message")
+        )
+    };
+    expected.assert_eq(&String::from_iter(results.map(line)));
+}
+
+#[tokio::test(start_paused = true)]
+async fn functions_of_any_object() {
+    let manifest = r#"
+{$Widget, metadata: {name: w, labels: {app: web}, finalizers: [example.org/a]}, spec: {size: 3, image: "web:1.2"},
+ status: {phase: active, transitionStatus: resizing, nodes: [{}, {}],
+  conditions: [{type: Ready, status: "True", reason: Up}, {type: Old, status: "True", observedGeneration: 0}]}}
+"#;
+    let functions = r#"
+[{function: FieldMatches, params: {path: spec.image, pattern: "^web:1[.]"}},
+ {function: FieldMatches, params: {path: spec.image, pattern: "^db"}},
+ {function: FieldCompare, params: {path: spec.size, operator: ">=", value: 3}},
+ {function: FieldCompare, params: {path: spec.image, operator: "<", value: 3}},
+ {function: Condition, params: {type: Ready, reason: Up}},
+ {function: Condition, params: {type: Ready, status: "False"}},
+ {function: Condition, params: {type: Old}},
+ {function: Labels, params: {labels: {app: db}}},
+ {function: Finalizers, params: {finalizers: [example.org/a]}},
+ {function: Finalizers, params: {finalizers: []}},
+ {function: Owned, params: {kind: IntegrationTest, name: t}},
+ {function: Owned, params: {kind: Deployment}},
+ {function: Partial, params: {object: {spec: {size: 4, image: null}}}},
+ {function: ClusterReady},
+ {function: InstanceReady},
+ {function: ClusterPhaseEquals, params: {phase: active, ignoreTransition: true}},
+ {function: InstancePhaseEquals, params: {phase: running, ignoreTransition: true}},
+ {function: ClusterNodeCount, params: {expected: 2}},
+ {function: EventSeen, params: {reason: StepStarted}, resource: {apiVersion: infra.testplane.io/v1alpha1, kind: IntegrationTest, name: t}},
+ {function: EventSeen, params: {reason: StepStarted}}]
+"#;
+    let scene = Scene::integration().await;
+    check(scene, manifest, functions, expect![[r#"
+        true FieldMatches: Widget w: spec.image is "web:1.2", expected a match of ^web:1[.]
+        false FieldMatches: Widget w: spec.image is "web:1.2", expected a match of ^db
+        true FieldCompare: Widget w: spec.size is 3, expected >= 3
+        false FieldCompare: Widget w: spec.image is "web:1.2", expected a number
+        true Condition: Widget w: the condition Ready is True, with the reason "Up"
+        false Condition: Widget w: the condition Ready is True, with the reason "Up"
+        false Condition: Widget w: the condition Old is of an older generation
+        false Labels: Widget w: .metadata.labels.app is "web", expected "db"
+        true Finalizers: Widget w: all fields match
+        false Finalizers: Widget w: .metadata.finalizers is ["example.org/a"], expected []
+        true Owned: Widget w: the owners are ["IntegrationTest t"]
+        false Owned: Widget w: the owners are ["IntegrationTest t"]
+        false Partial: Widget w: .spec.image is "web:1.2", expected absent; 1 more differ
+        false ClusterReady: Widget w: the transition "resizing" is under way
+        false InstanceReady: Widget w: the transition "resizing" is under way
+        true ClusterPhaseEquals: Widget w: the phase is "active", expected "active"
+        false InstancePhaseEquals: Widget w: the phase is "active", expected "running"
+        true ClusterNodeCount: Widget w: the number of nodes is 2, expected == 2
+        true EventSeen: the Events have the reasons ["IntegrationTestStarted", "PhaseEntered", "StepStarted"], expected StepStarted
+        false EventSeen: the Events have the reasons [], expected StepStarted
+    "#]]).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn functions_of_workloads_pass_only_when_their_controllers_have_run() {
+    let manifest = r#"
+[{$Deployment, metadata: {name: d}, spec: {$Web}},
+ {apiVersion: apps/v1, kind: StatefulSet, metadata: {name: s}, spec: {$Web}},
+ {apiVersion: apps/v1, kind: DaemonSet, metadata: {name: ds}, spec: {$Web}},
+ {apiVersion: batch/v1, kind: Job, metadata: {name: j}, spec: {template: {spec: {restartPolicy: Never, containers: [{name: c, image: job}]}}}},
+ {$Pod, metadata: {name: p}, spec: {containers: [{name: c, image: web}]}},
+ {apiVersion: v1, kind: Service, metadata: {name: s}, spec: {ports: [{port: 80}]}},
+ {apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: c}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}]
+"#;
+    let functions = r#"
+[{function: DeploymentAvailable},
+ {function: DeploymentReady},
+ {function: StatefulSetReady},
+ {function: DaemonSetReady},
+ {function: JobComplete},
+ {function: PodReady},
+ {function: PodComplete},
+ {function: NoRestarts},
+ {function: ServiceReady},
+ {function: PVCBound}]
+"#;
+    check(
+        Scene::integration().await,
+        manifest,
+        functions,
+        expect![[r#"
+            false DeploymentAvailable: Deployment d: 0 replicas are available
+            false DeploymentReady: Deployment d: its controller has not seen this generation
+            false StatefulSetReady: StatefulSet s: its controller has not seen this generation
+            false DaemonSetReady: DaemonSet ds: its controller has not seen this generation
+            false JobComplete: Job j: 0 of 1 Pods have succeeded
+            false PodReady: Pod p: it is not ready in the phase "Pending"
+            false PodComplete: Pod p: the phase is "Pending"
+            false NoRestarts: Pod p: no container has started
+            true ServiceReady: Service s: it has an address
+            false PVCBound: PersistentVolumeClaim c: the phase is "Pending"
+        "#]],
+    )
+    .await;
+    check(
+        Scene::integration().await.with_workloads().await,
+        manifest,
+        functions,
+        expect![[r#"
+            true DeploymentAvailable: Deployment d: 1 replicas are available
+            true DeploymentReady: Deployment d: replicas=1 updatedReplicas=1 availableReplicas=1, expected 1
+            true StatefulSetReady: StatefulSet s: readyReplicas=1 updatedReplicas=1, expected 1
+            true DaemonSetReady: DaemonSet ds: numberReady=3 updatedNumberScheduled=3, expected 3
+            true JobComplete: Job j: 1 of 1 Pods have succeeded
+            true PodReady: Pod p: the phase is "Running"
+            false PodComplete: Pod p: the phase is "Running"
+            true NoRestarts: Pod p: its containers restarted 0 times
+            true ServiceReady: Service s: it has an address
+            true PVCBound: PersistentVolumeClaim c: the phase is "Bound"
+        "#]],
+    )
+    .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_values_of_a_secret_are_withheld() {
+    let manifest = r#"
+{apiVersion: v1, kind: Secret, metadata: {name: s}, stringData: {key: hunter22}}
+"#;
+    let functions = r#"
+[{function: FieldEquals, params: {path: data.key, value: x}},
+ {function: Partial, params: {object: {data: {key: x}}}},
+ {function: FieldExists, params: {path: data.key}}]
+"#;
+    let scene = Scene::integration().await;
+    check(
+        scene,
+        manifest,
+        functions,
+        expect![[r#"
+            false FieldEquals: Secret s: the details are withheld
+            false Partial: Secret s: the details are withheld
+            true FieldExists: Secret s: the details are withheld
+        "#]],
+    )
+    .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn functions_of_endpoints() {
+    let manifest = r#"
+{$Map, metadata: {name: a}}
+"#;
+    let functions = r#"
+[{function: HttpProbe, params: {url: "https://web/", bodyContains: ok}},
+ {function: HttpProbe, params: {url: "https://web/"}},
+ {function: HttpProbe, params: {url: "https://web/", bodyContains: ready}},
+ {function: HttpProbe, params: {url: "https://web/"}},
+ {function: PromQL, params: {url: "https://prometheus/", query: up, operator: ">", value: 0}},
+ {function: PromQL, params: {url: "https://prometheus/", query: up, operator: ">", value: 0}},
+ {function: PromQL, params: {url: "https://prometheus/", query: up, operator: ">", value: 0, requireSamples: 2}},
+ {function: PromQL, params: {url: "https://prometheus/", query: up, operator: ">", value: 0}}]
+"#;
+    let scene = Scene::integration().await.with_answers(&[(200, "ok"), (503, ""), (200, "ok"), (0, ""),
+(200, r#"{"data": {"resultType": "scalar", "result": [0, "1"]}}"#),
+(200, r#"{"data": {"resultType": "vector", "result": [{"value": [0, "1"]}, {"value": [0, "0"]}]}}"#),
+(200, r#"{"data": {"resultType": "vector", "result": [{"value": [0, "1"]}, {"value": [0, "NaN"]}]}}"#),
+(400, r#"{"error": "parse error"}"#)]);
+    check(
+        scene,
+        manifest,
+        functions,
+        expect![[r#"
+            true HttpProbe: the answer took 0 ms
+            false HttpProbe: the status is 503, expected 200
+            false HttpProbe: the body lacks "ready"
+            false HttpProbe: no answer in time
+            true PromQL: a sample is 1, expected > 0
+            false PromQL: a sample is 0, expected > 0
+            false PromQL: the query has 1 samples, expected at least 2
+            false PromQL: expected a vector or a scalar, got status 400 parse error
+        "#]],
+    )
+    .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_query_without_samples_is_inconclusive() {
+    let spec = r#"
+steps: [{name: a, expectations: {timeoutSeconds: 1, allOf: [{function: PromQL, params: {url: "https://prometheus/", query: up, operator: ">", value: 0}}]}}]
+"#;
+    let answers = [(200, r#"{"data": {"resultType": "vector", "result": []}}"#)];
+    let scene = Scene::integration()
+        .await
+        .with_answers(&answers)
+        .start(spec)
+        .await;
+    scene.check(expect![[r#"
+        Failed Inconclusive NoData after 1 s: a: PromQL: the query has 0 samples, expected at least 1
+        steps: a=Failed
+        GET https://prometheus/api/v1/query?query=up (10 times)
+    "#]]).await;
+}

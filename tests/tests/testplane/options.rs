@@ -1,0 +1,370 @@
+//! The optional fields of a test.
+
+use configurator_host::objects::text;
+use configurator_host::resource::ClusterConfigurator;
+use expect_test::expect;
+use kube::Api;
+use serde_json::json;
+
+use crate::scene::{Scene, check};
+
+#[tokio::test(start_paused = true)]
+async fn create_patch_and_scale_are_actions() {
+    let spec = r#"
+steps:
+  - {name: create, resource: {action: Create, manifest: {$Deployment, metadata: {name: web}, spec: {$Web}}}}
+  - {name: patch, resource: {action: Patch, manifest: {$Deployment, metadata: {name: web, labels: {tier: front}}}}}
+  - name: scale
+    resource: {action: Scale, manifest: {$Deployment, metadata: {name: web}, spec: {replicas: 3}}}
+    expectations:
+      allOf:
+        - {function: Labels, params: {labels: {tier: front}}}
+        - {function: PodsReady, params: {count: 3}, resource: {$Pod, labelSelector: {app: web}}}
+"#;
+    let scene = Scene::integration()
+        .await
+        .with_workloads()
+        .await
+        .start(spec)
+        .await;
+    scene
+        .check(expect![[r#"
+            Succeeded Passed Succeeded after 0 s: all steps passed
+            steps: create=Succeeded patch=Succeeded scale=Succeeded
+            create deployments.apps default/web
+            patch deployments.apps default/web
+            patch deployments.apps/scale default/web
+        "#]])
+        .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn expect_error_passes_only_for_the_refusal_that_it_names() {
+    let spec = r#"
+steps:
+  - {name: refused, resource: {manifest: {$Map, metadata: {name: a}, data: {"a b": x}}}, expectError: {code: 422, message: valid config key}}
+  - {name: accepted, resource: {manifest: {$Map, metadata: {name: b}}}, expectError: {}}
+"#;
+    check(
+        spec,
+        expect![[r#"
+            Failed Failed NotRefused after 0 s: accepted: the API accepted ConfigMap b
+            steps: refused=Succeeded accepted=Failed
+            apply configmaps default/a
+            apply configmaps default/b
+        "#]],
+    )
+    .await;
+    let spec = r#"
+steps: [{name: other, resource: {manifest: {$Map, metadata: {name: a, namespace: absent}}}, expectError: {code: 422}}]
+"#;
+    check(spec, expect![[r#"
+        Failed Failed ApplyFailed after 0 s: other: apply configmaps absent/a: namespaces "absent" not found (NotFound)
+        steps: other=Failed
+        apply configmaps absent/a
+    "#]]).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn holds_and_never_notice_a_change_that_does_not_last() {
+    for (expectations, expected) in [
+        (
+            "allOf: [{function: FieldAbsent, params: {path: data.broken}}]",
+            expect![[r#"
+                Failed Failed DidNotHold after 41 s: a: FieldAbsent: ConfigMap a: data.broken is "x", expected none
+                steps: a=Failed
+                apply configmaps default/a
+            "#]],
+        ),
+        (
+            "never: [{function: FieldExists, params: {path: data.broken}}]",
+            expect![[r#"
+                Failed Failed ExpectationsFailed after 41 s: a: FieldExists: passed, but must never: ConfigMap a: data.broken is "x", expected a value
+                steps: a=Failed
+                apply configmaps default/a
+            "#]],
+        ),
+    ] {
+        let spec = format!(
+            "steps: [{{name: a, resource: {{manifest: {{$Map, metadata: {{name: a}}}}}}, expectations: {{holdsSeconds: 60, {expectations}}}}}]"
+        );
+        let scene = Scene::integration().await.start(&spec).await;
+        for (second, broken) in [(40, "x"), (42, "null")] {
+            scene.at(second).await;
+            scene
+                .patch(&format!(
+                    "{{$Map, metadata: {{name: a}}, data: {{broken: {broken}}}}}"
+                ))
+                .await;
+        }
+        scene.check(expected).await;
+    }
+    let spec = r#"
+steps: [{name: a, expectations: {holdsSeconds: 30, allOf: [{function: ResourceNotExists, resource: {$Map, name: a}}]}}]
+"#;
+    check(
+        spec,
+        expect![[r#"
+            Succeeded Passed Succeeded after 30 s: all steps passed
+            steps: a=Succeeded
+        "#]],
+    )
+    .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn bindings_outputs_and_the_matrix_fill_templates() {
+    let spec = r#"
+bindings: {prefix: shop}
+matrix: {size: [1, 2], tier: [back, front]}
+steps:
+  - {name: login, http: {method: POST, url: "https://example.org/${matrix.tier}"}, outputs: {id: body.id}}
+  - name: widget
+    resource: {manifest: {$Widget, metadata: {name: "${bindings.prefix}-${steps.login.id}-${matrix.size}"}, spec: {size: "${matrix.size}"}}}
+    expectations: {allOf: [{function: FieldIn, params: {path: spec.size, values: [1, 2]}}]}
+    outputs: {name: metadata.name}
+  - {name: map, resource: {manifest: {$Map, metadata: {name: "${steps.widget.name}"}}}}
+"#;
+    let scene = Scene::integration()
+        .await
+        .with_answers(&[(201, r#"{"id": 7}"#)])
+        .start(spec)
+        .await;
+    scene
+        .check(expect![[r#"
+            Succeeded Passed Succeeded after 0 s: all steps passed
+            steps: login=Succeeded widget=Succeeded map=Succeeded
+            POST https://example.org/back
+            apply widgets.example.org default/shop-7-1
+            apply configmaps default/shop-7-1
+            POST https://example.org/front
+            apply widgets.example.org default/shop-7-1
+            apply configmaps default/shop-7-1
+            POST https://example.org/back
+            apply widgets.example.org default/shop-7-2
+            apply configmaps default/shop-7-2
+            POST https://example.org/front
+            apply widgets.example.org default/shop-7-2
+            apply configmaps default/shop-7-2
+        "#]])
+        .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_invalid_test_ends_before_it_writes_anything() {
+    let spec = r#"
+steps: [{name: a, resource: {manifest: {$Map, metadata: {name: a}}}}]
+matrix: {a: &ten [0, 1, 2, 3, 4, 5, 6, 7, 8, 9], b: *ten, c: *ten, d: *ten}
+"#;
+    check(
+        spec,
+        expect![[r#"
+            Failed Error InvalidSpec after 0 s: the matrix has 10000 combinations; it must have 1 to 256
+        "#]],
+    )
+    .await;
+    let spec = r#"
+steps: [{name: a, resource: {manifest: {$Map, metadata: {name: a}}}}, {name: a, resource: {manifest: {$Map, metadata: {name: b}}}}]
+"#;
+    check(
+        spec,
+        expect![[r#"
+            Failed Error InvalidSpec after 0 s: two steps are named "a"
+        "#]],
+    )
+    .await;
+    let spec = r#"
+steps: [{name: a, resource: {manifest: {$Map, metadata: {name: a}}}}, {name: b, resource: {manifest: {kind: ConfigMap}}}]
+"#;
+    check(
+        spec,
+        expect![[r#"
+            Failed Error InvalidSpec after 0 s: b: each object needs apiVersion, kind and metadata.name
+        "#]],
+    )
+    .await;
+    let spec = r#"
+steps: [{name: a}]
+"#;
+    check(
+        spec,
+        expect![[r#"
+            Failed Error InvalidSpec after 0 s: a: the step neither does nor checks anything
+        "#]],
+    )
+    .await;
+    let spec = r#"
+steps: []
+"#;
+    check(
+        spec,
+        expect![[r#"
+            Failed Error InvalidSpec after 0 s: the test has neither steps nor expectations
+        "#]],
+    )
+    .await;
+    let spec = r#"
+steps: [{name: a, resource: {manifest: {$Map, metadata: {name: a}}}}]
+skip: needs a GPU
+"#;
+    check(
+        spec,
+        expect![[r#"
+            Succeeded Skipped Skipped after 0 s: needs a GPU
+        "#]],
+    )
+    .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn catch_finally_and_cleanup_follow_a_failure_and_a_cancellation() {
+    let spec = r#"
+steps: [{name: a, resource: {manifest: {$Map, metadata: {name: a}}}, expectations: {allOf: [{function: ResourceExists, resource: {$Map, name: go}}]}, timeoutSeconds: 20}]
+catch: [{name: on-failure, resource: {manifest: {$Map, metadata: {name: caught}}}}]
+finally:
+  - {name: broken, resource: {action: Patch, manifest: {$Map, metadata: {name: absent}}}}
+  - {name: last, resource: {manifest: {$Map, metadata: {name: last}}}}
+cleanup: {policy: Always}
+"#;
+    check(
+        spec,
+        expect![[r#"
+            Failed Failed Timeout after 20 s: a: ResourceExists: ConfigMap go does not exist
+            steps: a=Failed
+            catch: on-failure=Succeeded
+            finally: broken=Failed last=Succeeded
+            apply configmaps default/a
+            apply configmaps default/caught
+            patch configmaps default/absent
+            apply configmaps default/last
+            delete configmaps default/last
+            delete configmaps default/caught
+            delete configmaps default/a
+        "#]],
+    )
+    .await;
+    let scene = Scene::integration().await.start(spec).await;
+    scene.at(5).await;
+    scene.tests.command("t", "Cancel", json!({})).await.unwrap();
+    scene.check(expect![[r#"
+        Aborted Inconclusive Aborted after 5 s: aborted; broken: patch configmaps default/absent: configmaps "absent" not found (NotFound)
+        steps: a=Skipped
+        finally: broken=Failed last=Succeeded
+        apply configmaps default/a
+        patch configmaps default/absent
+        apply configmaps default/last
+        delete configmaps default/last
+        delete configmaps default/a
+    "#]]).await;
+    assert!(scene.list("{$Map}").await.is_empty());
+}
+
+#[tokio::test(start_paused = true)]
+async fn cleanup_spares_older_objects_and_fails_the_test_for_a_leak() {
+    let spec = r#"
+steps: [{name: a, resource: {manifest: [{$Map, metadata: {name: older}}, {$Map, metadata: {name: held, finalizers: [example.org/hold]}}]}}]
+cleanup: {policy: OnSuccess, timeoutSeconds: 10}
+"#;
+    let scene = Scene::integration().await;
+    scene.apply("{$Map, metadata: {name: older}}").await;
+    let status = scene
+        .start(spec)
+        .await
+        .check(expect![[r#"
+            Failed Failed CleanupFailed after 10 s: cleanup: not deleted: ConfigMap held
+            steps: a=Succeeded
+            apply configmaps default/older
+            apply configmaps default/held
+            delete configmaps default/held
+        "#]])
+        .await;
+    assert_eq!(status["leaks"], json!(["ConfigMap held"]));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_step_that_passes_after_a_retry_is_flaky() {
+    let spec = r#"
+steps: [{name: a, resource: {manifest: {$Map, metadata: {name: a}}}, expectations: {allOf: [{function: ResourceExists, resource: {$Map, name: go}}]}, timeoutSeconds: 10, retries: 2}]
+"#;
+    let scene = Scene::integration().await.start(spec).await;
+    scene.at(15).await;
+    scene.apply("{$Map, metadata: {name: go}}").await;
+    let status = scene
+        .check(expect![[r#"
+            Succeeded Passed Flaky after 16 s: all steps passed, but some only after a retry
+            steps: a=Succeeded
+            apply configmaps default/a (2 times)
+        "#]])
+        .await;
+    assert_eq!(
+        (&status["flaky"], &status["steps"][0]["retries"]),
+        (&json!(true), &json!(1))
+    );
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_paused_test_does_nothing_and_keeps_its_time() {
+    let spec = r#"
+steps: [{name: wait, waitSeconds: 10}, {name: a, resource: {manifest: {$Map, metadata: {name: a}}}}]
+"#;
+    let scene = Scene::integration().await.start(spec).await;
+    for (second, name) in [(4, "pause"), (100, "resume")] {
+        scene.at(second).await;
+        assert!(scene.traffic().log.is_empty());
+        scene
+            .tests
+            .command("t", "Signal", json!({"signal": {"name": name}}))
+            .await
+            .unwrap();
+    }
+    scene
+        .check(expect![[r#"
+            Succeeded Passed Succeeded after 106 s: all steps passed
+            steps: wait=Succeeded a=Succeeded
+            apply configmaps default/a
+        "#]])
+        .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_test_of_a_namespaced_configurator_stays_in_its_namespace_and_its_rules() {
+    let scene = Scene::integration().await;
+    let configurators: Api<ClusterConfigurator> = Api::all(scene.world.client.clone());
+    configurators
+        .delete("integration-test", &Default::default())
+        .await
+        .unwrap();
+    scene
+        .world
+        .configure("integration-test", |_| {})
+        .await
+        .unwrap();
+    scene
+        .world
+        .settled(&["default/integration-test"])
+        .await
+        .unwrap();
+    let spec = r#"
+steps: [{name: own, resource: {manifest: {$Map, metadata: {name: a}}}}]
+finally:
+  - {name: far, resource: {manifest: {$Map, metadata: {name: a, namespace: kube-system}}}, timeoutSeconds: 5}
+  - {name: secret, resource: {manifest: {apiVersion: v1, kind: Secret, metadata: {name: a}}}, timeoutSeconds: 5}
+  - {name: group, resource: {manifest: {$Widget, metadata: {name: a}}}, timeoutSeconds: 5}
+  - {name: http, http: {url: "https://example.org/"}, timeoutSeconds: 5}
+"#;
+    let status = scene.start(spec).await.check(expect![[r#"
+        Failed Error Forbidden after 20 s: far: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: [kube-system], names: [a], verbs: [get]}
+        steps: own=Succeeded
+        finally: far=Failed secret=Failed group=Failed http=Failed
+        apply configmaps default/a
+    "#]]).await;
+    let steps = status["finally"].as_array().unwrap().iter();
+    expect![[r#"
+        spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: [kube-system], names: [a], verbs: [get]}
+        spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [secrets], namespaces: [default], names: [a], verbs: [get]}
+        spec.capabilities has no rule that allows kubernetes: {apiGroups: ["example.org"]} with any resource and verb
+        spec.capabilities has no rule that allows http: {hosts: [example.org], methods: [GET]}
+    "#]].assert_eq(&String::from_iter(
+        steps.map(|step| format!("{}\n", text(step, "/message"))),
+    ));
+}
