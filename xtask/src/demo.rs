@@ -1,5 +1,7 @@
 //! `cargo xtask demo`: the main job, from nothing, with nothing installed.
 
+use std::process::Command;
+
 use anyhow::{Context as _, Result, ensure};
 
 use crate::{cache, cargo, controlplane, debian, guests};
@@ -25,6 +27,8 @@ impl Demo {
             "component",
             "workloads",
             "stages",
+            "integration-test",
+            "load-test",
         ])?;
         let folder = modules
             .first()
@@ -76,6 +80,14 @@ impl Demo {
             "the demo did not go well: its messages are above"
         );
         let program = cache::target()?.join("debug/configurator");
+        println!("\nThe tests of examples/testing, in virtual time:");
+        let status = Command::new(&program)
+            .args(["test", "examples/testing", "--modules"])
+            .arg(folder)
+            .current_dir(&workspace)
+            .status()
+            .context("cannot run the tests of the demo")?;
+        ensure!(status.success(), "a test of the demo did not pass");
         println!("\nTry next:");
         println!(
             "  {} run --data-dir demo-data --listen 127.0.0.1:6480 \\\n    --modules {} -f examples/shop/objects.yaml -f configurators/workload-config/configurator.yaml",
