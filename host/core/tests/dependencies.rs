@@ -8,9 +8,10 @@
 )]
 
 /// Formats, maps, digests, and errors. None of these opens a file or a socket, reads a clock, spawns or awaits.
-const ALLOWED: [&str; 8] = [
+const ALLOWED: [&str; 9] = [
     "serde",
     "serde_json",
+    "hashbrown",
     "indexmap",
     "base64",
     "sha2",
