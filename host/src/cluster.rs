@@ -14,8 +14,8 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use bytes::Bytes;
+use configurator_core::backoff;
 use configurator_core::desired::marks;
-use configurator_core::{backoff, field_manager};
 use futures::future::BoxFuture;
 use http::{Request, Response};
 use http_body::{Body as HttpBody, Frame, SizeHint};
@@ -224,8 +224,6 @@ type Connection = HttpClient<HttpsConnector<Connector>, Body>;
 #[derive(Clone)]
 struct Connections {
     short: Connection,
-    /// The writes to members of sets that are under way on `short`.
-    member_writes: Arc<AtomicUsize>,
     watches: Arc<Pool>,
     /// For the watches of members of sets. Most of their events only confirm a write of the host, so they are read in batches.
     member_watches: Arc<Pool>,
@@ -265,10 +263,8 @@ impl Connections {
             let builder = builder.enable_http1().enable_http2();
             Ok::<_, kube::Error>(builder.wrap_connector(Connector { tcp, reads }))
         };
-        let member_writes = Arc::<AtomicUsize>::default();
         Ok(Self {
-            short: connection(connector(Reads::BatchedInBursts(member_writes.clone()))?),
-            member_writes,
+            short: connection(connector(Reads::Immediate)?),
             watches: Pool::new(connector(Reads::Immediate)?),
             member_watches: Pool::new(connector(Reads::Batched)?),
         })
@@ -287,12 +283,6 @@ impl Connections {
             _ => &self.watches,
         })
     }
-}
-
-/// Returns whether a request writes to a member of a set.
-fn is_member_write(uri: &http::Uri) -> bool {
-    let mut query = form_urlencoded::parse(uri.query().unwrap_or_default().as_bytes());
-    query.any(|(key, value)| key == "fieldManager" && field_manager::is_of_sets(&value))
 }
 
 impl Pool {
@@ -324,7 +314,8 @@ impl Pool {
                 both
             }
         };
-        (connection, Counted::new(answers))
+        answers.fetch_add(1, Ordering::Relaxed);
+        (connection, Counted(answers))
     }
 }
 
@@ -340,13 +331,6 @@ fn connection(connector: HttpsConnector<Connector>) -> Connection {
 
 /// Counts an answer as long as it lives.
 struct Counted(Arc<AtomicUsize>);
-
-impl Counted {
-    fn new(answers: Arc<AtomicUsize>) -> Self {
-        answers.fetch_add(1, Ordering::Relaxed);
-        Self(answers)
-    }
-}
 
 impl Drop for Counted {
     fn drop(&mut self) {
@@ -368,11 +352,7 @@ impl Service<Request<Body>> for Connections {
             let (connection, counted) = pool.take();
             (connection, Some(counted))
         } else {
-            let counted = || Counted::new(self.member_writes.clone());
-            (
-                self.short.clone(),
-                is_member_write(request.uri()).then(counted),
-            )
+            (self.short.clone(), None)
         };
         Box::pin(async move {
             let response = connection.request(request).await?;

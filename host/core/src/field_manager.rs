@@ -62,12 +62,6 @@ pub fn of_sets(configurator: &ObjectRef) -> String {
     of_requests(configurator) + SET
 }
 
-/// Returns whether a field manager of a host is that of sets. That of a Configurator named `set` looks the same.
-#[must_use]
-pub fn is_of_sets(manager: &str) -> bool {
-    manager.ends_with(SET)
-}
-
 /// The field manager of the mark on members that are about to be pruned.
 #[must_use]
 pub fn of_marks(configurator: &ObjectRef) -> String {

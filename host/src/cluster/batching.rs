@@ -1,11 +1,9 @@
 //! Reads a connection in batches.
 //!
-//! An API server sends each watch event and each answer in a packet of its own. Waking up for each packet costs more CPU than handling it.
+//! An API server sends each watch event in a packet of its own. Waking up for each packet costs more CPU than handling its event.
 
 use std::io::{self, IoSlice};
 use std::pin::Pin;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
@@ -20,35 +18,16 @@ use tower::{BoxError, Service};
 
 /// The pause after a small batch. It delays the events that arrive meanwhile.
 const PAUSE: Duration = Duration::from_millis(20);
-/// The pause after a small batch of answers. An API server takes longer than this for a write.
-const BURST_PAUSE: Duration = Duration::from_millis(3);
-/// This many writes under way are a burst.
-const BURST: usize = 4;
 /// No pause follows a batch of this many bytes, so batching does not limit throughput.
 const LARGE_BATCH: usize = 32 << 10;
 
 /// How a connection is read.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Reads {
     /// As soon as data arrives.
     Immediate,
     /// The first data after a silence is read at once. What follows within [`PAUSE`] is read together.
     Batched,
-    /// In batches of [`BURST_PAUSE`] while this number of writes under way is a [`BURST`], and at once otherwise.
-    BatchedInBursts(Arc<AtomicUsize>),
-}
-
-impl Reads {
-    /// Returns the pause after a small batch.
-    fn pause(&self) -> Option<Duration> {
-        match self {
-            Self::Immediate => None,
-            Self::Batched => Some(PAUSE),
-            Self::BatchedInBursts(writes) => {
-                (writes.load(Ordering::Relaxed) >= BURST).then_some(BURST_PAUSE)
-            }
-        }
-    }
 }
 
 /// Opens TCP connections.
@@ -68,7 +47,7 @@ impl Service<Uri> for Connector {
     }
 
     fn call(&mut self, uri: Uri) -> Self::Future {
-        let (connecting, reads) = (self.tcp.call(uri), self.reads.clone());
+        let (connecting, reads) = (self.tcp.call(uri), self.reads);
         Box::pin(async move {
             let socket = connecting.await?.into_inner();
             Ok(TokioIo::new(Stream::new(socket, reads)))
@@ -108,11 +87,11 @@ impl<S: AsyncRead + Unpin> AsyncRead for Stream<S> {
         }
         let room = buffer.remaining();
         ready!(Pin::new(&mut self.socket).poll_read(context, buffer))?;
-        if let Some(pause) = self.reads.pause() {
+        if self.reads == Reads::Batched {
             self.batch = self.batch.saturating_add(room - buffer.remaining());
             let is_empty = buffer.remaining() > 0;
             if is_empty && std::mem::take(&mut self.batch) < LARGE_BATCH {
-                self.pause = Some(Box::pin(sleep(pause)));
+                self.pause = Some(Box::pin(sleep(PAUSE)));
             }
         }
         Poll::Ready(Ok(()))
@@ -189,13 +168,5 @@ mod tests {
         check(Reads::Batched, 1, waits, batched).await;
         let large = expect!["32768 at 1ms, 32768 at 3ms, 32768 at 5ms, 32768 at 105ms"];
         check(Reads::Batched, LARGE_BATCH, waits, large).await;
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn answers_are_delayed_only_while_many_writes_are_under_way() {
-        let reads = |writes| Reads::BatchedInBursts(Arc::new(AtomicUsize::new(writes)));
-        let few = expect!["1 at 1ms, 1 at 2ms, 1 at 3ms"];
-        check(reads(BURST - 1), 1, &[1, 1, 1], few).await;
-        check(reads(BURST), 1, &[1, 1, 1], expect!["1 at 1ms, 2 at 4ms"]).await;
     }
 }
