@@ -2,6 +2,7 @@
 //!
 //! Their controllers are ordinary Configurators, with the modules of `configurators/integration-test` and `configurators/load-test`.
 
+use configurator_core::capability::protected;
 use kube::Client;
 use kube::api::PatchParams;
 use serde_json::{Value, json};
@@ -86,15 +87,7 @@ fn parse(manifest: &str) -> Result<Value, InstallError> {
 
 fn unrestricted() -> Value {
     // A pattern does not match the groups that extend rights.
-    let groups = [
-        "*",
-        "admissionregistration.k8s.io",
-        "apiextensions.k8s.io",
-        "apiregistration.k8s.io",
-        "certificates.k8s.io",
-        "configurator.dev",
-        "rbac.authorization.k8s.io",
-    ];
+    let groups = [&["*"][..], &protected::GROUPS].concat();
     let verbs = ["get", "list", "create", "apply", "patch", "delete"];
     json!({
         "kubernetes": [

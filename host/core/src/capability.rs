@@ -1,7 +1,7 @@
 //! What requests may do. Nothing is allowed that is not listed.
 
 mod lacking;
-mod protected;
+pub mod protected;
 
 use crate::fault::{Fault, FaultKind};
 use crate::glob;

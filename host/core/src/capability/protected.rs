@@ -2,8 +2,8 @@
 
 use super::KubernetesRule;
 
-/// API groups of rights, of the definitions of kinds, and of this project.
-pub(super) const GROUPS: [&str; 6] = [
+/// The API groups that no pattern matches: those of rights, of the definitions of kinds, and of this project.
+pub const GROUPS: [&str; 6] = [
     "admissionregistration.k8s.io",
     "apiextensions.k8s.io",
     "apiregistration.k8s.io",
