@@ -46,7 +46,8 @@ impl Identity {
         serde_json::from_slice(&stored).map_err(|error| ServeError::Certificate(error.to_string()))
     }
 
-    fn make(options: &ApiServerOptions) -> Result<Self, ServeError> {
+    /// Creates an identity that is not stored.
+    pub(crate) fn make(options: &ApiServerOptions) -> Result<Self, ServeError> {
         let key = KeyPair::generate()?;
         let certificate = authority()?.self_signed(&key)?;
         let mut secret = [0u8; 32];

@@ -73,5 +73,6 @@ mod write;
 pub use body::ApiBody;
 pub use labels::label_selector;
 pub use options::{ApiServerOptions, Clock};
-pub use serve::{ServeError, ServeOptions, ServedAt};
+pub use request::ResourcePath;
+pub use serve::{Servable, ServeError, ServeOptions, ServedAt, serve_proxy};
 pub use server::{ApiServer, OpenServerError};

@@ -6,22 +6,26 @@ use percent_encoding::percent_decode_str;
 
 /// The parts of a path below a group and version.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub(crate) struct ResourcePath {
-    /// Empty for the core group.
-    pub(crate) group: String,
-    pub(crate) version: String,
-    pub(crate) namespace: Option<String>,
-    /// The plural name; empty for the list of resources.
-    pub(crate) resource: String,
-    pub(crate) name: Option<String>,
-    pub(crate) subresource: Option<String>,
-    /// The old `/watch/` prefix.
-    pub(crate) watch: bool,
+pub struct ResourcePath {
+    /// The API group. Empty for the core group.
+    pub group: String,
+    /// The version of the group.
+    pub version: String,
+    /// The namespace, if the path has one.
+    pub namespace: Option<String>,
+    /// The plural name. Empty for the list of resources.
+    pub resource: String,
+    /// The name of one object.
+    pub name: Option<String>,
+    /// The subresource of that object.
+    pub subresource: Option<String>,
+    /// True for the old `/watch/` prefix.
+    pub watch: bool,
 }
 
 impl ResourcePath {
-    /// Reads a path like `/apis/apps/v1/namespaces/default/deployments/web/scale`. None if it is no such path.
-    pub(crate) fn parse(path: &str) -> Option<Self> {
+    /// Reads a path like `/apis/apps/v1/namespaces/default/deployments/web/scale`. `None` for any other path.
+    pub fn parse(path: &str) -> Option<Self> {
         let mut segments = path
             .trim_start_matches('/')
             .trim_end_matches('/')

@@ -1,16 +1,21 @@
 //! The API over TLS on a loopback address, for kubectl and other processes.
 
-use std::convert::Infallible;
 use std::future::Future;
+use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use bytes::Bytes;
 use configurator_store::StoreError;
+use futures::future::{self, BoxFuture};
+use futures::{FutureExt as _, TryFutureExt as _};
 use http::header::AUTHORIZATION;
 use http::{Request, Response, StatusCode};
+use http_body_util::BodyExt as _;
+use http_body_util::combinators::UnsyncBoxBody;
 use hyper::body::Incoming;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
@@ -19,13 +24,15 @@ use hyper_util::server::graceful::GracefulShutdown;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Semaphore;
 use tokio_rustls::TlsAcceptor;
-use tower::Service;
+use tower::{BoxError, Service};
 
-use crate::body::ApiBody;
 use crate::certificate::Identity;
+use crate::options::ApiServerOptions;
 use crate::server::{ApiServer, refuse};
 use crate::status::Status;
 
+/// The paths that the embedded API serves without a token.
+const HEALTH_PATHS: [&str; 3] = ["/healthz", "/livez", "/readyz"];
 /// Connections that may be open at a time; one more waits.
 const CONNECTIONS: usize = 512;
 /// How long a client may take to shake hands, or to send the head of a request.
@@ -86,7 +93,7 @@ pub enum ServeError {
         /// The address.
         addr: SocketAddr,
         /// What the operating system said.
-        source: std::io::Error,
+        source: io::Error,
     },
     /// The certificate could not be made or read.
     #[error("the certificate of the API cannot be used: {0}")]
@@ -115,51 +122,110 @@ impl ApiServer {
         options: ServeOptions,
         shutdown: S,
     ) -> Result<(ServedAt, impl Future<Output = ()> + Send + 'static), ServeError> {
-        if !options.addr.ip().is_loopback() {
-            return Err(ServeError::NotLoopback(options.addr));
-        }
-        let listener =
-            TcpListener::bind(options.addr)
-                .await
-                .map_err(|source| match source.kind() {
-                    std::io::ErrorKind::AddrInUse => ServeError::PortInUse(options.addr),
-                    _ => ServeError::Listen {
-                        addr: options.addr,
-                        source,
-                    },
-                })?;
-        let addr = listener.local_addr().map_err(|source| ServeError::Listen {
-            addr: options.addr,
-            source,
-        })?;
+        // A new identity is stored, so a port in use must fail first.
+        let bound = bind(options.addr).await?;
         let identity = Identity::of(&self.inner.store, &self.inner.options).await?;
-        let token = options.token.unwrap_or_else(|| identity.token.clone());
-        let acceptor = TlsAcceptor::from(Arc::new(identity.server_config()?));
-        let served = ServedAt {
-            url: format!("https://{addr}"),
-            addr,
-            ca_pem: identity.ca_pem,
-            token: token.clone(),
+        let server = self.clone();
+        let shutdown = async move {
+            shutdown.await;
+            server.stop_watches();
         };
-        let door = Door {
-            server: self,
-            acceptor,
-            expected: Arc::from(format!("Bearer {token}")),
-            graceful: GracefulShutdown::new(),
-        };
-        Ok((served, door.run(listener, shutdown)))
+        listen(
+            self,
+            &HEALTH_PATHS,
+            identity,
+            bound,
+            options.token,
+            shutdown,
+        )
     }
 }
 
+/// Serves another API in the way of [`ApiServer::serve`], with a new certificate authority. Every request needs the token.
+///
+/// # Errors
+/// Each [`ServeError`] says what to do.
+pub async fn serve_proxy<A: Servable, S: Future<Output = ()> + Send + 'static>(
+    api: A,
+    options: ServeOptions,
+    shutdown: S,
+) -> Result<(ServedAt, impl Future<Output = ()> + Send + 'static), ServeError> {
+    let identity = Identity::make(&ApiServerOptions::new(jiff::Timestamp::default))?;
+    let bound = bind(options.addr).await?;
+    listen(api, &[], identity, bound, options.token, shutdown)
+}
+
+/// A service that can be served.
+pub trait Servable:
+    Service<Request<Incoming>, Response = Response<Self::Body>, Error: Into<BoxError>, Future: Send>
+    + Clone
+    + Send
+    + Sync
+    + 'static
+{
+    /// The body of its answers.
+    type Body: http_body::Body<Data = Bytes, Error: Into<BoxError>> + Send + 'static;
+}
+
+impl<S, B> Servable for S
+where
+    S: Service<Request<Incoming>, Response = Response<B>, Error: Into<BoxError>, Future: Send>,
+    S: Clone + Send + Sync + 'static,
+    B: http_body::Body<Data = Bytes, Error: Into<BoxError>> + Send + 'static,
+{
+    type Body = B;
+}
+
+/// Returns a listener and its address, which has the chosen port.
+async fn bind(addr: SocketAddr) -> Result<(TcpListener, SocketAddr), ServeError> {
+    if !addr.ip().is_loopback() {
+        return Err(ServeError::NotLoopback(addr));
+    }
+    let explain = |source: io::Error| match source.kind() {
+        io::ErrorKind::AddrInUse => ServeError::PortInUse(addr),
+        _ => ServeError::Listen { addr, source },
+    };
+    let listener = TcpListener::bind(addr).await.map_err(explain)?;
+    let addr = listener.local_addr().map_err(explain)?;
+    Ok((listener, addr))
+}
+
+fn listen<A: Servable, S: Future<Output = ()> + Send + 'static>(
+    api: A,
+    open_paths: &'static [&'static str],
+    identity: Identity,
+    (listener, addr): (TcpListener, SocketAddr),
+    token: Option<String>,
+    shutdown: S,
+) -> Result<(ServedAt, impl Future<Output = ()> + Send + 'static), ServeError> {
+    let token = token.unwrap_or_else(|| identity.token.clone());
+    let door = Door {
+        api,
+        open_paths,
+        acceptor: TlsAcceptor::from(Arc::new(identity.server_config()?)),
+        expected: Arc::from(format!("Bearer {token}")),
+        graceful: GracefulShutdown::new(),
+    };
+    let served = ServedAt {
+        url: format!("https://{addr}"),
+        addr,
+        ca_pem: identity.ca_pem,
+        token,
+    };
+    Ok((served, door.run(listener, shutdown)))
+}
+
 /// Takes connections.
-struct Door {
-    server: ApiServer,
+struct Door<A> {
+    api: A,
+    /// The paths that need no token.
+    open_paths: &'static [&'static str],
     acceptor: TlsAcceptor,
     expected: Arc<str>,
     graceful: GracefulShutdown,
 }
 
-impl Door {
+impl<A: Servable> Door<A> {
     async fn run(self, listener: TcpListener, shutdown: impl Future<Output = ()> + Send) {
         let places = Arc::new(Semaphore::new(CONNECTIONS));
         let mut shutdown = std::pin::pin!(shutdown);
@@ -188,7 +254,6 @@ impl Door {
             }
         }
         drop(listener);
-        self.server.stop_watches();
         if tokio::time::timeout(GRACE, self.graceful.shutdown())
             .await
             .is_err()
@@ -198,8 +263,9 @@ impl Door {
     }
 
     fn connection(&self, stream: TcpStream) -> impl Future<Output = ()> + Send + 'static {
-        let (server, acceptor, expected) = (
-            self.server.clone(),
+        let open_paths = self.open_paths;
+        let (api, acceptor, expected) = (
+            self.api.clone(),
             self.acceptor.clone(),
             Arc::clone(&self.expected),
         );
@@ -213,17 +279,9 @@ impl Door {
                 Err(_) => return tracing::debug!("a TLS handshake took too long"),
             };
             let service = service_fn(move |request: Request<Incoming>| {
-                let (mut server, expected) = (server.clone(), Arc::clone(&expected));
-                async move {
-                    if !is_authorised(&request, &expected) {
-                        return Ok::<Response<ApiBody>, Infallible>(refuse(&Status::new(
-                            StatusCode::UNAUTHORIZED,
-                            "Unauthorized",
-                            "Unauthorized",
-                        )));
-                    }
-                    server.call(request).await
-                }
+                let is_allowed =
+                    open_paths.contains(&request.uri().path()) || has_token(&request, &expected);
+                answer(is_allowed.then(|| api.clone()), request)
             });
             let mut builder = auto::Builder::new(TokioExecutor::new());
             builder
@@ -245,12 +303,28 @@ impl Door {
     }
 }
 
+/// Passes a request to the API, or refuses it without one.
+fn answer<A: Servable>(
+    api: Option<A>,
+    request: Request<Incoming>,
+) -> BoxFuture<'static, io::Result<Response<UnsyncBoxBody<Bytes, io::Error>>>> {
+    let Some(mut api) = api else {
+        let refusal = refuse(&Status::new(
+            StatusCode::UNAUTHORIZED,
+            "Unauthorized",
+            "Unauthorized",
+        ));
+        return future::ok(refusal.map(|body| body.map_err(io::Error::other).boxed_unsync()))
+            .boxed();
+    };
+    let answer = api.call(request).map_err(io::Error::other);
+    answer
+        .map_ok(|answer| answer.map(|body| body.map_err(io::Error::other).boxed_unsync()))
+        .boxed()
+}
+
 /// Compares in the same time wherever the first difference is.
-fn is_authorised(request: &Request<Incoming>, expected: &str) -> bool {
-    let path = request.uri().path();
-    if matches!(path, "/healthz" | "/livez" | "/readyz") {
-        return true;
-    }
+fn has_token(request: &Request<Incoming>, expected: &str) -> bool {
     let given = request
         .headers()
         .get(AUTHORIZATION)

@@ -48,6 +48,9 @@ pub struct ApiServer {
 /// Why a server could not be opened.
 #[derive(Debug, thiserror::Error)]
 pub enum OpenServerError {
+    /// The API to fork keeps its objects in a file.
+    #[error("only an API in memory can be forked")]
+    NotInMemory,
     /// The store could not be read or written.
     #[error(transparent)]
     Store(#[from] StoreError),
@@ -89,7 +92,30 @@ impl ApiServer {
     /// # Errors
     /// If the store cannot be read or written, or holds something else.
     pub async fn open(store: Store, options: ApiServerOptions) -> Result<Self, OpenServerError> {
-        let registry = bootstrap::registry(&store)?;
+        let registry = Arc::new(bootstrap::registry(&store)?);
+        Self::start(store, registry, options).await
+    }
+
+    /// Opens an independent copy of an API in memory. It shares the compiled schemas, so it is much faster than applying the same objects again.
+    ///
+    /// No request to this API may be under way.
+    ///
+    /// # Errors
+    /// If the store is a file.
+    pub async fn fork(&self, options: ApiServerOptions) -> Result<Self, OpenServerError> {
+        let store = self
+            .inner
+            .store
+            .fork()
+            .ok_or(OpenServerError::NotInMemory)?;
+        Self::start(store, self.inner.registry(), options).await
+    }
+
+    async fn start(
+        store: Store,
+        registry: Arc<Registry>,
+        options: ApiServerOptions,
+    ) -> Result<Self, OpenServerError> {
         let events = EventLimit::read(&store, options.events)?;
         let inner = Arc::new(Inner {
             history: History::new(
@@ -98,7 +124,7 @@ impl ApiServer {
                 options.history_bytes,
             ),
             watches: Arc::new(Semaphore::new(options.watches)),
-            registry: RwLock::new(Arc::new(registry)),
+            registry: RwLock::new(registry),
             events,
             collector: Arc::new(Notify::new()),
             stopping: watch::Sender::new(false),

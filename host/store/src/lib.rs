@@ -98,6 +98,17 @@ impl Store {
         }
     }
 
+    /// Returns an independent copy with the same entries and revision. `None` for a store in a file.
+    #[must_use]
+    pub fn fork(&self) -> Option<Self> {
+        let Engine::Memory(memory) = &self.engine else {
+            return None;
+        };
+        Some(Self {
+            engine: Engine::Memory(Arc::new(memory.fork())),
+        })
+    }
+
     /// Returns whether the store is in memory. Such a store runs everything on the caller's thread.
     #[must_use]
     pub const fn is_in_memory(&self) -> bool {

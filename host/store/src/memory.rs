@@ -15,13 +15,21 @@ pub(crate) struct Memory {
     state: RwLock<State>,
 }
 
-#[derive(Default)]
+#[derive(Default, Clone)]
 pub(crate) struct State {
     pub(crate) entries: BTreeMap<Bytes, Bytes>,
     pub(crate) revision: u64,
 }
 
 impl Memory {
+    pub(crate) fn fork(&self) -> Self {
+        let state = self.state.read().unwrap_or_else(PoisonError::into_inner);
+        Self {
+            order: Mutex::default(),
+            state: RwLock::new(state.clone()),
+        }
+    }
+
     pub(crate) fn read<T>(&self, look: impl FnOnce(&dyn Read) -> T) -> T {
         // A poisoned lock is harmless: the state changes only by `apply`, which cannot panic half-way.
         look(&*self.state.read().unwrap_or_else(PoisonError::into_inner))
