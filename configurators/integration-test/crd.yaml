@@ -48,7 +48,7 @@ spec:
                           action:
                             type: string
                             description: The write for each object. Patch sends it as a merge patch. Scale sets its spec.replicas.
-                            enum: [Apply, Create, Patch, Scale, Delete]
+                            enum: [Apply, Create, Replace, Patch, Scale, Delete]
                             default: Apply
                           selector: &selector
                             type: object
@@ -70,6 +70,55 @@ spec:
                           url: {type: string, description: The URL.}
                           headers: {type: object, additionalProperties: {type: string}, description: The headers.}
                           body: {type: string, description: The body.}
+                      signal:
+                        type: object
+                        description: A Command for the machine of an object, in place of a resource. The step waits until the Command is done.
+                        required: [configurator, target]
+                        properties:
+                          configurator: {type: string, description: "NAMESPACE/NAME, or the NAME of a ClusterConfigurator."}
+                          target:
+                            type: object
+                            description: The object, in the namespace of the test. Expectations look at it by default.
+                            required: [apiVersion, kind, name]
+                            properties:
+                              apiVersion: {type: string, description: As in a manifest.}
+                              kind: {type: string, description: As in a manifest.}
+                              name: {type: string, description: The name of the object.}
+                          verb: {type: string, enum: [Signal, Approve, Cancel, Resume, Restart], default: Signal, description: The verb of the Command.}
+                          name: {type: string, minLength: 1, description: The name of the signal.}
+                          data: {x-kubernetes-preserve-unknown-fields: true, description: The data of the signal.}
+                          requestedBy: {type: string, description: The user that the tests act as. Defaults to the ServiceAccount testplane.}
+                      fault:
+                        type: object
+                        description: A fault that begins before the action of the step. It ends at the latest after the final expectations.
+                        required: [configurators, do]
+                        x-kubernetes-validations:
+                          - rule: "self.target == 'kubernetes' || !(self.do in ['watch-cut', 'stale-read'])"
+                            message: watch-cut and stale-read need the target kubernetes
+                        properties:
+                          configurators:
+                            type: array
+                            description: "The Configurators whose requests it hits: NAMESPACE/NAME, or the NAME of a ClusterConfigurator."
+                            minItems: 1
+                            maxItems: 16
+                            items: {type: string, minLength: 1}
+                          target: {type: string, enum: [kubernetes, configstore, secretstore, http], default: kubernetes, description: The server.}
+                          match:
+                            type: object
+                            description: The requests that it hits. Except in kind, * stands for any number of characters.
+                            properties:
+                              verb: {type: string, description: "A verb, such as apply or watch, or an HTTP method."}
+                              kind: {type: string, description: A Kubernetes kind with a regular plural.}
+                              resource: {type: string, description: "A Kubernetes resource, such as pods or pods/status."}
+                              namespace: {type: string, description: The namespace of the object.}
+                              name: {type: string, description: "The name of the object or the secret, the key, or the URL."}
+                          do:
+                            type: string
+                            description: The effect.
+                            enum: [conflict, throttle, error, timeout, lost-answer, watch-cut, stale-read, restart-host]
+                          times: {type: integer, minimum: 0, maximum: 1000000, default: 1, description: The number of requests that it hits. Zero means no limit.}
+                          after: {type: integer, minimum: 0, maximum: 1000000, description: The number of matching requests that pass first.}
+                          durationSeconds: {type: integer, minimum: 1, maximum: 86400, description: The time after which it ends.}
                       expectError:
                         type: object
                         description: The API must refuse each write of the step.
@@ -158,9 +207,11 @@ spec:
                 roundHistory: {type: array, items: *open, description: The last ten rounds.}
                 aggregateStats: {type: object, x-kubernetes-preserve-unknown-fields: true, description: The numbers of rounds by outcome.}
                 flaky: {type: boolean, description: A step passed only after a retry.}
+                faults: {type: array, items: *open, description: The number of requests that each fault of the round has hit.}
                 catch: {type: array, items: *open, description: The states of the steps of catch.}
                 finally: {type: array, items: *open, description: The states of the steps of finally.}
                 createdObjects: {type: array, items: *open, description: The objects that the test has created and not deleted.}
+                artifacts: {type: object, x-kubernetes-preserve-unknown-fields: true, description: The objects and Events at the last failure.}
                 leaks: {type: array, items: {type: string}, description: The objects that the cleanup could not delete.}
                 state: {type: object, x-kubernetes-preserve-unknown-fields: true, description: The progress of each phase. The host writes it.}
                 memento: {type: string, description: The sealed state. Only the host reads it.}

@@ -3,12 +3,14 @@
 use std::task::{Poll, ready};
 
 use serde::{Deserialize, Serialize};
-use testplane::{Context, Failure, Millis, Order, Sequence, Step, StepRun, Teardown};
+use testplane::{Context, Failure, Millis, Order, Sequence, Stall, Step, StepRun, Teardown};
 
 use crate::spec::Spec;
 
 /// The time for the final expectations, in seconds.
 const DEFAULT_FINAL_TIMEOUT: u32 = 300;
+/// The name of the final expectations in messages and requests.
+const FINAL: &str = "expectations";
 
 #[derive(Default, Serialize, Deserialize)]
 pub struct Round {
@@ -16,6 +18,9 @@ pub struct Round {
     pub started_at: String,
     pub steps: Sequence,
     expectations: StepRun,
+    /// True once the baselines of the final expectations are taken.
+    is_counting: bool,
+    has_artifacts: bool,
     catch: Sequence,
     teardown: Teardown,
 }
@@ -26,6 +31,7 @@ impl Round {
         for field in ["finalExpectations", "catch", "finally", "leaks"] {
             context.set_status(field, ());
         }
+        context.reset_faults();
         Self {
             started: context.clock().now(),
             started_at: context.clock().timestamp(),
@@ -35,13 +41,36 @@ impl Round {
 
     /// Advances the round. Returns its first failure, or `None`, once it is over.
     pub fn advance(&mut self, spec: &Spec, context: &mut Context<'_>) -> Poll<Option<Failure>> {
+        if !self.is_counting {
+            // Any other stall comes again with the final expectations, and ends them.
+            let expectations = context
+                .variables()
+                .render(&spec.expectations)
+                .unwrap_or_default();
+            if expectations.start_counting(FINAL, context) == Err(Stall::Pending) {
+                return Poll::Pending;
+            }
+            self.is_counting = true;
+        }
         let steps = self.steps.advance("steps", &spec.steps, spec.mode, context);
         context.set_status("currentStepIndex", self.steps.current());
         let failure = match ready!(steps) {
             None if !spec.expectations.is_empty() => ready!(self.expect(spec, context)),
             failure => failure,
         };
-        if failure.is_some() {
+        let idle_fault = ready!(context.clear_faults());
+        if let Some(failure) = &failure {
+            if !self.has_artifacts {
+                let step = spec
+                    .steps
+                    .iter()
+                    .find(|step| step.name == failure.step)
+                    .cloned();
+                let subjects =
+                    context.subjects_of(&step.unwrap_or_else(|| final_step(spec, context)));
+                ready!(context.collect_artifacts(&subjects));
+                self.has_artifacts = true;
+            }
             ready!(
                 self.catch
                     .advance("catch", &spec.catch, Order::Regardless, context)
@@ -51,27 +80,32 @@ impl Round {
             self.teardown
                 .advance(&spec.teardown, failure.is_none(), context)
         );
-        Poll::Ready(failure.or(teardown))
+        Poll::Ready(failure.or(teardown).or(idle_fault))
     }
 
-    /// Checks the final expectations. By default they look at all objects that the steps have left.
+    /// Checks the final expectations.
     fn expect(&mut self, spec: &Spec, context: &mut Context<'_>) -> Poll<Option<Failure>> {
-        let step = Step {
-            expectations: spec.expectations.clone(),
-            timeout_seconds: spec
-                .expectations
-                .timeout_seconds
-                .or(Some(DEFAULT_FINAL_TIMEOUT)),
-            subjects: context.subjects_left_by(&spec.steps),
-            ..Step::default()
-        };
+        let step = final_step(spec, context);
         let had_finished = self.expectations.verdict().is_some();
-        let outcome = self.expectations.advance("expectations", &step, context);
+        let outcome = self.expectations.advance(FINAL, &step, context);
         context.set_status("finalExpectations", self.expectations.status(context));
         let failure = ready!(outcome);
         if !had_finished {
             context.report_expectations(failure.as_ref());
         }
-        Poll::Ready(failure.map(|failure| Failure::new("expectations", failure)))
+        Poll::Ready(failure.map(|failure| Failure::new(FINAL, failure)))
+    }
+}
+
+/// Returns the final expectations as a step. By default they look at all objects that the steps have left.
+fn final_step(spec: &Spec, context: &Context<'_>) -> Step {
+    Step {
+        expectations: spec.expectations.clone(),
+        timeout_seconds: spec
+            .expectations
+            .timeout_seconds
+            .or(Some(DEFAULT_FINAL_TIMEOUT)),
+        subjects: context.subjects_left_by(&spec.steps),
+        ..Step::default()
     }
 }

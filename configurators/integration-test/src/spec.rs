@@ -87,6 +87,10 @@ impl Spec {
             step.check()
                 .map_err(|mistake| Conclusion::invalid(mistake).at(&step.name))?;
         }
+        let mut late = self.catch.iter().chain(&self.teardown.finally);
+        if let Some(step) = late.find(|step| step.fault.is_some()) {
+            return Err(Conclusion::invalid("faults end before catch and finally").at(&step.name));
+        }
         let checked = self.expectations.check();
         checked.map_err(|mistake| Conclusion::invalid(mistake).at("expectations"))
     }

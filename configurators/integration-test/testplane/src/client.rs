@@ -1,35 +1,37 @@
 //! Turns the reads and writes of a test into requests, and finds their answers in the next call.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher as _};
 use std::time::Duration;
 
 use configurator_sdk::bindings::configurator::handler::requests::{
-    KubernetesResourceRequest, KubernetesVerb,
+    ExtensionRequest, KubernetesResourceRequest, KubernetesVerb,
 };
 use configurator_sdk::http::Http;
-use configurator_sdk::{ErrorKind, Input, Operation, Output, Request, RequestError, RequestResult};
-use jiff::Timestamp;
+use configurator_sdk::{ErrorKind, Input, Operation, Output, Request};
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::answer::{Answer, Problem};
 use crate::conclusion::{Conclusion, Stall, Verdict};
 use crate::selector::Selector;
+use crate::store_entry;
 
 /// The most rounds of reads that the host allows in one entry.
 const MAX_ROUNDS: u32 = 16;
 const HTTP_TIMEOUT: Duration = Duration::from_secs(10);
-/// The most bytes of the body of an HTTP answer. The notes hold it until it is judged.
-const MAX_BODY: usize = 64 << 10;
 
 /// The state of a [`Client`] between two calls.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct ClientState {
     /// By `apiVersion` and kind.
     kinds: BTreeMap<String, Kind>,
-    /// The names of the requests of the last entry.
-    awaited: BTreeSet<String>,
+    /// The names of the requests of the last entry. True for a request to an extension.
+    awaited: BTreeMap<String, bool>,
     answers: BTreeMap<String, Answer>,
+    /// The earlier observations that functions compare with, by `scope/name`.
+    pub(crate) baselines: BTreeMap<String, Value>,
     /// The rounds of reads in the current entry.
     rounds: u32,
 }
@@ -42,25 +44,6 @@ pub(crate) struct Kind {
     pub(crate) namespaced: bool,
 }
 
-/// The answer to a write or an HTTP request.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
-pub(crate) struct Answer {
-    pub(crate) problem: Option<Problem>,
-    /// The HTTP status, or 0.
-    pub(crate) status: u16,
-    /// The body of an HTTP answer, or the message of a problem.
-    pub(crate) text: String,
-    pub(crate) millis: i64,
-}
-
-/// The class of a failed request.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Problem {
-    Forbidden,
-    Unavailable,
-    Other,
-}
-
 /// Reads objects, and sends writes and HTTP requests. Reads always go to the server.
 pub(crate) struct Client<'a> {
     input: &'a Input,
@@ -70,14 +53,16 @@ pub(crate) struct Client<'a> {
     reads: BTreeMap<String, Request>,
     lacks_read: bool,
     requests: Vec<Request>,
+    /// True if the requests of this call may be sent side by side.
+    pub(crate) is_parallel: bool,
 }
 
 impl<'a> Client<'a> {
     pub(crate) fn new(input: &'a Input, namespace: String, mut state: ClientState) -> Self {
         // After a restart of the host the results are gone, and the requests are sent again.
-        for name in std::mem::take(&mut state.awaited) {
+        for (name, is_extension) in std::mem::take(&mut state.awaited) {
             if let Some(result) = input.answer(&name) {
-                state.answers.insert(name, Answer::of(result));
+                state.answers.insert(name, Answer::of(result, is_extension));
             }
         }
         Self {
@@ -87,6 +72,7 @@ impl<'a> Client<'a> {
             reads: BTreeMap::new(),
             lacks_read: false,
             requests: Vec::new(),
+            is_parallel: false,
         }
     }
 
@@ -96,7 +82,10 @@ impl<'a> Client<'a> {
         if let Some(kind) = self.state.kinds.get(&name) {
             return Ok(kind.clone());
         }
-        let found = self.read(&name, request(selector, KubernetesVerb::Get))?;
+        let found = self.read(
+            &name,
+            Operation::Kubernetes(request(selector, KubernetesVerb::Get)),
+        )?;
         let Some(kind) = found.first().and_then(|kind| Kind::deserialize(kind).ok()) else {
             let message = format!("the API does not serve the kind {name}");
             let conclusion = Conclusion::new(Verdict::Error, "UnknownKind", message);
@@ -129,24 +118,27 @@ impl<'a> Client<'a> {
 
     /// Returns the objects that a selector matches.
     pub(crate) fn objects(&mut self, selector: &Selector) -> Result<Vec<Value>, Stall> {
+        if let Some(read) = store_entry::read(selector) {
+            let entries = self.read(selector, read.map_err(Stall::invalid)?)?;
+            return Ok(entries
+                .iter()
+                .map(|entry| store_entry::object(selector, entry))
+                .collect());
+        }
         let verb = match selector.name.is_empty() {
             true => KubernetesVerb::List,
             false => KubernetesVerb::Get,
         };
         let request = self.request(selector, verb)?;
-        let mut objects = self.read(selector, request)?;
+        let mut objects = self.read(selector, Operation::Kubernetes(request))?;
         objects.retain(|object| selector.has_annotations_of(object));
         Ok(objects)
     }
 
-    fn read(
-        &mut self,
-        key: &impl Hash,
-        request: KubernetesResourceRequest,
-    ) -> Result<Vec<Value>, Stall> {
+    fn read(&mut self, key: &impl Hash, operation: Operation) -> Result<Vec<Value>, Stall> {
         let name = format!("read-{:016x}", digest(key));
         let answer = self.input.answer(&name).filter(|_| self.state.rounds > 0);
-        let request = Request::new(&name, Operation::Kubernetes(request));
+        let request = Request::new(&name, operation);
         self.reads.insert(name, request.catch_error());
         let Some(answer) = answer else {
             self.lacks_read = true;
@@ -197,8 +189,35 @@ impl<'a> Client<'a> {
             None => Ok(answer.clone()),
             Some(Problem::Forbidden) => Err(Stall::Refused(answer.text.clone())),
             Some(Problem::Unavailable) => Err(Stall::Unmet(conclusion())),
-            Some(Problem::Other) => Err(Stall::Final(conclusion())),
+            Some(Problem::Unsupported | Problem::Other) => Err(Stall::Final(conclusion())),
         }
+    }
+
+    /// Returns the answer of an extension of the host. The answer stays until [`forget`](Self::forget) drops it.
+    pub(crate) fn ask<T: DeserializeOwned>(
+        &mut self,
+        name: &str,
+        request: ExtensionRequest,
+    ) -> Result<T, Stall> {
+        let Some(Answer { problem, text, .. }) = self.answer(name) else {
+            self.requests
+                .push(Request::new(name, request).catch_error());
+            return Err(Stall::Pending);
+        };
+        let error = |reason, message: &str| Conclusion::new(Verdict::Error, reason, message);
+        let flag = format!("start the host with --allow-{}", request.extension);
+        Err(match problem {
+            None => match serde_json::from_str(text) {
+                Ok(answer) => return Ok(answer),
+                Err(mistake) => Stall::Final(error("HostFailed", &mistake.to_string())),
+            },
+            Some(Problem::Unavailable) => Stall::Unmet(error("HostFailed", text)),
+            Some(Problem::Forbidden) => Stall::Final(error("Forbidden", text)),
+            Some(Problem::Unsupported) => {
+                Stall::Final(error("Unsupported", &format!("{text}; {flag}")))
+            }
+            Some(Problem::Other) => Stall::Final(error("Unsupported", text)),
+        })
     }
 
     /// Drops the answers whose names begin with `scope/`, so that their requests can be sent again.
@@ -206,6 +225,13 @@ impl<'a> Client<'a> {
         let prefix = format!("{scope}/");
         let answers = &mut self.state.answers;
         answers.retain(|name, _| !name.starts_with(&prefix));
+    }
+
+    /// Drops the baselines of a step that is over.
+    pub(crate) fn forget_baselines(&mut self, scope: &str) {
+        let prefix = format!("{scope}/");
+        let baselines = &mut self.state.baselines;
+        baselines.retain(|name, _| !name.starts_with(&prefix));
     }
 
     /// Returns an output with the missing reads or, if there are none, with the other requests. `None`: the test needs nothing.
@@ -217,49 +243,18 @@ impl<'a> Client<'a> {
             return Some(reads.fold(Output::new(), Output::read));
         }
         let requests = std::mem::take(&mut self.requests);
-        let names = requests.iter().map(|request| request.request_name.clone());
-        self.state.awaited = names.collect();
-        (self.lacks_read || !requests.is_empty())
-            .then(|| Output::new().with_requests(requests).serial().again())
-    }
-}
-
-impl Answer {
-    fn of(result: &RequestResult) -> Self {
-        let millis = |time: &str| time.parse().map_or(0, Timestamp::as_millisecond);
-        let finished = result.finished_timestamp.as_deref();
-        let started = millis(&result.created_timestamp);
-        match (&result.error, &result.http_response) {
-            (Some(error), _) => Self::of_error(error),
-            (None, None) => Self::default(),
-            (None, Some(response)) if response.body.len() > MAX_BODY => Self {
-                problem: Some(Problem::Other),
-                text: format!(
-                    "the answer has {} bytes; the limit is {MAX_BODY}",
-                    response.body.len()
-                ),
-                ..Self::default()
-            },
-            (None, Some(response)) => Self {
-                problem: None,
-                status: response.status,
-                text: String::from_utf8_lossy(&response.body).into_owned(),
-                millis: finished.map_or(0, |finished| millis(finished) - started),
-            },
-        }
-    }
-
-    fn of_error(error: &RequestError) -> Self {
-        Self {
-            problem: Some(match error.kind {
-                ErrorKind::ResourcePermission => Problem::Forbidden,
-                ErrorKind::HttpUnavailable => Problem::Unavailable,
-                _ => Problem::Other,
-            }),
-            status: error.status.unwrap_or_default(),
-            text: error.message.clone(),
-            millis: 0,
-        }
+        let awaited = requests.iter().map(|request| {
+            let is_extension = matches!(request.operation, Operation::Extension(_));
+            (request.request_name.clone(), is_extension)
+        });
+        self.state.awaited = awaited.collect();
+        let output = (self.lacks_read || !requests.is_empty())
+            .then(|| Output::new().with_requests(requests).again())?;
+        Some(if self.is_parallel {
+            output.parallel()
+        } else {
+            output.serial()
+        })
     }
 }
 
@@ -289,7 +284,8 @@ fn request(selector: &Selector, verb: KubernetesVerb) -> KubernetesResourceReque
 }
 
 /// Hashes a value. The result is the same in every call of one module.
-pub(crate) fn digest(value: &impl Hash) -> u64 {
+#[must_use]
+pub fn digest(value: &impl Hash) -> u64 {
     let mut hasher = DefaultHasher::new();
     value.hash(&mut hasher);
     hasher.finish()

@@ -71,9 +71,15 @@ impl Clock {
         self.timestamp_of(self.elapsed)
     }
 
+    /// Returns the time of an instant in milliseconds since 1970, assuming no pause between it and now.
+    #[must_use]
+    pub const fn wall_time(&self, instant: Millis) -> i64 {
+        self.wall + instant - self.elapsed
+    }
+
     /// Returns the time of an instant in RFC 3339, assuming no further pause.
     pub(crate) fn timestamp_of(&self, instant: Millis) -> String {
-        let second = (self.wall + instant - self.elapsed).div_euclid(1_000);
+        let second = self.wall_time(instant).div_euclid(1_000);
         let time = Timestamp::from_second(second).unwrap_or(Timestamp::MAX);
         time.to_string()
     }

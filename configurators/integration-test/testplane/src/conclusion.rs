@@ -80,7 +80,10 @@ impl Stall {
 }
 
 /// Collects results. Unlike `collect`, it goes on after a stall, so that all requests are sent together.
-pub(crate) fn all<T>(results: impl IntoIterator<Item = Result<T, Stall>>) -> Result<Vec<T>, Stall> {
+///
+/// # Errors
+/// The first stall.
+pub fn all<T>(results: impl IntoIterator<Item = Result<T, Stall>>) -> Result<Vec<T>, Stall> {
     Vec::from_iter(results).into_iter().collect()
 }
 

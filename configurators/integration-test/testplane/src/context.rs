@@ -1,13 +1,16 @@
 //! The surroundings of a running test.
 
 use configurator_sdk::EventType;
+use configurator_sdk::bindings::configurator::handler::requests::KubernetesVerb;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
-use crate::client::Client;
+use crate::answer::{Problem, Timing};
+use crate::client::{Client, digest};
 use crate::clock::Clock;
 use crate::conclusion::{Conclusion, Stall, Verdict, all, cut};
-use crate::field_path::text;
+use crate::fault::Faults;
+use crate::field_path::{items, text};
 use crate::resource::Action;
 use crate::selector::Selector;
 use crate::step::Step;
@@ -22,6 +25,7 @@ pub(crate) struct Shared {
     pub(crate) conditions: Vec<Condition>,
     /// The objects that the test has created and not deleted, oldest first.
     pub(crate) created: Vec<Selector>,
+    pub(crate) faults: Faults,
 }
 
 /// A condition in the status.
@@ -54,6 +58,88 @@ impl Context<'_> {
     /// Returns the variables of the test.
     pub const fn variables(&mut self) -> &mut Variables {
         &mut self.shared.variables
+    }
+
+    /// Returns the uid of the test.
+    #[must_use]
+    pub fn uid(&self) -> &str {
+        text(self.test, "/metadata/uid")
+    }
+
+    /// Returns a number that differs between tests, rounds and scopes.
+    pub(crate) fn step_digest(&self, scope: &str) -> u64 {
+        digest(&(self.uid(), self.shared.variables.get("test.round"), scope))
+    }
+
+    /// Returns a step with its variables replaced and its signal expanded. `attempt` names this attempt of the step.
+    pub(crate) fn prepare(&self, step: &Step, attempt: &str) -> Result<Step, String> {
+        let mut prepared = self.shared.variables.render(step)?;
+        prepared.subjects.clone_from(&step.subjects);
+        if let Some(signal) = prepared.signal.take() {
+            signal.expand(&mut prepared, self.step_digest(attempt), self);
+        }
+        Ok(prepared)
+    }
+
+    /// Returns the selectors of all objects that a step looks at.
+    #[must_use]
+    pub fn subjects_of(&self, step: &Step) -> Vec<Selector> {
+        let step = self.prepare(step, "").unwrap_or_default();
+        let expected = step
+            .expectations
+            .selectors()
+            .chain(step.ready_condition.selectors());
+        expected.chain(step.default_subjects()).collect()
+    }
+
+    /// Adds the test to the owners of an object.
+    pub(crate) fn own(&self, object: &mut Value) {
+        let mut owners = items(object, "/metadata/ownerReferences").to_vec();
+        owners.push(json!({
+            "apiVersion": self.test["apiVersion"],
+            "kind": self.test["kind"],
+            "name": self.test["metadata"]["name"],
+            "uid": self.uid(),
+            "blockOwnerDeletion": true,
+        }));
+        if let Some(Value::Object(metadata)) = object.get_mut("metadata") {
+            metadata.insert("ownerReferences".to_owned(), owners.into());
+        }
+    }
+
+    /// Applies or deletes an object of a load. The test owns it, but does not list it. All writes of one call are sent side by side.
+    ///
+    /// # Errors
+    /// Until the answer is there, or if the write was refused.
+    pub fn write_load(
+        &mut self,
+        name: &str,
+        mut object: Value,
+        deletes: bool,
+    ) -> Result<Timing, Stall> {
+        if let Some(answer) = self.client.answer(name) {
+            let refusal =
+                |verdict, reason| Stall::Final(Conclusion::new(verdict, reason, &answer.text));
+            return match answer.problem {
+                None => Ok(answer.timing),
+                Some(Problem::Forbidden) => Err(refusal(Verdict::Error, "Forbidden")),
+                Some(_) => Err(refusal(Verdict::Failed, "ApplyFailed")),
+            };
+        }
+        let mut request = (self.client).request(&Selector::of(&object), KubernetesVerb::Delete)?;
+        if !deletes {
+            self.own(&mut object);
+            (request.verb, request.force) = (KubernetesVerb::Apply, Some(true));
+            request.resource_body = Some(object.to_string());
+        }
+        self.client.is_parallel = true;
+        self.client.write(name, request);
+        Err(Stall::Pending)
+    }
+
+    /// Drops the answers whose names begin with `scope/`, so that their requests can be sent again.
+    pub fn forget(&mut self, scope: &str) {
+        self.client.forget(scope);
     }
 
     /// Sets a field of the status. Null removes it.

@@ -1,5 +1,7 @@
 //! Expectations, and their evaluation.
 
+use std::collections::BTreeSet;
+
 use configurator_sdk::http::Http;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -8,6 +10,7 @@ use crate::client::Client;
 use crate::conclusion::{Conclusion, Stall, Verdict, all, cut};
 use crate::context::Context;
 use crate::function::{Finding, Function, Quantifier, State};
+use crate::resource::without_secret;
 use crate::selector::Selector;
 use crate::variables::has_reference;
 
@@ -19,7 +22,7 @@ pub struct Expectations {
     pub all_of: Vec<Expectation>,
     any_of: Vec<Expectation>,
     /// If one of these passes, the test fails at once.
-    never: Vec<Expectation>,
+    pub(crate) never: Vec<Expectation>,
     /// The time that they have to pass.
     pub timeout_seconds: Option<u32>,
     /// The time for which they must keep passing.
@@ -57,8 +60,33 @@ impl Expectations {
     /// # Errors
     /// Describes the first mistake.
     pub fn check(&self) -> Result<(), String> {
-        let mut all = self.all_of.iter().chain(&self.any_of).chain(&self.never);
-        all.try_for_each(Expectation::check)
+        self.iter().try_for_each(Expectation::check)
+    }
+
+    fn iter(&self) -> impl Iterator<Item = &Expectation> {
+        self.all_of.iter().chain(&self.any_of).chain(&self.never)
+    }
+
+    /// Returns the selectors that expectations have of their own.
+    pub(crate) fn selectors(&self) -> impl Iterator<Item = Selector> {
+        self.iter()
+            .filter_map(|expectation| expectation.resource.clone())
+    }
+
+    /// Takes the measurements that `RequestsMade` counts from, unless `scope` has them.
+    ///
+    /// # Errors
+    /// Until the host has answered, or if it takes no measurements.
+    pub fn start_counting(&self, scope: &str, context: &mut Context<'_>) -> Result<(), Stall> {
+        let counting = self.iter().filter(|one| one.function == "RequestsMade");
+        let functions =
+            counting.filter_map(|one| Function::parse(&one.function, one.params.as_ref()).ok());
+        let configurators =
+            BTreeSet::from_iter(functions.filter_map(Function::counted_configurator));
+        all(configurators
+            .iter()
+            .map(|name| context.baseline(scope, name)))
+        .map(drop)
     }
 
     /// Returns whether there is nothing to evaluate.
@@ -83,10 +111,9 @@ impl Expectations {
         results: &mut Vec<ExpectationResult>,
         context: &mut Context<'_>,
     ) -> Result<(), Stall> {
-        let expectations = self.all_of.iter().chain(&self.any_of).chain(&self.never);
-        let findings = all(expectations.enumerate().map(|(index, expectation)| {
+        let findings = all(self.iter().enumerate().map(|(index, expectation)| {
             let name = format!("{scope}/{index}");
-            let finding = expectation.evaluate(&name, subjects, &mut context.client)?;
+            let finding = expectation.evaluate((scope, &name), subjects, context)?;
             Ok((expectation, finding))
         }));
         if !matches!(findings, Err(Stall::Pending)) {
@@ -116,6 +143,16 @@ impl Expectation {
         }
     }
 
+    /// Returns the call of a built-in function for the objects of a selector.
+    pub(crate) fn of(function: &str, params: Value, resource: Selector) -> Self {
+        Self {
+            function: function.to_owned(),
+            params: Some(params),
+            resource: Some(resource),
+            ..Self::default()
+        }
+    }
+
     fn check(&self) -> Result<(), String> {
         self.resource.iter().try_for_each(Selector::check)?;
         if self.webhook.is_some() {
@@ -129,19 +166,19 @@ impl Expectation {
 
     fn evaluate(
         &self,
-        name: &str,
+        (scope, name): (&str, &str),
         subjects: &[Selector],
-        client: &mut Client<'_>,
+        context: &mut Context<'_>,
     ) -> Result<Finding, Stall> {
         let subjects = self
             .resource
             .as_ref()
             .map_or(subjects, std::slice::from_ref);
         let found = match &self.webhook {
-            Some(url) => self.ask_webhook(name, url, subjects, client),
+            Some(url) => self.ask_webhook(name, url, subjects, &mut context.client),
             None => Function::parse(&self.function, self.params.as_ref())
                 .map_err(Stall::invalid)?
-                .evaluate(name, subjects, self.quantifier, client),
+                .evaluate((scope, name), subjects, self.quantifier, context),
         };
         match found {
             Err(Stall::Unmet(conclusion)) => Ok(Finding::new(State::Unknown, conclusion.message)),
@@ -167,13 +204,9 @@ impl Expectation {
             Some(_) => Vec::new(),
             None => all(subjects.iter().map(|subject| client.objects(subject)))?.concat(),
         };
-        let state = Value::from_iter(objects.into_iter().map(|mut object| {
+        let state = Value::from_iter(objects.into_iter().map(|object| {
             let Selector { kind, name, .. } = Selector::of(&object);
-            if kind == "Secret" {
-                // Annotations may hold a copy of the data.
-                object = json!({"apiVersion": "v1", "kind": kind, "metadata": {"name": name}});
-            }
-            (format!("{kind}/{name}"), object)
+            (format!("{kind}/{name}"), without_secret(object))
         }));
         let body = json!({"function": self.function, "params": self.params, "state": state});
         let post = Http::post(url).header("content-type", "application/json");

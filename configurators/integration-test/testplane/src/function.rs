@@ -1,7 +1,10 @@
 //! The built-in functions of expectations.
 
+mod cel;
 mod endpoint;
 mod finding;
+mod history;
+mod json_path;
 mod object;
 mod partial;
 mod workload;
@@ -9,12 +12,15 @@ mod workload;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+use self::cel::Expression;
 use self::endpoint::EndpointFunction;
 pub(crate) use self::finding::{Finding, State};
+use self::history::HistoryFunction;
 use self::object::ObjectFunction;
 use self::workload::WorkloadFunction;
 use crate::client::Client;
 use crate::conclusion::{Stall, all};
+use crate::context::Context;
 use crate::field_path::text;
 use crate::selector::Selector;
 
@@ -24,6 +30,16 @@ pub(crate) enum Function {
     Object(ObjectFunction),
     Workload(WorkloadFunction),
     Endpoint(EndpointFunction),
+    History(HistoryFunction),
+    Cel(CelFunction),
+}
+
+/// The variables of its expression decide which objects it needs.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) enum CelFunction {
+    #[serde(rename = "CEL")]
+    Cel { expression: Box<Expression> },
 }
 
 /// A function of all objects together.
@@ -100,6 +116,8 @@ impl Function {
             ObjectFunction::deserialize(&call).map(Self::Object),
             WorkloadFunction::deserialize(&call).map(Self::Workload),
             EndpointFunction::deserialize(&call).map(Self::Endpoint),
+            HistoryFunction::deserialize(&call).map(Self::History),
+            CelFunction::deserialize(&call).map(Self::Cel),
         ];
         let unknown = format!("unknown variant `{name}`");
         let mut attempts = attempts.into_iter().map(|a| a.map_err(|e| e.to_string()));
@@ -111,15 +129,48 @@ impl Function {
         }
     }
 
-    /// Evaluates the function. `name` is for its HTTP request.
+    /// Returns the Configurator whose requests the function counts.
+    pub(crate) fn counted_configurator(self) -> Option<String> {
+        match self {
+            Self::History(HistoryFunction::RequestsMade(function)) => Some(function.configurator),
+            _ => None,
+        }
+    }
+
+    /// Evaluates the function. `scope` is that of its step, and `name` is for its request.
     pub(crate) fn evaluate(
         &self,
-        name: &str,
+        (scope, name): (&str, &str),
         subjects: &[Selector],
         quantifier: Quantifier,
-        client: &mut Client<'_>,
+        context: &mut Context<'_>,
     ) -> Result<Finding, Stall> {
+        let client = &mut context.client;
         match self {
+            Self::History(HistoryFunction::Unchanged(function)) => {
+                read(subjects, None, client)?;
+                function.evaluate(scope, subjects, context)
+            }
+            Self::History(HistoryFunction::RequestsMade(function)) => {
+                function.evaluate(scope, name, context)
+            }
+            Self::Cel(CelFunction::Cel { expression }) if expression.uses("object") => {
+                let matches = read(subjects, None, client)?;
+                Ok(quantifier.apply(&matches, |object| expression.judge("object", object)))
+            }
+            Self::Cel(CelFunction::Cel { expression }) if expression.uses("objects") => {
+                let matches = read(subjects, None, client)?.into_iter();
+                let objects = Vec::from_iter(matches.flat_map(|(_, objects)| objects));
+                let secret = objects
+                    .iter()
+                    .find(|object| object["kind"] == "Secret")
+                    .cloned();
+                let finding = expression.judge("objects", &objects.into());
+                Ok(secret.iter().fold(finding, Finding::about))
+            }
+            Self::Cel(CelFunction::Cel { expression }) => {
+                Ok(expression.judge("objects", &Value::Null))
+            }
             Self::Endpoint(function) => function.evaluate(name, client),
             Self::Set(function) => function.evaluate(&read(subjects, None, client)?, client),
             Self::Object(function) => {
@@ -176,7 +227,7 @@ impl Quantifier {
         let mut finding = chosen.unwrap_or_else(|| Finding::of(false, "no object matches"));
         match (self, finding.state) {
             (Self::None, State::Passed) => finding.state = State::Unmet,
-            (Self::None, _) => finding.state = State::Passed,
+            (Self::None, State::Unmet | State::Impossible) => finding.state = State::Passed,
             // A selector may match a better object later.
             (Self::Any, State::Impossible) => finding.state = State::Unmet,
             _ => {}
@@ -221,12 +272,7 @@ impl SetFunction {
 
 fn events_about(object: &Value, client: &mut Client<'_>) -> Result<Vec<Value>, Stall> {
     let namespace = object["metadata"]["namespace"].as_str();
-    let mut events = client.objects(&Selector {
-        api_version: "v1".to_owned(),
-        kind: "Event".to_owned(),
-        namespace: namespace.unwrap_or("default").to_owned(),
-        ..Selector::default()
-    })?;
+    let mut events = client.objects(&Selector::events(namespace.unwrap_or("default")))?;
     events.retain(|event| event["involvedObject"]["uid"] == object["metadata"]["uid"]);
     Ok(events)
 }

@@ -8,31 +8,42 @@
     reason = "only JSON values are indexed, and a missing field reads as null"
 )]
 
+mod answer;
+mod artifacts;
 mod client;
 mod clock;
 mod conclusion;
 mod context;
 mod expectation;
+mod fault;
 mod field_path;
 mod function;
+mod measurement;
 mod phase;
 mod resource;
 mod selector;
 mod sequence;
+mod signal;
 mod step;
 mod step_run;
+mod store_entry;
 mod teardown;
 mod variables;
 
+pub use answer::Timing;
+pub use client::digest;
 pub use clock::{Clock, Millis, seconds};
-pub use conclusion::{Conclusion, Stall, Verdict};
+pub use conclusion::{Conclusion, Stall, Verdict, all};
 pub use context::Context;
 pub use expectation::{Expectation, ExpectationResult, Expectations};
+pub use fault::FaultSpec;
 pub use field_path::FieldPath;
+pub use measurement::{Measurement, ReadyEvent, ReadyEvents, RequestClass, RequestCount};
 pub use phase::{Phase, enter};
 pub use resource::Resource;
 pub use selector::Selector;
 pub use sequence::{Failure, Order, Sequence};
+pub use signal::Signal;
 pub use step::{ExpectedError, HttpCall, Step};
 pub use step_run::StepRun;
 pub use teardown::{Aborting, Teardown, TeardownSpec};

@@ -155,6 +155,9 @@ fn follow_spec<P: Phase>(spec: &mut Value, context: &mut Context<'_>) {
 
 /// Returns the output of a phase that goes on.
 fn wait(context: &mut Context<'_>, is_paused: bool) -> Output {
+    if !is_paused {
+        context.renew_faults();
+    }
     let requests = context.client.take_output();
     let wait = context.shared.clock.plan_wait(requests.is_none());
     let signals = Wake::new().signal(PAUSE).signal(RESUME);

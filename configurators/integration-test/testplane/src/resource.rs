@@ -1,7 +1,7 @@
 //! The objects that a step writes or reads.
 
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::selector::Selector;
 
@@ -22,6 +22,8 @@ pub(crate) enum Action {
     #[default]
     Apply,
     Create,
+    /// Replaces the whole object. It keeps its owners.
+    Replace,
     /// The object is a merge patch.
     Patch,
     /// Sets `spec.replicas` through the subresource `scale`.
@@ -75,5 +77,15 @@ impl Resource {
             (None, Some(_)) => Err("a selector only reads; an action needs a manifest".into()),
             _ => Err("a resource needs exactly one of manifest and selector".into()),
         }
+    }
+}
+
+/// Reduces a Secret to its name, because its annotations may hold a copy of its data. Other objects stay as they are.
+pub(crate) fn without_secret(object: Value) -> Value {
+    match object["kind"] == "Secret" {
+        true => {
+            json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": object["metadata"]["name"]}})
+        }
+        false => object,
     }
 }

@@ -27,12 +27,23 @@ pub struct Selector {
 
 impl Selector {
     /// Returns the selector of one object.
-    pub(crate) fn of(object: &Value) -> Self {
+    #[must_use]
+    pub fn of(object: &Value) -> Self {
         Self {
             api_version: text(object, "/apiVersion").to_owned(),
             kind: text(object, "/kind").to_owned(),
             namespace: text(object, "/metadata/namespace").to_owned(),
             name: text(object, "/metadata/name").to_owned(),
+            ..Self::default()
+        }
+    }
+
+    /// Returns the selector of all Events of a namespace.
+    pub(crate) fn events(namespace: &str) -> Self {
+        Self {
+            api_version: "v1".to_owned(),
+            kind: "Event".to_owned(),
+            namespace: namespace.to_owned(),
             ..Self::default()
         }
     }

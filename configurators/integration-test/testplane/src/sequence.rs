@@ -13,6 +13,8 @@ use crate::step_run::StepRun;
 
 /// The most bytes of one list of steps in the status. By default, the host allows 64 KiB for the whole status.
 const MAX_SHOWN: usize = 14 << 10;
+/// The most passed steps whose state is kept. The status has no room for more.
+const MAX_PASSED: usize = 64;
 
 /// The order in which steps run.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
@@ -47,9 +49,15 @@ impl Failure {
     }
 }
 
-/// The states of a list of steps.
+/// The states of a list of steps. Each call stores it, so it leaves out the steps that passed long ago and those that have not begun.
 #[derive(Debug, Default, Serialize, Deserialize)]
-pub struct Sequence(Vec<StepRun>);
+pub struct Sequence {
+    /// The number of steps before `runs`. They have passed.
+    dropped: usize,
+    runs: Vec<StepRun>,
+    current: usize,
+    is_flaky: bool,
+}
 
 impl Sequence {
     /// Advances the steps, and publishes their Events. Returns the first failure, or `None`, once they have finished.
@@ -62,19 +70,20 @@ impl Sequence {
         order: Order,
         context: &mut Context<'_>,
     ) -> Poll<Option<Failure>> {
-        self.0.resize_with(steps.len(), StepRun::default);
-        let id = |index: usize| format!("{field}/{index}");
+        let (steps, first) = (steps.get(self.dropped..).unwrap_or_default(), self.dropped);
+        self.runs.resize_with(steps.len(), StepRun::default);
+        let id = |index: usize| format!("{field}/{}", first + index);
         let is_parallel = order == Order::Parallel;
         if is_parallel {
-            for (index, (run, step)) in self.0.iter_mut().zip(steps).enumerate() {
+            for (index, (run, step)) in self.runs.iter_mut().zip(steps).enumerate() {
                 announcing(run, step, context, |run, context| {
                     run.act(&id(index), step, context)
                 });
             }
         }
         let has_acted = |run: &StepRun| run.is_applied() || run.verdict().is_some();
-        if !is_parallel || self.0.iter().all(has_acted) {
-            for (index, (run, step)) in self.0.iter_mut().zip(steps).enumerate() {
+        if !is_parallel || self.runs.iter().all(has_acted) {
+            for (index, (run, step)) in self.runs.iter_mut().zip(steps).enumerate() {
                 announcing(run, step, context, |run, context| {
                     let _ = run.advance(&id(index), step, context);
                 });
@@ -85,24 +94,32 @@ impl Sequence {
                 }
             }
         }
-        let failure = (self.0.iter().zip(steps))
+        let failure = (self.runs.iter().zip(steps))
             .find_map(|(run, step)| Some(Failure::new(&step.name, run.failure()?.clone())));
         if failure.is_some() && order != Order::Regardless {
-            for (index, run) in self.0.iter_mut().enumerate() {
+            for (index, run) in self.runs.iter_mut().enumerate() {
                 run.skip(&id(index), context);
             }
         }
+        let passed = self.runs.iter().take_while(|run| has_passed(run)).count();
+        self.current = first + passed.min(steps.len().saturating_sub(1));
+        self.is_flaky |= self.runs.iter().any(StepRun::is_flaky);
         self.report(field, steps, context);
-        match self.0.iter().all(|run| run.verdict().is_some()) {
-            true => Poll::Ready(failure),
-            false => Poll::Pending,
+        let is_over = self.runs.iter().all(|run| run.verdict().is_some());
+        let begun = self.runs.iter().rposition(StepRun::has_started);
+        self.runs.truncate(begun.map_or(0, |last| last + 1));
+        self.dropped += self.runs.drain(..passed.saturating_sub(MAX_PASSED)).count();
+        if is_over {
+            Poll::Ready(failure)
+        } else {
+            Poll::Pending
         }
     }
 
     /// Shows as many steps as fit: first those that failed, then those nearest to the current one.
     fn report(&self, field: &str, steps: &[Step], context: &mut Context<'_>) {
-        let mut order = Vec::from_iter(self.0.iter().zip(steps).enumerate());
-        let current = self.current();
+        let mut order = Vec::from_iter((self.dropped..).zip(self.runs.iter().zip(steps)));
+        let current = self.current;
         order.sort_by_key(|(index, (run, _))| (run.failure().is_none(), index.abs_diff(current)));
         let (mut shown, mut size) = (BTreeMap::new(), 0);
         for (index, (run, step)) in order {
@@ -124,24 +141,25 @@ impl Sequence {
 
     /// Returns the index of the first step that has not passed, or that of the last one.
     #[must_use]
-    pub fn current(&self) -> usize {
-        let open = |run: &StepRun| run.verdict() != Some(Verdict::Passed);
-        (self.0.iter().position(open)).unwrap_or(self.0.len().saturating_sub(1))
+    pub const fn current(&self) -> usize {
+        self.current
     }
 
     /// Returns the number of steps that have passed.
     #[must_use]
     pub fn passed(&self) -> usize {
-        let runs = self.0.iter();
-        runs.filter(|run| run.verdict() == Some(Verdict::Passed))
-            .count()
+        self.dropped + self.runs.iter().filter(|run| has_passed(run)).count()
     }
 
     /// Returns whether a step passed only after a retry.
     #[must_use]
-    pub fn is_flaky(&self) -> bool {
-        self.0.iter().any(StepRun::is_flaky)
+    pub const fn is_flaky(&self) -> bool {
+        self.is_flaky
     }
+}
+
+fn has_passed(run: &StepRun) -> bool {
+    run.verdict() == Some(Verdict::Passed)
 }
 
 /// Publishes an Event if `advance` starts or finishes the step.

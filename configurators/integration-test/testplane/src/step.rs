@@ -5,9 +5,11 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::expectation::Expectations;
+use crate::fault::FaultSpec;
 use crate::field_path::FieldPath;
 use crate::resource::Resource;
 use crate::selector::Selector;
+use crate::signal::Signal;
 
 /// One step: it acts, waits for its objects to converge, and then checks `readyCondition` and `expectations`.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
@@ -19,6 +21,10 @@ pub struct Step {
     pub resource: Option<Resource>,
     /// An HTTP request in place of a resource.
     pub http: Option<HttpCall>,
+    /// A Command in place of a resource.
+    pub signal: Option<Signal>,
+    /// A fault that begins before the action, and lasts at most until the steps of the round are over.
+    pub fault: Option<FaultSpec>,
     /// The refusal that each write must get.
     pub expect_error: Option<ExpectedError>,
     /// The pause after the action.
@@ -33,7 +39,7 @@ pub struct Step {
     pub timeout_seconds: Option<u32>,
     /// The number of further attempts after a failure.
     pub retries: u32,
-    /// The objects that expectations look at if there is no resource.
+    /// The objects that expectations look at in place of those of the resource.
     #[serde(skip)]
     pub subjects: Vec<Selector>,
 }
@@ -58,27 +64,39 @@ pub struct ExpectedError {
 }
 
 impl Step {
+    /// Returns the objects that its expectations look at by default.
+    pub(crate) fn default_subjects(&self) -> Vec<Selector> {
+        match &self.resource {
+            Some(resource) if self.subjects.is_empty() => resource.subjects(),
+            _ => self.subjects.clone(),
+        }
+    }
+
     /// Checks what the schema of the CustomResourceDefinition cannot.
     ///
     /// # Errors
     /// Describes the first mistake.
     pub fn check(&self) -> Result<(), String> {
         let has_manifest = (self.resource.as_ref()).is_some_and(|r| r.manifest.is_some());
-        if self.resource.is_some() && self.http.is_some() {
-            return Err("a step has at most one of resource and http".to_owned());
+        let actions = [
+            self.resource.is_some(),
+            self.http.is_some(),
+            self.signal.is_some(),
+        ];
+        if actions.iter().filter(|is_given| **is_given).count() > 1 {
+            return Err("a step has at most one of resource, http and signal".to_owned());
         }
         if self.expect_error.is_some() && !has_manifest {
             return Err("expectError needs a manifest".to_owned());
         }
-        let is_idle = self.http.is_none() && self.wait_seconds == 0 && self.outputs.is_empty();
-        if !has_manifest
-            && is_idle
-            && self.ready_condition.is_empty()
-            && self.expectations.is_empty()
-        {
+        let acts =
+            has_manifest || self.http.is_some() || self.signal.is_some() || self.fault.is_some();
+        let is_idle = self.wait_seconds == 0 && self.outputs.is_empty();
+        if !acts && is_idle && self.ready_condition.is_empty() && self.expectations.is_empty() {
             return Err("the step neither does nor checks anything".to_owned());
         }
         self.resource.iter().try_for_each(Resource::check)?;
+        self.signal.iter().try_for_each(Signal::check)?;
         for path in self.outputs.values() {
             FieldPath::try_from(path.clone())?;
         }

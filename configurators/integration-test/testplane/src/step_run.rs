@@ -47,6 +47,8 @@ pub struct StepRun {
     deadline: Millis,
     next_poll: Millis,
     holds_since: Option<Millis>,
+    /// True once the baselines are taken and the fault is injected.
+    is_prepared: bool,
     /// The number of objects of the manifest that are written.
     written: usize,
     is_applied: bool,
@@ -78,6 +80,7 @@ impl StepRun {
     /// Makes the step start over.
     pub fn reset(&mut self, id: &str, context: &mut Context<'_>) {
         context.client.forget(id);
+        context.client.forget_baselines(id);
         *self = Self::default();
     }
 
@@ -105,14 +108,16 @@ impl StepRun {
             self.started_at = Some(context.clock().timestamp());
             self.begin(step, context.clock().now());
         }
-        if self.stage >= end || !context.clock().has_reached(self.next_poll) {
-            return;
+        if self.stage < end && context.clock().has_reached(self.next_poll) {
+            self.run_stages(end, id, step, context);
         }
-        let rendered = context.variables().render(step).map(|rendered| Step {
-            subjects: step.subjects.clone(),
-            ..rendered
-        });
-        let step = match rendered {
+        if self.stage == Stage::Finished {
+            context.client.forget_baselines(id);
+        }
+    }
+
+    fn run_stages(&mut self, end: Stage, id: &str, step: &Step, context: &mut Context<'_>) {
+        let step = match context.prepare(step, &format!("{id}/{}", self.retries)) {
             Ok(step) => step,
             Err(mistake) => return self.finish(Conclusion::invalid(mistake), context),
         };
@@ -147,12 +152,19 @@ impl StepRun {
         step: &Step,
         context: &mut Context<'_>,
     ) -> Result<Stage, Stall> {
-        let subjects = match &step.resource {
-            Some(resource) => resource.subjects(),
-            None => step.subjects.clone(),
-        };
+        let subjects = step.default_subjects();
         Ok(match self.stage {
             Stage::Pending | Stage::Act => {
+                if !self.is_prepared {
+                    let counts = [&step.ready_condition, &step.expectations];
+                    counts
+                        .iter()
+                        .try_for_each(|one| one.start_counting(id, context))?;
+                    step.fault
+                        .iter()
+                        .try_for_each(|fault| context.inject(id, &step.name, fault))?;
+                    self.is_prepared = true;
+                }
                 action::perform(id, step, &mut self.written, context)?;
                 self.is_applied = true;
                 Stage::Wait
@@ -165,7 +177,7 @@ impl StepRun {
                 Stage::Converge
             }
             Stage::Converge => {
-                self.converge(step, &subjects, context)?;
+                self.converge(step, context)?;
                 Stage::Ready
             }
             Stage::Ready => {
@@ -187,12 +199,7 @@ impl StepRun {
     }
 
     /// Waits until deleted objects are gone, and the controllers of all others have seen their generation.
-    fn converge(
-        &mut self,
-        step: &Step,
-        subjects: &[Selector],
-        context: &mut Context<'_>,
-    ) -> Result<(), Stall> {
+    fn converge(&mut self, step: &Step, context: &mut Context<'_>) -> Result<(), Stall> {
         let Some(resource) = step
             .resource
             .as_ref()
@@ -200,6 +207,7 @@ impl StepRun {
         else {
             return Ok(());
         };
+        let subjects = resource.subjects();
         let found = all(subjects
             .iter()
             .map(|subject| context.client.objects(subject)))?;
@@ -327,6 +335,7 @@ impl StepRun {
     pub(crate) fn skip(&mut self, id: &str, context: &mut Context<'_>) {
         if self.stage != Stage::Finished {
             context.client.forget(id);
+            context.client.forget_baselines(id);
             let conclusion = Conclusion::new(Verdict::Skipped, "Skipped", "another step failed");
             self.finish(conclusion, context);
         }

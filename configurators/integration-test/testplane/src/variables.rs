@@ -9,7 +9,7 @@ use serde_json::Value;
 use crate::field_path::plain;
 
 /// Only these begin a reference. A shell script in a manifest keeps its `${HOME}`.
-const SCOPES: [&str; 4] = ["${bindings.", "${matrix.", "${steps.", "${test."];
+const SCOPES: [&str; 5] = ["${bindings.", "${load.", "${matrix.", "${steps.", "${test."];
 
 /// Values by their full names, such as `test.namespace`.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -19,6 +19,10 @@ impl Variables {
     /// Sets the variable `scope.name`.
     pub fn set(&mut self, scope: &str, name: &str, value: impl Into<Value>) {
         self.0.insert(format!("{scope}.{name}"), value.into());
+    }
+
+    pub(crate) fn get(&self, name: &str) -> Option<&Value> {
+        self.0.get(name)
     }
 
     /// Replaces all references. A string that is exactly one reference takes the type of the variable.

@@ -6,7 +6,8 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use super::{Finding, Operator, State};
-use crate::client::{Answer, Client};
+use crate::answer::Answer;
+use crate::client::Client;
 use crate::conclusion::Stall;
 use crate::field_path::{items, text};
 
@@ -68,7 +69,8 @@ impl EndpointFunction {
 }
 
 fn probe(answer: &Answer, status: Option<u16>, part: &str, max_millis: Option<i64>) -> Finding {
-    let (actual, wanted, millis) = (answer.status, status.unwrap_or(200), answer.millis);
+    let (actual, wanted) = (answer.status, status.unwrap_or(200));
+    let millis = answer.timing.answered - answer.timing.sent;
     if actual != wanted {
         Finding::of(false, format!("the status is {actual}, expected {wanted}"))
     } else if !answer.text.contains(part) {

@@ -6,6 +6,7 @@ use regex_lite::Regex;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use super::json_path::Query;
 use super::{Finding, Operator, partial};
 use crate::field_path::{FieldPath, integer, items, plain, text};
 
@@ -35,6 +36,11 @@ pub(crate) enum ObjectFunction {
         path: FieldPath,
         operator: Operator,
         value: f64,
+    },
+    #[serde(rename = "JSONPath")]
+    JsonPath {
+        path: Query,
+        value: Option<Value>,
     },
     Condition {
         #[serde(rename = "type")]
@@ -116,6 +122,7 @@ impl ObjectFunction {
                 Some(number) => operator.compare(&path.to_string(), number, *value),
                 None => field(path, "a number", &|_| false),
             },
+            Self::JsonPath { path, value } => path.judge(object, value.as_ref()),
             Self::Condition {
                 kind,
                 status,

@@ -4,7 +4,7 @@ use configurator_sdk::bindings::configurator::handler::requests::KubernetesVerb;
 use configurator_sdk::http::Http;
 use serde_json::{Value, json};
 
-use crate::client::{Answer, Problem};
+use crate::answer::{Answer, Problem};
 use crate::conclusion::{Conclusion, Stall, Verdict};
 use crate::context::Context;
 use crate::field_path::items;
@@ -71,7 +71,7 @@ fn write(
         Action::Apply | Action::Create => {
             let is_own = claim(selector, context)?;
             if is_own && request.namespace == context.client.namespace {
-                add_owner(&mut body, context.test);
+                context.own(&mut body);
             }
             match action {
                 Action::Apply => {
@@ -81,6 +81,17 @@ fn write(
                     (request.verb, request.precheck_exist) = (KubernetesVerb::Create, Some(is_own))
                 }
             }
+        }
+        Action::Replace => {
+            let current = context.client.objects(&selector)?.pop();
+            let current =
+                current.ok_or_else(|| Stall::unmet(format!("{selector} does not exist")))?;
+            for field in ["resourceVersion", "ownerReferences"] {
+                if body["metadata"][field].is_null() && !current["metadata"][field].is_null() {
+                    body["metadata"][field] = current["metadata"][field].clone();
+                }
+            }
+            request.verb = KubernetesVerb::Replace;
         }
         Action::Patch => {}
         Action::Scale => {
@@ -118,20 +129,6 @@ fn claim(selector: Selector, context: &mut Context<'_>) -> Result<bool, Stall> {
     Ok(true)
 }
 
-fn add_owner(object: &mut Value, test: &Value) {
-    let mut owners = items(object, "/metadata/ownerReferences").to_vec();
-    owners.push(json!({
-        "apiVersion": test["apiVersion"],
-        "kind": test["kind"],
-        "name": test["metadata"]["name"],
-        "uid": test["metadata"]["uid"],
-        "blockOwnerDeletion": true,
-    }));
-    if let Some(Value::Object(metadata)) = object.get_mut("metadata") {
-        metadata.insert("ownerReferences".to_owned(), owners.into());
-    }
-}
-
 /// Judges the answer to a write.
 fn judge(
     answer: &Answer,
@@ -155,6 +152,9 @@ fn judge(
         (None, Some(_)) => fail("NotRefused", &format!("the API accepted {subject}")),
         (Some(_), Some(expected)) if is_expected(expected) => Ok(()),
         (Some(Problem::Forbidden), _) => Err(Stall::Refused(answer.text.clone())),
+        (Some(_), _) if action == Action::Replace && answer.status == 409 => {
+            Err(Stall::unmet(&answer.text))
+        }
         (Some(_), _) => fail(&format!("{action:?}Failed"), &answer.text),
     }
 }

@@ -1,0 +1,140 @@
+//! Functions that compare the present with an earlier observation.
+
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::{Finding, Operator, State};
+use crate::client::digest;
+use crate::clock::{Millis, seconds};
+use crate::conclusion::Stall;
+use crate::context::Context;
+use crate::field_path::FieldPath;
+use crate::measurement::{RequestClass, RequestCount};
+use crate::selector::Selector;
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) enum HistoryFunction {
+    Unchanged(Unchanged),
+    RequestsMade(RequestsMade),
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Unchanged {
+    seconds: u32,
+    path: Option<FieldPath>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct RequestsMade {
+    pub(super) configurator: String,
+    target: Option<String>,
+    verb: Option<String>,
+    resource: Option<String>,
+    status: Option<u16>,
+    #[serde(default)]
+    operator: Operator,
+    value: u32,
+}
+
+impl Unchanged {
+    pub(super) fn evaluate(
+        &self,
+        scope: &str,
+        subjects: &[Selector],
+        context: &mut Context<'_>,
+    ) -> Result<Finding, Stall> {
+        let objects = context.objects(subjects)?;
+        let versions = objects.iter().map(|object| match &self.path {
+            Some(path) => json!([object["metadata"]["uid"], path.find(object)]),
+            None => object.clone(),
+        });
+        let (current, now) = (digest(&Vec::from_iter(versions)), context.clock().now());
+        let path = self.path.as_ref().map(ToString::to_string);
+        let name = format!("{scope}/unchanged-{:016x}", digest(&(subjects, path)));
+        let baseline = context
+            .client
+            .state
+            .baselines
+            .entry(name)
+            .or_insert(Value::Null);
+        let since = match <(u64, Millis)>::deserialize(&*baseline) {
+            Ok((before, since)) if before == current => since,
+            _ => now,
+        };
+        *baseline = json!([current, since]);
+        let (quiet, wanted) = (now - since, self.seconds);
+        Ok(match objects.is_empty() {
+            true => Finding::of(false, "no object matches"),
+            false => {
+                let message = format!(
+                    "the objects are unchanged for {} s, expected {wanted} s",
+                    quiet / 1_000
+                );
+                Finding::of(quiet >= seconds(wanted), message)
+            }
+        })
+    }
+}
+
+impl RequestsMade {
+    pub(super) fn evaluate(
+        &self,
+        scope: &str,
+        name: &str,
+        context: &mut Context<'_>,
+    ) -> Result<Finding, Stall> {
+        let baseline = context.baseline(scope, &self.configurator)?;
+        let current = context.measure(name, &self.configurator)?;
+        let Some(requests) = current.requests_since(&baseline) else {
+            let message = format!(
+                "the host does not run {}, or has restarted",
+                self.configurator
+            );
+            return Ok(Finding::new(State::NoData, message));
+        };
+        let counted = requests.iter().filter(|one| self.counts(&one.class));
+        let count: u64 = counted.map(|one| one.count).sum();
+        let mut finding = (self.operator).compare(
+            "the number of requests",
+            count as f64,
+            f64::from(self.value),
+        );
+        let is_bounded = matches!(
+            self.operator,
+            Operator::Equal | Operator::Less | Operator::AtMost
+        );
+        if finding.state == State::Unmet {
+            finding.diff = Vec::from_iter(requests.iter().map(describe));
+            // The count only grows.
+            if is_bounded && count >= u64::from(self.value) {
+                finding.state = State::Impossible;
+            }
+        }
+        Ok(finding)
+    }
+
+    /// A watch counts only if the verb asks for it.
+    fn counts(&self, class: &RequestClass) -> bool {
+        let fits =
+            |wanted: &Option<String>, actual: &str| wanted.as_ref().is_none_or(|w| w == actual);
+        (self.verb.is_some() || class.verb != "watch")
+            && fits(&self.target, &class.target)
+            && fits(&self.verb, &class.verb)
+            && fits(&self.resource, &class.resource)
+            && self.status.is_none_or(|status| status == class.status)
+    }
+}
+
+fn describe(RequestCount { class, count }: &RequestCount) -> String {
+    let RequestClass {
+        target,
+        verb,
+        resource,
+        status,
+    } = class;
+    let request = format!("{target} {verb} {resource}");
+    format!("{count} × {}: {status}", request.trim_end())
+}
