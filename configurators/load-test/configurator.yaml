@@ -17,12 +17,12 @@ spec:
       - {name: Failed, terminal: true}
       - {name: Aborted, terminal: true}
   limits: {deadline: 10s, memory: 256Mi, inputSize: 32Mi, outputSize: 16Mi}
-  # The kinds that tests may use. Add your own, and `http` rules for webhooks and probes.
+  # The kinds that tests may use. Add your own, `http` rules for webhooks and probes, and `extension` rules for faults and measurements.
   capabilities:
     kubernetes:
       - apiGroups: [""]
         resources: [configmaps, persistentvolumeclaims, pods, services]
-        verbs: &verbs [get, list, create, apply, patch, delete]
+        verbs: &verbs [get, list, create, replace, apply, patch, delete]
       - {apiGroups: [""], resources: [events], verbs: [list]}
       - {apiGroups: [apps], resources: [daemonsets, deployments, statefulsets], verbs: *verbs}
       - {apiGroups: [apps], resources: [deployments, statefulsets], subresources: [scale], verbs: [patch]}

@@ -44,7 +44,7 @@ spec:
                         action:
                           type: string
                           description: The write for each object. Patch sends it as a merge patch. Scale sets its spec.replicas.
-                          enum: [Apply, Create, Patch, Scale, Delete]
+                          enum: [Apply, Create, Replace, Patch, Scale, Delete]
                           default: Apply
                         selector: &selector
                           type: object
@@ -144,6 +144,51 @@ spec:
                         additionalProperties: {type: string}
                       timeoutSeconds: {type: integer, minimum: 1, maximum: 31536000, default: 600, description: The time for all stages of the step.}
                       retries: {type: integer, minimum: 0, maximum: 10, description: The number of further attempts after a failure.}
+                load:
+                  type: object
+                  description: Objects that the test writes on a schedule. It measures the time until each is ready.
+                  required: [manifest, stages]
+                  properties:
+                    manifest:
+                      type: object
+                      description: "The template of the objects. Each gets its name with -INDEX. Strings can use ${load.index} and ${load.revision}."
+                      x-kubernetes-preserve-unknown-fields: true
+                    readyWhen: {type: string, description: A CEL expression over object. Defaults to the health of the kind.}
+                    configurators:
+                      type: array
+                      description: "The Configurators whose requests and queues are measured: NAMESPACE/NAME, or the NAME of a ClusterConfigurator."
+                      maxItems: 16
+                      x-kubernetes-list-type: set
+                      items: {type: string, minLength: 1}
+                    stages:
+                      type: array
+                      description: The rate of writes over time.
+                      minItems: 1
+                      maxItems: 100
+                      items:
+                        type: object
+                        required: [qps, seconds]
+                        properties:
+                          qps: {type: number, minimum: 0, maximum: 1000, description: Writes per second.}
+                          toQps: {type: number, minimum: 0, maximum: 1000, description: The rate at the end of a ramp.}
+                          seconds: {type: integer, minimum: 1, maximum: 2592000, description: The duration.}
+                    arrivals: {type: string, enum: [Uniform, Poisson], default: Uniform, description: The distribution of the gaps between writes.}
+                    objects: {type: integer, minimum: 1, maximum: 5000, default: 1000, description: The most objects at one time. Further writes update the oldest ready one.}
+                    churnPercent: {type: integer, minimum: 0, maximum: 100, default: 0, description: The share of the further writes that delete an object and create another.}
+                    settleSeconds: {type: integer, minimum: 0, maximum: 86400, default: 60, description: The time after the last stage for all objects to become ready.}
+                    minSamples: {type: integer, minimum: 1, default: 20, description: With fewer samples the test is Inconclusive.}
+                    maxLagMillis: {type: integer, minimum: 1, default: 1000, description: If more than 1 % of the writes begin later than this the test is Inconclusive.}
+                    thresholds:
+                      type: array
+                      description: Bounds of the measurements.
+                      maxItems: 100
+                      items:
+                        type: object
+                        required: [metric]
+                        properties:
+                          metric: {type: string, description: "A field of status.measurements, such as latencyMillis.p99."}
+                          min: {type: number, description: The lowest value that passes.}
+                          max: {type: number, description: The highest value that passes.}
                 cleanup:
                   type: object
                   description: Deletes the objects that the test has created, newest first, after the steps of finally.
@@ -170,10 +215,12 @@ spec:
                   description: The conditions.
                   items: &open {type: object, x-kubernetes-preserve-unknown-fields: true}
                 target: {type: object, x-kubernetes-preserve-unknown-fields: true, description: The state of the target.}
+                measurements: {type: object, x-kubernetes-preserve-unknown-fields: true, description: The measurements of the load.}
                 injectedValues: {type: object, additionalProperties: {type: string}, description: The values that the workload got.}
                 expectationsStatus: {type: object, x-kubernetes-preserve-unknown-fields: true, description: The counts and the last results of the checks.}
                 finally: {type: array, items: *open, description: The states of the steps of finally.}
                 createdObjects: {type: array, items: *open, description: The objects that the test has created and not deleted.}
+                artifacts: {type: object, x-kubernetes-preserve-unknown-fields: true, description: The objects and Events at the last failure.}
                 leaks: {type: array, items: {type: string}, description: The objects that the cleanup could not delete.}
                 state: {type: object, x-kubernetes-preserve-unknown-fields: true, description: The progress of each phase. The host writes it.}
                 memento: {type: string, description: The sealed state. Only the host reads it.}

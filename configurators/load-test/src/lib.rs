@@ -1,9 +1,14 @@
 //! Runs LoadTests. `docs/testing.md` describes the resource.
 
 mod checks;
+mod generator;
+mod histogram;
 mod injection;
+mod load_spec;
 mod running;
+mod schedule;
 mod spec;
+mod statistics;
 mod target;
 
 use configurator_sdk::Handler;

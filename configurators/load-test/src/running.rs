@@ -9,6 +9,7 @@ use testplane::{
 };
 
 use crate::checks::Checks;
+use crate::generator::Generator;
 use crate::injection::{self, Values};
 use crate::spec::Spec;
 use crate::target::Target;
@@ -21,7 +22,9 @@ pub struct Running {
     /// The instant at which the workload was applied.
     since: Option<Millis>,
     checks: Checks,
+    generator: Generator,
     conclusion: Option<Conclusion>,
+    has_artifacts: bool,
     teardown: Teardown,
 }
 
@@ -41,6 +44,18 @@ impl Phase for Running {
         };
         let conclusion = self.conclusion.insert(conclusion);
         let has_passed = conclusion.verdict == Verdict::Passed;
+        if !has_passed && !self.has_artifacts {
+            let unsettled = spec
+                .load
+                .as_ref()
+                .map(|load| self.generator.unsettled(load, context));
+            let subjects = [
+                unsettled.unwrap_or_default(),
+                context.subjects_of(&spec.target.step()),
+            ];
+            ready!(context.collect_artifacts(&subjects.concat()));
+            self.has_artifacts = true;
+        }
         let failure = ready!(self.teardown.advance(&spec.teardown, has_passed, context));
         let failure = failure
             .filter(|_| has_passed)
@@ -52,35 +67,53 @@ impl Phase for Running {
 impl Running {
     /// Advances the test. Any other stall than [`Stall::Pending`] ends it.
     fn run(&mut self, spec: &Spec, context: &mut Context<'_>) -> Stall {
-        let since = match self.check(spec, context) {
-            Ok(since) => since,
+        let is_checking = match self.check(spec, context) {
+            Ok(()) => false,
+            Err(Stall::Pending) => true,
             Err(stall) => return stall,
         };
-        let end = since + seconds(spec.duration_seconds);
-        match spec.duration_seconds > 0 && context.clock().has_reached(end) {
-            true => Stall::Final(self.checks.conclusion()),
-            false => Stall::Pending,
+        let Some(since) = self.since else {
+            return Stall::Pending;
+        };
+        let load = match spec
+            .load
+            .as_ref()
+            .map(|load| self.generator.advance(load, context))
+        {
+            Some(Poll::Ready(load)) if load.verdict != Verdict::Passed => {
+                return Stall::Final(load);
+            }
+            Some(Poll::Ready(load)) => Some(load),
+            None if spec.duration_seconds > 0 => None,
+            Some(Poll::Pending) | None => return Stall::Pending,
+        };
+        if is_checking
+            || !context
+                .clock()
+                .has_reached(since + seconds(spec.duration_seconds))
+        {
+            return Stall::Pending;
         }
+        let checks = self.checks.conclusion();
+        Stall::Final(
+            load.filter(|_| checks.verdict == Verdict::Passed)
+                .unwrap_or(checks),
+        )
     }
 
-    /// Keeps the target and the workload applied, and makes a check if one is due. Returns when the load began.
-    fn check(&mut self, spec: &Spec, context: &mut Context<'_>) -> Result<Millis, Stall> {
+    /// Keeps the target and the workload applied, and makes a check if one is due.
+    fn check(&mut self, spec: &Spec, context: &mut Context<'_>) -> Result<(), Stall> {
         let target = self
             .target
             .get_or_insert_with(|| Target::ready(&spec.target));
         completed(target.advance(&spec.target, context))?;
         let resource = context.variables().render(&spec.target.resource);
         let subjects = resource.map_err(Stall::invalid)?.subjects();
-        let since = match self.since {
-            Some(since) => since,
-            None => {
-                self.apply_workload(spec, &subjects, context)?;
-                *self.since.insert(context.clock().now())
-            }
-        };
-        self.checks
-            .advance(&spec.expectations, &subjects, context)?;
-        Ok(since)
+        if self.since.is_none() {
+            self.apply_workload(spec, &subjects, context)?;
+            self.since = Some(context.clock().now());
+        }
+        self.checks.advance(&spec.expectations, &subjects, context)
     }
 
     fn apply_workload(

@@ -7,6 +7,7 @@ use testplane::{Conclusion, Context, Phase, Resource, TeardownSpec};
 
 use crate::checks::CheckSpec;
 use crate::injection::Injection;
+use crate::load_spec::LoadSpec;
 use crate::target::TargetSpec;
 
 #[derive(Default, Deserialize)]
@@ -14,8 +15,9 @@ use crate::target::TargetSpec;
 pub struct Spec {
     pub target: TargetSpec,
     pub workload: Workload,
+    pub load: Option<LoadSpec>,
     pub expectations: CheckSpec,
-    /// Zero: the test runs until it fails or is cancelled.
+    /// Zero: the test runs until its load is over or, without one, until it fails or is cancelled.
     pub duration_seconds: u32,
     #[serde(flatten)]
     pub teardown: TeardownSpec,
@@ -38,6 +40,7 @@ impl Spec {
             "workload",
             self.workload.resources.iter().try_for_each(Resource::check),
         )?;
+        at("load", self.load.iter().try_for_each(LoadSpec::check))?;
         at("expectations", self.expectations.expectations.check())?;
         let mut finally = self.teardown.finally.iter();
         finally.try_for_each(|step| at(&step.name, step.check()))

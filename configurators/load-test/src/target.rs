@@ -92,6 +92,7 @@ impl Target {
 pub struct Initializing {
     target: Target,
     failure: Option<Conclusion>,
+    has_artifacts: bool,
     teardown: Teardown,
 }
 
@@ -107,6 +108,10 @@ impl Phase for Initializing {
         let Some(failure) = &self.failure else {
             return Poll::Ready("Running");
         };
+        if !self.has_artifacts {
+            ready!(context.collect_artifacts(&context.subjects_of(&spec.target.step())));
+            self.has_artifacts = true;
+        }
         ready!(self.teardown.advance(&spec.teardown, false, context));
         Poll::Ready(context.report_end(failure))
     }

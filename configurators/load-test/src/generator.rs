@@ -1,0 +1,337 @@
+//! Writes objects on a schedule, and measures the time until each is ready.
+//!
+//! The loop is open: the schedule does not wait for the system under test. The host watches the objects, and notes when each becomes ready.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::task::Poll;
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use testplane::{
+    Conclusion, Context, Millis, ReadyEvent, Selector, Stall, Timing, Verdict, all, seconds,
+};
+
+use crate::load_spec::LoadSpec;
+use crate::statistics::{Statistics, WINDOW};
+
+/// The scope of the requests.
+const SCOPE: &str = "load";
+/// The label by which the host finds the objects, and the annotation by which it tells their writes apart.
+const LABEL: &str = "testplane.io/load";
+const REVISION: &str = "testplane.io/revision";
+/// The shortest wait between two batches of writes. Each batch stores the state of the test twice.
+const MIN_TICK: Millis = 20;
+/// The longest wait between two measurements.
+const MAX_TICK: Millis = 1_000;
+/// The most writes of one batch.
+const MAX_BATCH: usize = 200;
+
+#[derive(Default, Serialize, Deserialize)]
+pub struct Generator {
+    /// The instant of the first write. `None` until the host watches.
+    start: Option<Millis>,
+    /// The position of the next write in the schedule, and its number.
+    position: f64,
+    number: u64,
+    /// The batch under way.
+    batch: Option<Batch>,
+    next_batch: Millis,
+    next_measurement: Millis,
+    /// The number of objects that were ever created.
+    created: u64,
+    /// The objects that may be written again, oldest first.
+    ready: VecDeque<u64>,
+    /// The acknowledged writes whose objects are not ready, by object.
+    pending: BTreeMap<u64, Pending>,
+    /// The writes for which no object was ready.
+    skipped: u64,
+    session: Option<String>,
+    /// The number of events of the host that are counted.
+    cursor: usize,
+    statistics: Statistics,
+    conclusion: Option<Conclusion>,
+}
+
+#[derive(Default, Serialize, Deserialize)]
+struct Batch {
+    writes: Vec<Write>,
+    measures: bool,
+    /// The time since the start of the load.
+    time: Millis,
+    is_last: bool,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Write {
+    index: u64,
+    /// `None` deletes the object.
+    revision: Option<u64>,
+    /// In milliseconds since 1970.
+    intended: i64,
+}
+
+/// The revision, and the intended and the acknowledged time. A tuple keeps thousands of them small.
+#[derive(Serialize, Deserialize)]
+struct Pending(u64, i64, i64);
+
+impl Generator {
+    /// Advances the load. Returns its conclusion once it is over.
+    pub fn advance(&mut self, spec: &LoadSpec, context: &mut Context<'_>) -> Poll<Conclusion> {
+        loop {
+            if let Some(conclusion) = &self.conclusion {
+                return Poll::Ready(conclusion.clone());
+            }
+            let batch = match self.batch.take() {
+                Some(batch) => batch,
+                None if context.clock().has_reached(self.next_batch) => self.plan(spec, context),
+                None => return Poll::Pending,
+            };
+            match self.exchange(&batch, spec, context) {
+                Ok(()) => context.forget(SCOPE),
+                Err(Stall::Pending) => {
+                    self.batch = Some(batch);
+                    return Poll::Pending;
+                }
+                Err(Stall::Refused(why)) => {
+                    self.conclusion = Some(Conclusion::new(Verdict::Error, "Forbidden", why))
+                }
+                Err(Stall::Unmet(conclusion) | Stall::Final(conclusion)) => {
+                    self.conclusion = Some(conclusion)
+                }
+            }
+        }
+    }
+
+    /// Returns the selectors of the objects that are not ready.
+    pub fn unsettled(&self, spec: &LoadSpec, context: &mut Context<'_>) -> Vec<Selector> {
+        let objects = self
+            .pending
+            .keys()
+            .filter_map(|index| render(spec, *index, 0, context).ok());
+        objects.map(|object| Selector::of(&object)).collect()
+    }
+
+    /// Returns the writes that are due.
+    fn plan(&mut self, spec: &LoadSpec, context: &mut Context<'_>) -> Batch {
+        let Some(start) = self.start else {
+            return Batch {
+                measures: true,
+                ..Batch::default()
+            };
+        };
+        let (time, duration) = (context.clock().now() - start, spec.schedule.duration());
+        let mut writes = Vec::new();
+        let mut population = self.ready.len() + self.pending.len();
+        while writes.len() < MAX_BATCH
+            && let Some(due) = spec
+                .schedule
+                .time_of(self.position)
+                .filter(|due| *due <= time)
+        {
+            let intended = context.clock().wall_time(start + due);
+            self.position += spec.schedule.gap(context.uid(), self.number);
+            self.number += 1;
+            let churns = self.number * spec.churn_percent % 100 < spec.churn_percent;
+            let mut index = self.created;
+            if population < spec.objects {
+                population += 1;
+            } else {
+                // An object that is written before it is ready would lose a sample.
+                match self.ready.pop_front() {
+                    Some(old) if churns => writes.push(Write {
+                        index: old,
+                        revision: None,
+                        intended,
+                    }),
+                    Some(old) => index = old,
+                    None => {
+                        self.skipped += 1;
+                        continue;
+                    }
+                }
+            }
+            self.created = self.created.max(index + 1);
+            writes.push(Write {
+                index,
+                revision: Some(self.number),
+                intended,
+            });
+        }
+        let is_written = writes.is_empty() && spec.schedule.time_of(self.position).is_none();
+        let patience = if self.pending.is_empty() {
+            0
+        } else {
+            seconds(spec.settle_seconds)
+        };
+        let is_last = is_written && time >= duration + patience;
+        let measures = is_last || time >= self.next_measurement;
+        Batch {
+            writes,
+            measures,
+            time,
+            is_last,
+        }
+    }
+
+    /// Sends a batch, and counts its answers.
+    fn exchange(
+        &mut self,
+        batch: &Batch,
+        spec: &LoadSpec,
+        context: &mut Context<'_>,
+    ) -> Result<(), Stall> {
+        let template = render(spec, 0, 0, context)?;
+        let timings = all(batch.writes.iter().map(|write| {
+            let object = render(
+                spec,
+                write.index,
+                write.revision.unwrap_or_default(),
+                context,
+            )?;
+            context.write_load(
+                &format!("{SCOPE}/{}", write.index),
+                object,
+                write.revision.is_none(),
+            )
+        }));
+        let measured = spec.configurators.iter().filter(|_| batch.measures);
+        let measurements =
+            all(measured.map(|name| context.measure(&format!("{SCOPE}/get/{name}"), name)));
+        let ready_when = spec.ready_when.as_deref();
+        let ready = context.ready_events(
+            &format!("{SCOPE}/watch"),
+            &template,
+            ready_when,
+            self.cursor,
+        );
+        let (timings, measurements, ready) = (timings?, measurements?, ready?);
+        if *self.session.get_or_insert_with(|| ready.session.clone()) != ready.session {
+            let message = "the watch of the host was interrupted, so times are missing";
+            return Err(Stall::Final(Conclusion::new(
+                Verdict::Inconclusive,
+                "EventsLost",
+                message,
+            )));
+        }
+        let start = *self.start.get_or_insert(context.clock().now());
+        for (write, Timing { sent, answered }) in batch.writes.iter().zip(timings) {
+            if let Some(revision) = write.revision {
+                self.statistics.lag.add(sent - write.intended);
+                self.pending
+                    .insert(write.index, Pending(revision, write.intended, answered));
+            }
+        }
+        self.cursor += ready.events.len();
+        let wall_start = context.clock().wall_time(start);
+        ready
+            .events
+            .iter()
+            .for_each(|event| self.settle(event, wall_start));
+        if batch.measures {
+            self.statistics.observe(batch.time, measurements);
+            self.next_measurement = (batch.time / MAX_TICK + 1) * MAX_TICK;
+        }
+        let due = spec.schedule.time_of(self.position).unwrap_or(Millis::MAX);
+        self.next_batch = match self.number {
+            0 => start + due.min(self.next_measurement),
+            _ => start + due.min(self.next_measurement).max(batch.time + MIN_TICK),
+        };
+        self.report(batch, spec, context);
+        Ok(())
+    }
+
+    fn settle(&mut self, event: &ReadyEvent, wall_start: i64) {
+        let index = event
+            .name
+            .rsplit('-')
+            .next()
+            .and_then(|index| index.parse().ok());
+        if let Some(index) = index
+            && let Some(&Pending(revision, intended, acknowledged)) = self.pending.get(&index)
+            && revision == event.revision
+        {
+            self.pending.remove(&index);
+            self.ready.push_back(index);
+            let time = event.time;
+            self.statistics
+                .settle(time - wall_start, time - acknowledged, time - intended);
+        }
+    }
+
+    /// Shows the measurements at the end of each window, and concludes after the last batch.
+    fn report(&mut self, batch: &Batch, spec: &LoadSpec, context: &mut Context<'_>) {
+        let closed = self.statistics.closed;
+        let end = batch.time + if batch.is_last { WINDOW - 1 } else { 0 };
+        self.statistics.close(end, spec.schedule.duration());
+        if batch.is_last || self.statistics.closed > closed {
+            let measurements = self.statistics.status();
+            self.conclusion = batch.is_last.then(|| self.conclude(spec, &measurements));
+            context.set_status("measurements", measurements);
+        }
+    }
+
+    fn conclude(&self, spec: &LoadSpec, measurements: &Value) -> Conclusion {
+        let void = |reason, message| Conclusion::new(Verdict::Inconclusive, reason, message);
+        let (samples, skipped) = (self.statistics.latency.count(), self.skipped);
+        let lag = self.statistics.lag.percentile(99).unwrap_or_default();
+        if let Some(index) = self.pending.keys().next() {
+            let (count, prefix, patience) =
+                (self.pending.len(), spec.prefix(), spec.settle_seconds);
+            let message = format!(
+                "{count} objects, such as {prefix}-{index}, are not ready {patience} s after the last stage"
+            );
+            Conclusion::new(Verdict::Failed, "NotSettled", message)
+        } else if skipped > 0 {
+            void(
+                "GeneratorSaturated",
+                format!("{skipped} writes found no ready object; raise load.objects"),
+            )
+        } else if lag > spec.max_lag_millis {
+            void(
+                "GeneratorSaturated",
+                format!("writes began {lag} ms late (p99); lower the rate"),
+            )
+        } else if samples < spec.min_samples {
+            void(
+                "TooFewSamples",
+                format!(
+                    "there are {samples} samples, expected at least {}",
+                    spec.min_samples
+                ),
+            )
+        } else {
+            let message = format!("{samples} writes settled within the thresholds");
+            (spec.breach(measurements))
+                .unwrap_or_else(|| Conclusion::new(Verdict::Passed, "Succeeded", message))
+        }
+    }
+}
+
+/// Returns one revision of one object.
+fn render(
+    spec: &LoadSpec,
+    index: u64,
+    revision: u64,
+    context: &mut Context<'_>,
+) -> Result<Value, Stall> {
+    let variables = context.variables();
+    variables.set("load", "index", index);
+    variables.set("load", "revision", revision);
+    let mut object = variables.render(&spec.manifest).map_err(Stall::invalid)?;
+    let metadata = object.get_mut("metadata").and_then(Value::as_object_mut);
+    let metadata = metadata.ok_or_else(|| Stall::invalid("the manifest has no metadata"))?;
+    let prefix = metadata
+        .get("name")
+        .and_then(Value::as_str)
+        .unwrap_or_default();
+    metadata.insert("name".to_owned(), json!(format!("{prefix}-{index}")));
+    for (field, key, value) in [
+        ("labels", LABEL, context.uid()),
+        ("annotations", REVISION, &revision.to_string()),
+    ] {
+        if let Value::Object(pairs) = metadata.entry(field).or_insert(json!({})) {
+            pairs.insert(key.to_owned(), json!(value));
+        }
+    }
+    Ok(object)
+}
