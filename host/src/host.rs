@@ -100,6 +100,8 @@ pub(crate) struct Shared {
     pub(crate) namespaces: Namespaces,
     /// The watches of objects.
     pub(crate) object_watches: ObjectWatches,
+    /// True if requests to Kubernetes name their Configurator. Configurators then share no watch.
+    pub(crate) identifies_requests: bool,
     pub(crate) state_retention: Duration,
     pub(crate) seed: u64,
     /// Where hosts share the objects: which are this host's.
@@ -186,7 +188,8 @@ pub struct HostBuilder {
     background: Background,
     call_mode: CallMode,
     observer: Option<SharedObserver>,
-    recorder: Option<Arc<Recorder>>,
+    recorder: Option<Recorder>,
+    identifies_requests: bool,
     grace: Option<Duration>,
     max_retry_after: Option<Duration>,
     max_status_size: Option<u64>,
@@ -261,6 +264,14 @@ impl HostBuilder {
         self
     }
 
+    /// Makes each request of a Configurator to Kubernetes name it in the header `x-configurator`. Configurators then share no watch.
+    /// Default: requests do not.
+    #[must_use]
+    pub fn identify_requests(mut self) -> Self {
+        self.identifies_requests = true;
+        self
+    }
+
     /// Where modules come from. Default: files under the current directory.
     #[must_use]
     pub fn modules(mut self, source: impl ModuleSource) -> Self {
@@ -331,7 +342,7 @@ impl HostBuilder {
     /// Keeps runs, so that their calls can be made again. By default none is kept.
     #[must_use]
     pub fn recorder(mut self, recorder: Recorder) -> Self {
-        self.recorder = Some(Arc::new(recorder));
+        self.recorder = Some(recorder);
         self
     }
 
@@ -455,6 +466,7 @@ impl HostBuilder {
         };
         let kubernetes = KubernetesSink::new(&cluster)
             .max_retry_after(max_retry_after)
+            .identify_requests(self.identifies_requests)
             .background(background.clone());
         let partitions: Arc<dyn Partitions> =
             Arc::new(KubernetesPartitions::new(cluster.client.clone()));
@@ -546,7 +558,9 @@ impl HostBuilder {
             policies,
             publisher,
             observer: self.observer.unwrap_or_else(|| Arc::new(NoObserver)),
-            recorder: self.recorder,
+            recorder: (self.recorder)
+                .map(|recorder| Arc::new(recorder.counting(metrics.recordings_dropped()))),
+            identifies_requests: self.identifies_requests,
             metrics,
             availability,
             max_retry_after,

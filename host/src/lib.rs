@@ -17,6 +17,7 @@ mod dry_run;
 pub mod executor;
 mod gather;
 mod idempotency;
+mod identification;
 mod impersonation;
 pub mod kubernetes_faults;
 pub mod ledger;

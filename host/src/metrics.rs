@@ -38,6 +38,7 @@ pub struct Metrics {
     steps: Family<RunLabels, Counter>,
     sets: SetFamilies,
     events_dropped: Counter,
+    recordings_dropped: Counter,
     declarative_given_up: Counter,
     declarative_refused: Counter,
     log_lines_dropped: Counter,
@@ -128,6 +129,7 @@ impl Metrics {
             steps: Family::default(),
             sets: SetFamilies::default(),
             events_dropped: Counter::default(),
+            recordings_dropped: Counter::default(),
             declarative_given_up: Counter::default(),
             declarative_refused: Counter::default(),
             log_lines_dropped: Counter::default(),
@@ -185,6 +187,11 @@ impl Metrics {
             "events_dropped",
             "Events that found no place in the queue",
             metrics.events_dropped.clone(),
+        );
+        registry.register(
+            "recordings_dropped",
+            "Recordings that were removed or not written because of their limits",
+            metrics.recordings_dropped.clone(),
         );
         registry.register(
             "declarative_given_up",
@@ -336,6 +343,20 @@ impl Metrics {
                 .get_or_create(&labels)
                 .set(i64::try_from(number).unwrap_or(i64::MAX));
         }
+    }
+
+    /// Returns the number of objects that wait for a run. `None` if the host has never run the Configurator.
+    #[must_use]
+    pub fn queue_depth(&self, configurator: &ObjectRef) -> Option<i64> {
+        let labels = StateLabels {
+            configurator: configurator.into(),
+            state: "queued",
+        };
+        self.objects.get(&labels).map(|gauge| gauge.get())
+    }
+
+    pub(crate) fn recordings_dropped(&self) -> Counter {
+        self.recordings_dropped.clone()
     }
 
     /// The metrics of the sets of a Configurator.

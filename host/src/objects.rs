@@ -187,6 +187,13 @@ async fn served(client: &Client, definition: &Value) -> Result<(), ObjectError> 
     Ok(())
 }
 
+/// Returns the items of the list at a JSON pointer, or none.
+#[must_use]
+pub fn items<'v>(object: &'v Value, pointer: &str) -> &'v [Value] {
+    let list = object.pointer(pointer).and_then(Value::as_array);
+    list.map_or(&[], Vec::as_slice)
+}
+
 /// The namespace and name of an object. One without a namespace has an empty one.
 #[must_use]
 pub fn key_of(object: &impl ResourceExt) -> ObjectRef {

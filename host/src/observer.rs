@@ -24,6 +24,9 @@ pub trait RunObserver: Send + Sync + 'static {
     /// A handler is about to be called in this module.
     fn calling(&self, _run: &Run, _call: &Call, _module: &Module) {}
 
+    /// May change the output of a handler before the host checks it. Mutation tests do.
+    fn alter(&self, _run: &Run, _call: &Call, _output: &mut HandlerOutput) {}
+
     /// A handler was called.
     fn called(&self, _run: &Run, _call: &Call, _result: &Result<HandlerOutput, CallFault>) {}
 

@@ -250,20 +250,26 @@ fn is_forbidden(error: &anyhow::Error) -> bool {
 /// # Errors
 /// Never, as long as the schema of the program is sound.
 pub fn schema() -> anyhow::Result<Schema> {
-    let definition = resource::definitions()
-        .into_iter()
-        .next()
-        .unwrap_or_default();
+    schema_of(
+        &resource::definitions()
+            .into_iter()
+            .next()
+            .unwrap_or_default(),
+    )
+}
+
+/// Returns the schema of a built-in CustomResourceDefinition.
+///
+/// # Errors
+/// When the schema is invalid.
+pub fn schema_of(definition: &Value) -> anyhow::Result<Schema> {
     let schema = definition
         .pointer("/spec/versions/0/schema/openAPIV3Schema")
         .cloned()
         .unwrap_or(Value::Null);
     Schema::from_crd(&schema).map_err(|errors| {
         let texts: Vec<String> = errors.iter().map(ToString::to_string).collect();
-        anyhow::anyhow!(
-            "the schema of the Configurator has mistakes: {}",
-            texts.join("; ")
-        )
+        anyhow::anyhow!("a built-in schema has mistakes: {}", texts.join("; "))
     })
 }
 

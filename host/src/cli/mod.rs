@@ -9,11 +9,13 @@ mod escape;
 mod flow;
 mod inspect;
 mod kubeconfig;
+mod load_replay;
 mod manifests;
 mod plan;
 pub mod plan_text;
 mod policy;
 mod probes;
+mod proxy;
 mod rbac;
 mod record;
 mod registry;
@@ -59,8 +61,10 @@ enum Command {
     /// Test modules without a cluster: play scenarios against scripted servers in virtual time.
     Simulate(simulate::SimulateArgs),
     /// Run IntegrationTests and LoadTests: in virtual time, on an embedded API, or on a cluster.
-    Test(test::TestArgs),
-    /// Check Configurators and settings without running anything.
+    Test(Box<test::TestArgs>),
+    /// Serve a cluster on loopback, and inject the faults of tests into the requests of a host.
+    Proxy(proxy::ProxyArgs),
+    /// Check Configurators, tests and settings without running anything.
     Validate(validate::ValidateArgs),
     /// Show a module's handlers, imports, digest and size.
     Inspect {
@@ -71,10 +75,12 @@ enum Command {
     Push(registry::PushArgs),
     /// Pull a module from an OCI registry.
     Pull(registry::PullArgs),
-    /// Turn recorded runs into tests.
+    /// List recorded runs, and turn them into tests.
     Record(record::RecordArgs),
     /// Repeat the handler calls of recorded runs, with the recorded module or with another one.
     Replay(replay::ReplayArgs),
+    /// Compare the requests, latency and errors of a new module with those of recorded runs.
+    LoadReplay(load_replay::LoadReplayArgs),
     /// List, verify and prune the cache of compiled modules.
     Cache(cache::CacheArgs),
     /// Pin a Configurator to the module it ran before.
@@ -150,12 +156,14 @@ pub fn main() -> ExitCode {
         Command::Run(args) => run::run(*args),
         Command::Simulate(args) => simulate::simulate(&args),
         Command::Test(args) => Ok(test::test(&args)),
+        Command::Proxy(args) => proxy::proxy(&args),
         Command::Validate(args) => validate::validate(&args),
         Command::Inspect { module } => inspect::inspect(&module),
         Command::Push(args) => registry::push(&args),
         Command::Pull(args) => registry::pull(&args),
         Command::Record(args) => record::record(&args),
         Command::Replay(args) => replay::replay(&args),
+        Command::LoadReplay(args) => load_replay::load_replay(&args),
         Command::Cache(args) => cache::cache(&args),
         Command::Rollback(args) => rollback::rollback(&args),
         Command::Flow(args) => flow::flow(&args),

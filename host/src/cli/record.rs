@@ -1,16 +1,17 @@
-//! `configurator record`: what is made of recordings.
+//! `configurator record`: lists recordings, and turns them into tests.
 
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
 
+use super::table::table;
 use super::terminal::{FAINT, NAME};
-use crate::recording::Recording;
+use crate::recording::{Index, Recording};
 
-/// What is made of recordings.
+/// Work with recordings.
 #[derive(Args)]
 pub struct RecordArgs {
     #[command(subcommand)]
@@ -19,6 +20,14 @@ pub struct RecordArgs {
 
 #[derive(Subcommand)]
 enum Command {
+    /// List the recordings of a folder from its index, oldest first.
+    List {
+        /// The folder of `run --record`.
+        folder: PathBuf,
+        /// Only recordings whose Configurator, object, uid, digest, outcome or targets contain this text. Repeatable.
+        #[arg(long, value_name = "TEXT")]
+        filter: Vec<String>,
+    },
     /// Turn a recorded run into a scenario: a test in which the same happens.
     ToScenario {
         /// The recording: a file in the folder of `run --record`.
@@ -32,16 +41,61 @@ enum Command {
     },
 }
 
-/// Makes it.
+/// Runs the subcommand.
 ///
 /// # Errors
 /// When the recording cannot be read, or the scenario cannot be written.
 pub fn record(args: &RecordArgs) -> anyhow::Result<ExitCode> {
-    let Command::ToScenario {
-        recording,
-        output,
-        configurator,
-    } = &args.command;
+    match &args.command {
+        Command::List { folder, filter } => list(folder, filter),
+        Command::ToScenario {
+            recording,
+            output,
+            configurator,
+        } => to_scenario(recording, output.as_deref(), configurator),
+    }
+}
+
+fn list(folder: &Path, filters: &[String]) -> anyhow::Result<ExitCode> {
+    let Index { entries, dropped } = Index::read(folder)?;
+    let mut rows = vec![["TIME", "CONFIGURATOR", "OBJECTS", "OUTCOME", "FILE"].map(str::to_owned)];
+    for entry in &entries {
+        let own = [entry.configurator.to_string(), entry.outcome.clone()];
+        let texts = own
+            .iter()
+            .chain(&entry.objects)
+            .chain(&entry.uids)
+            .chain(&entry.digests)
+            .chain(&entry.targets);
+        if filters
+            .iter()
+            .all(|filter| texts.clone().any(|text| text.contains(filter)))
+        {
+            let [configurator, outcome] = own;
+            let file = folder.join(&entry.file).display().to_string();
+            rows.push([
+                entry.time.to_string(),
+                configurator,
+                entry.objects.join(","),
+                outcome,
+                file,
+            ]);
+        }
+    }
+    anstream::print!("{}", table(&rows));
+    anstream::println!(
+        "{} of {} recordings; {dropped} were dropped",
+        rows.len() - 1,
+        entries.len()
+    );
+    Ok(ExitCode::SUCCESS)
+}
+
+fn to_scenario(
+    recording: &Path,
+    output: Option<&Path>,
+    configurator: &str,
+) -> anyhow::Result<ExitCode> {
     let scenario = Recording::read(recording)?.to_scenario(configurator);
     let text = serde_saphyr::to_string(&scenario)?;
     let Some(output) = output else {

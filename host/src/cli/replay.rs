@@ -33,19 +33,8 @@ pub struct ReplayArgs {
 /// # Errors
 /// When the folder, or the module that is named, cannot be read.
 pub fn replay(args: &ReplayArgs) -> anyhow::Result<ExitCode> {
-    let found = Recording::find(&args.recordings)?;
-    anyhow::ensure!(
-        !found.is_empty(),
-        "there are no recordings in {}: `configurator run --record DIR` makes them",
-        args.recordings.display()
-    );
-    let guest = GuestRuntime::new(GuestOptions {
-        parallel_calls: 1,
-        // The result must not depend on the memory of the machine.
-        memory: u64::MAX,
-        module_cache: user_folder("XDG_CACHE_HOME", ".cache").map(|cache| cache.join("modules")),
-        ..GuestOptions::default()
-    })?;
+    let found = find(&args.recordings)?;
+    let guest = runtime()?;
     let other = match &args.module {
         None => None,
         Some(file) => Some(load(&guest, file)?),
@@ -93,6 +82,28 @@ pub fn replay(args: &ReplayArgs) -> anyhow::Result<ExitCode> {
         true => ExitCode::SUCCESS,
         false => ExitCode::FAILURE,
     })
+}
+
+/// Returns the files of the recordings in a folder. There is at least one.
+pub(super) fn find(folder: &Path) -> anyhow::Result<Vec<PathBuf>> {
+    let found = Recording::find(folder)?;
+    anyhow::ensure!(
+        !found.is_empty(),
+        "there are no recordings in {}: `configurator run --record DIR` makes them",
+        folder.display()
+    );
+    Ok(found)
+}
+
+/// Starts an engine for calls, one at a time.
+pub(super) fn runtime() -> anyhow::Result<GuestRuntime> {
+    Ok(GuestRuntime::new(GuestOptions {
+        parallel_calls: 1,
+        // The result must not depend on the memory of the machine.
+        memory: u64::MAX,
+        module_cache: user_folder("XDG_CACHE_HOME", ".cache").map(|cache| cache.join("modules")),
+        ..GuestOptions::default()
+    })?)
 }
 
 /// Repeats the calls of all modules of a run. `other` replaces the main module.
@@ -159,7 +170,11 @@ impl Made {
 }
 
 /// The module that was recorded, if it is still there and still that.
-fn recorded(guest: &GuestRuntime, file: &Path, digest: &str) -> Result<Arc<Module>, String> {
+pub(super) fn recorded(
+    guest: &GuestRuntime,
+    file: &Path,
+    digest: &str,
+) -> Result<Arc<Module>, String> {
     let module = load(guest, file).map_err(|error| format!("{error:#}"))?;
     let found = module.digest().to_string();
     match found == digest {
@@ -172,7 +187,7 @@ fn recorded(guest: &GuestRuntime, file: &Path, digest: &str) -> Result<Arc<Modul
 }
 
 /// Recordings of a Configurator are in a folder of its name, beside that of the modules.
-fn folder_of(path: &Path, recording: &Recording) -> PathBuf {
+pub(super) fn folder_of(path: &Path, recording: &Recording) -> PathBuf {
     let own = path.parent().unwrap_or(Path::new("."));
     let segment = segment_of(&recording.configurator);
     let above = match own.file_name().is_some_and(|name| *name == *segment) {
@@ -182,7 +197,7 @@ fn folder_of(path: &Path, recording: &Recording) -> PathBuf {
     above.to_owned()
 }
 
-fn load(guest: &GuestRuntime, file: &Path) -> anyhow::Result<Arc<Module>> {
+pub(super) fn load(guest: &GuestRuntime, file: &Path) -> anyhow::Result<Arc<Module>> {
     let bytes =
         fs::read(file).with_context(|| format!("cannot read the module {}", file.display()))?;
     Ok(guest.load_blocking(&bytes, &file.display().to_string())?)

@@ -23,6 +23,7 @@ use super::settings::{LogFormat, Settings, user_folder};
 use super::signals::StopSignals;
 use super::terminal::{BAD, FAINT, GOOD, NAME, Terminal};
 use super::{admin, embedded, manifests, policy, probes, servers, telemetry};
+use crate::clock::SystemClock;
 use crate::cluster::{self, Cluster};
 use crate::host::{Host, HostBuilder, Unselected};
 use crate::module_source::oci::{Authority, Registries, RegistryOptions};
@@ -30,11 +31,12 @@ use crate::module_source::{
     ConfigMaps, Copies, DEFAULT_COPIES, ModuleDirectory, ModulePolicy, ModuleSources,
 };
 use crate::network::Reach;
-use crate::recording::{DEFAULT_RECORDINGS, Recorder, make_folder};
+use crate::recording::{Recorder, make_folder};
 use crate::sinks::configstore::ConfigStore;
 use crate::sinks::http::HttpOptions;
 use crate::sinks::secretstore::SecretStore;
 use crate::sinks::secretstore::vault::{VaultOptions, VaultSecretStore};
+use crate::testplane::{FaultMode, TestSupport};
 use crate::{objects, workloads};
 
 /// The first wait before a cluster that cannot be used is tried again; it doubles.
@@ -117,6 +119,14 @@ pub struct RunArgs {
     #[arg(long, value_name = "DIR")]
     #[serde(skip_serializing_if = "Option::is_none")]
     record: Option<PathBuf>,
+    /// Let tests inject faults into the requests of Configurators. Implies --allow-measurements.
+    #[arg(long)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    allow_faults: bool,
+    /// Let tests count the requests of Configurators, and measure loads.
+    #[arg(long)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    allow_measurements: bool,
     /// Policy: a file in the form of `spec.capabilities` that limits what any Configurator may do.
     #[arg(long, value_name = "FILE")]
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -341,7 +351,14 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
         None => host,
     };
     let host = host.scope(servers::scope(settings)?);
-    let host = host.build()?;
+    let host = match test_support(settings, &client) {
+        Some(support) => {
+            let host = support.configure(host, |sinks| sinks).build()?;
+            support.observe(&host);
+            host
+        }
+        None => host.build()?,
+    };
     let mut report = host.report();
     let (trouble, troubles) = watch::channel(None);
     if let Some(address) = settings.metrics_listen {
@@ -542,18 +559,34 @@ fn builder(
     })
 }
 
-/// What keeps runs: of all Configurators, or of those that ask for it.
+/// Returns the recorder: for all Configurators, or for those that ask for it.
 fn recorder(settings: &Settings) -> anyhow::Result<Option<Recorder>> {
+    let max_age = Duration::from_secs(settings.max_recording_age_seconds);
+    let open = |folder: PathBuf| {
+        anyhow::Ok(Recorder::new(folder, settings.max_recordings_size.0)?.max_age(max_age))
+    };
     if let Some(folder) = &settings.record {
         make_folder(folder)
             .with_context(|| format!("runs cannot be recorded in {}", folder.display()))?;
-        return Ok(Some(Recorder::new(folder, DEFAULT_RECORDINGS)?));
+        return open(folder.clone()).map(Some);
     }
-    let Some(folder) = &settings.data_dir else {
-        return Ok(None);
+    let own = |folder: &PathBuf| Ok(open(folder.join("recordings"))?.where_asked());
+    settings.data_dir.as_ref().map(own).transpose()
+}
+
+/// Returns the faults and measurements for tests, if the settings allow any.
+fn test_support(settings: &Settings, client: &Client) -> Option<TestSupport> {
+    let mode = match (settings.allow_faults, settings.is_cluster()) {
+        (true, true) => FaultMode::Proxy,
+        (true, false) => FaultMode::Embedded,
+        (false, _) if settings.allow_measurements => FaultMode::Forbidden,
+        (false, _) => return None,
     };
-    let recorder = Recorder::new(folder.join("recordings"), DEFAULT_RECORDINGS)?;
-    Ok(Some(recorder.where_asked()))
+    Some(TestSupport::new(
+        client.clone(),
+        Arc::new(SystemClock),
+        mode,
+    ))
 }
 
 /// Where modules come from: these files, ConfigMaps and registries.

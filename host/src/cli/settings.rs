@@ -22,6 +22,7 @@ use crate::controller::pending::CommandLimits;
 use crate::declaration::{format_bytes, parse_bytes};
 use crate::host::DEFAULT_STATE_RETENTION;
 use crate::network::{DEFAULT_IDLE_CONNECTIONS, DEFAULT_IDLE_TIMEOUT, DEFAULT_SERVERS, InnerHost};
+use crate::recording::{DEFAULT_RECORDING_AGE, DEFAULT_RECORDINGS};
 use crate::sinks::secretstore::vault::VaultOptions;
 
 /// Everything that can be set. In a file as `data_dir = "…"`, in the environment as `CONFIGURATOR_DATA_DIR`; what lies
@@ -71,6 +72,14 @@ pub struct Settings {
     pub module_copies: Option<PathBuf>,
     /// Where every run is kept, so that its calls can be made again; without it, only Configurators that ask for it are recorded, in the data folder.
     pub record: Option<PathBuf>,
+    /// The size of the folder of recordings. New ones displace the oldest.
+    pub max_recordings_size: ByteSize,
+    /// Seconds after which a recording is removed.
+    pub max_recording_age_seconds: u64,
+    /// Let tests inject faults into the requests of Configurators. Implies `allow_measurements`.
+    pub allow_faults: bool,
+    /// Let tests count the requests of Configurators, and measure loads.
+    pub allow_measurements: bool,
     /// The file with the ceiling of all capabilities, in the form of `spec.capabilities`, and with what is allowed of modules; without it, a
     /// Configurator's own capabilities decide.
     pub policy: Option<PathBuf>,
@@ -198,6 +207,10 @@ impl Default for Settings {
             registries: RegistrySettings::default(),
             module_copies: None,
             record: None,
+            max_recordings_size: ByteSize(DEFAULT_RECORDINGS),
+            max_recording_age_seconds: DEFAULT_RECORDING_AGE.as_secs(),
+            allow_faults: false,
+            allow_measurements: false,
             policy: None,
             http_inner_hosts: Vec::new(),
             http_servers: DEFAULT_SERVERS,

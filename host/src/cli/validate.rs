@@ -1,5 +1,7 @@
 //! `configurator validate`.
 
+mod test;
+
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -16,8 +18,9 @@ use crate::controller::keeper::{check_memory, check_module};
 use crate::declaration::{self, FlowSet};
 use crate::module_source::{ModuleDirectory, ModulePolicies, ModuleSource as _};
 use crate::resource;
+use crate::testplane::TestKind;
 
-/// Check Configurators and settings without running anything.
+/// Check Configurators, tests and settings without running anything.
 #[derive(Args)]
 pub struct ValidateArgs {
     /// Files or folders with manifests.
@@ -81,7 +84,7 @@ fn show(named: &str, note: &str, mistakes: &[String]) {
     }
 }
 
-/// Checks the Configurators in these files, and returns how many have mistakes. They are held to the setting `guest_memory` of a host
+/// Checks the Configurators and the tests in these files, and returns how many have mistakes. They are held to the setting `guest_memory` of a host
 /// where it is known.
 fn validate_manifests(
     files: &[PathBuf],
@@ -117,7 +120,23 @@ fn validate_manifests(
         };
         show(&named, note, &mistakes);
     }
-    anyhow::ensure!(checked > 0, "there is no Configurator in these files");
+    let mut tests = test::Checker::new(modules);
+    for manifest in &manifests {
+        if let Some(kind) = TestKind::of(&manifest.object) {
+            let mistakes = tests.mistakes(kind, manifest)?;
+            checked += 1;
+            wrong += usize::from(!mistakes.is_empty());
+            show(
+                &format!("{} {}", manifest.file.display(), manifest.name()),
+                "",
+                &mistakes,
+            );
+        }
+    }
+    anyhow::ensure!(
+        checked > 0,
+        "there is no Configurator and no test in these files"
+    );
     Ok(wrong)
 }
 

@@ -18,7 +18,7 @@ use configurator_core::run::{
     Call, Chain, Finish, Pause, Run, RunEnd, RunOutcome, SetOutcome, SetRequest, Step, UnreadyPlan,
     host_failure,
 };
-use configurator_guest::log::{LogLevel, LogLine, LogSink, no_log};
+use configurator_guest::log::{LogLevel, LogLine, LogSink};
 use configurator_guest::module::Module;
 use configurator_guest::report::CallReport;
 use configurator_guest::runtime::GuestRuntime;
@@ -44,7 +44,7 @@ use crate::ledger::Ledger;
 use crate::metrics::Metrics;
 use crate::objects;
 use crate::observer::SharedObserver;
-use crate::recording::{Again, Recorder, Taking};
+use crate::recording::{Recorder, Taking};
 use crate::redaction::Redactor;
 use crate::sets::{SetRun, Sets};
 use crate::shards::Permit;
@@ -318,7 +318,7 @@ impl Drive {
         };
         let has_reserve = || self.answers.has_reserve();
         let called = self.place.call(calling, &context.clock, has_reserve);
-        let CallReport { result, cost } = called.await;
+        let CallReport { mut result, cost } = called.await;
         if self.taking.take_if(|taking| taking.is_full()).is_some() {
             tracing::warn!(
                 "a run is not recorded: it has too many calls; use fewer steps or rounds of reads"
@@ -328,6 +328,9 @@ impl Drive {
             let digest = self.run.step_module().map(|module| module.digest());
             taking.call(&call.handler, &module, digest, &call.input, &result);
         }
+        if let Ok(output) = &mut result {
+            context.observer.alter(&self.run, call, output);
+        }
         let result = self.redact(result);
         span.record("outcome", outcome_of(&result));
         let key = &self.run.configurator().key;
@@ -336,37 +339,6 @@ impl Drive {
             .call(key, outcome_of(&result), cost.cpu_time, cost.log_dropped);
         context.observer.called(&self.run, call, &result);
         self.run.on_call(result, context.clock.now())
-    }
-
-    /// Keeps the run. Calls that had to do with secrets are made once more, in an instance of their own, and with something else in their places.
-    async fn keep(&self, taking: Taking<Arc<Module>>, end: &str) {
-        let Some(mut ended) = taking.end(end).await else {
-            return;
-        };
-        let limits = CallLimits {
-            instance_calls: 1,
-            ..self.run.configurator().limits
-        };
-        let guest = &self.context.guest;
-        while let Some(again) = ended.next_call() {
-            let Again {
-                number,
-                handler,
-                module,
-                input,
-            } = again;
-            let report = match &self.context.call_mode {
-                CallMode::Parallel => {
-                    let called = guest.call(&module, &handler, input, limits, no_log());
-                    called.await
-                }
-                CallMode::Inline | CallMode::Charged(_) => {
-                    guest.call_blocking(&module, &handler, &input, &limits, no_log())
-                }
-            };
-            ended.made(number, report.result);
-        }
-        ended.keep().await;
     }
 
     async fn execute(&mut self, plan: &Plan) -> Step {
@@ -741,7 +713,8 @@ impl Drive {
             .map(|member| tracing::field::display(&member.key));
         tracing::info!(target: "configurator::run", configurator = %key, run = self.run.id(), object, objects = members.len(), outcome, "a run ended");
         if let Some(taking) = self.taking.take() {
-            self.keep(taking, outcome).await;
+            let (guest, mode) = (&self.context.guest, &self.context.call_mode);
+            taking.finish(outcome, guest.clone(), mode.clone()).await;
         }
         RunOutcome {
             end,

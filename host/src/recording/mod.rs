@@ -1,17 +1,23 @@
 //! Runs as files, from which their calls can be made again bit for bit.
 
+mod backlog;
+mod index;
 mod parts;
 mod recorder;
 mod replay;
+mod ring;
 mod scenario;
 mod stand_in;
 mod taking;
 
-pub(crate) use self::recorder::make_folder;
-pub use self::recorder::{DEFAULT_RECORDINGS, MODULES, RecordError, Recorder, module_path};
+pub use self::backlog::Backlog;
+pub use self::index::{Index, IndexEntry};
+pub use self::recorder::{DEFAULT_RECORDING_AGE, DEFAULT_RECORDINGS, RecordError, Recorder};
 pub(crate) use self::replay::said;
 pub use self::replay::{Difference, Exactness, ReadError, Replayed};
-pub(crate) use self::taking::{Again, Taking};
+pub(crate) use self::ring::make_folder;
+pub use self::ring::{MODULES, module_path};
+pub(crate) use self::taking::Taking;
 
 use configurator_core::desired::Content;
 use configurator_core::document::Document;
@@ -43,6 +49,9 @@ pub struct Recording {
     pub limits: CallLimits,
     /// The objects of the run, as `namespace/name`.
     pub objects: Vec<String>,
+    /// Their uids, in the same order.
+    #[serde(default)]
+    pub uids: Vec<String>,
     /// The calls, in order.
     pub calls: Vec<RecordedCall>,
     /// What the run came to, in a word.
@@ -73,7 +82,7 @@ pub struct RecordedCall {
 
 impl RecordedCall {
     /// Finds the request that a result of this call answers. In a pipeline it may be a read, or a request of an earlier step.
-    fn request(&self, name: &str) -> Option<&Request> {
+    pub(crate) fn request(&self, name: &str) -> Option<&Request> {
         let output = self.result.as_ref().ok()?;
         let planned = self
             .input
@@ -91,6 +100,10 @@ impl RecordedCall {
 /// What a handler has returned, as recordings have it: without the values of secrets that it has made.
 pub fn kept(result: Result<HandlerOutput, CallFault>) -> Result<HandlerOutput, CallFault> {
     let mut output = result?;
+    // A file cannot tell the document `null` from none.
+    for document in [&mut output.data, &mut output.output, &mut output.details] {
+        document.take_if(|document| document.as_str() == "null");
+    }
     let desired = output.desired.iter_mut();
     let entries = desired.flat_map(|desired| &mut desired.entries);
     let entries = entries.filter_map(|entry| match &mut entry.content {

@@ -5,13 +5,18 @@ use std::sync::Arc;
 
 use configurator_core::desired::PipelinePlan;
 use configurator_core::document::Document;
-use configurator_core::handler::{CallFault, HandlerInput, HandlerOutput};
+use configurator_core::handler::{CallFault, CallLimits, HandlerInput, HandlerOutput};
 use configurator_core::result::RequestResult;
+use configurator_guest::log::no_log;
+use configurator_guest::module::Module;
+use configurator_guest::runtime::GuestRuntime;
+use futures::FutureExt as _;
 
 use super::parts::{self, Part};
 use super::recorder::Recorder;
 use super::stand_in::{Replacer, StandIns, Unreplaced};
 use super::{RecordedCall, Recording, kept};
+use crate::controller::call_mode::CallMode;
 
 /// The most calls of a recording. Pipelines can make thousands in one run, and each call keeps its input and output in memory.
 const MAX_CALLS: usize = 128;
@@ -154,6 +159,43 @@ impl<M: Clone + Send + 'static> Taking<M> {
             recording,
             waiting,
         })
+    }
+}
+
+impl Taking<Arc<Module>> {
+    /// Writes the recording now, or leaves that to the backlog of the recorder.
+    pub(crate) async fn finish(self, end: &'static str, guest: GuestRuntime, mode: CallMode) {
+        let recorder = self.recorder.clone();
+        recorder
+            .schedule(self.write(end, guest, mode).boxed())
+            .await;
+    }
+
+    /// Calls that had to do with secrets are made once more, in an instance of their own and with stand-ins.
+    async fn write(self, end: &'static str, guest: GuestRuntime, mode: CallMode) {
+        let limits = CallLimits {
+            instance_calls: 1,
+            ..self.recording.limits
+        };
+        let Some(mut ended) = self.end(end).await else {
+            return;
+        };
+        while let Some(Again {
+            number,
+            handler,
+            module,
+            input,
+        }) = ended.next_call()
+        {
+            let report = match mode {
+                CallMode::Parallel => guest.call(&module, &handler, input, limits, no_log()).await,
+                CallMode::Inline | CallMode::Charged(_) => {
+                    guest.call_blocking(&module, &handler, &input, &limits, no_log())
+                }
+            };
+            ended.made(number, report.result);
+        }
+        ended.keep().await;
     }
 }
 
@@ -309,6 +351,7 @@ mod tests {
             module: String::new(),
             limits: CallLimits::default(),
             objects: Vec::new(),
+            uids: Vec::new(),
             calls: Vec::new(),
             end: String::new(),
         };

@@ -137,10 +137,15 @@ pub(super) fn play_and_look(
 
 /// Returns the options of an embedded API in virtual time, whose uids and generated names follow from a seed.
 pub(crate) fn api_options(clock: VirtualClock, seed: u64) -> ApiServerOptions {
-    let chance = Mutex::new(seed);
     let now =
         move || jiff::Timestamp::from_millisecond(clock.now().as_millis()).unwrap_or_default();
-    ApiServerOptions::new(now).with_random(move |buffer| {
+    seeded(ApiServerOptions::new(now), seed)
+}
+
+/// Makes the uids and generated names of an API follow from a seed.
+pub(crate) fn seeded(options: ApiServerOptions, seed: u64) -> ApiServerOptions {
+    let chance = Mutex::new(seed);
+    options.with_random(move |buffer| {
         let mut chance = chance.lock().unwrap_or_else(PoisonError::into_inner);
         for byte in buffer {
             *chance = mix(*chance);
@@ -737,7 +742,7 @@ fn plain(mut object: Value) -> Value {
 }
 
 /// Secrets that can be foretold: their name.
-struct NamedSecrets;
+pub(crate) struct NamedSecrets;
 
 impl SecretGenerator for NamedSecrets {
     fn generate(&self, name: &str) -> Result<Document, Fault> {

@@ -50,6 +50,7 @@ pub struct KubernetesSink {
     subresources: Subresources,
     /// Reads large answers.
     background: Background,
+    identifies_requests: bool,
 }
 
 impl KubernetesSink {
@@ -62,7 +63,14 @@ impl KubernetesSink {
             versions: Versions::default(),
             subresources: Subresources::default(),
             background: Background::default(),
+            identifies_requests: false,
         }
+    }
+
+    /// Sets whether each request names its Configurator in a header. Default: false.
+    pub(crate) fn identify_requests(mut self, identifies: bool) -> Self {
+        self.identifies_requests = identifies;
+        self
     }
 
     /// Sets where large answers are read. Default: [`Background::default`].
@@ -191,6 +199,7 @@ impl Sink for KubernetesSink {
             room: &scope.answer,
             owner: scope.owner,
             service_account: scope.service_account.as_ref(),
+            configurator: self.identifies_requests.then_some(&scope.configurator),
         };
         tokio::time::timeout(timeout, sender.send_all())
             .await

@@ -214,6 +214,10 @@ mod tests {
             registries.inner_hosts
             module_copies
             record
+            max_recordings_size
+            max_recording_age_seconds
+            allow_faults
+            allow_measurements
             policy
             http_inner_hosts
             http_servers

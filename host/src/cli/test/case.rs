@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, bail, ensure};
 use futures::StreamExt as _;
+use indicatif::ProgressBar;
 use kube::api::{Api, DeleteParams, DynamicObject, Patch, PatchParams, PostParams};
 use kube::core::Request;
 use kube::runtime::{WatchStreamExt as _, watcher};
@@ -13,7 +14,7 @@ use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
 use crate::cli::manifests::Manifest;
-use crate::objects::{self, ObjectError, text};
+use crate::objects::{self, ObjectError, items, text};
 use crate::testplane::{API_VERSION, TestKind};
 
 /// The time for a host to take up a new test.
@@ -26,13 +27,16 @@ const END_PATIENCE: Duration = Duration::from_secs(600);
 pub struct Case {
     pub kind: TestKind,
     pub manifest: Manifest,
+    /// Its Namespace, if its file has that and no other test needs it.
+    pub own_namespace: Option<Manifest>,
 }
 
-/// The reasons to cancel a test.
+/// The reasons to cancel a test, and the line that shows its progress.
 #[derive(Clone)]
-pub struct Limits {
+pub struct Control {
     pub timeout: Duration,
     pub cancel: CancellationToken,
+    pub progress: ProgressBar,
 }
 
 impl Case {
@@ -41,10 +45,16 @@ impl Case {
         text(&self.manifest.object, "/metadata/namespace")
     }
 
+    pub fn injects_faults(&self) -> bool {
+        items(&self.manifest.object, "/spec/steps")
+            .iter()
+            .any(|step| step.get("fault").is_some())
+    }
+
     /// Runs the test under its own name, and returns its last status.
-    pub async fn run(&self, client: &Client, limits: &Limits) -> anyhow::Result<Value> {
+    pub async fn run(&self, client: &Client, control: &Control) -> anyhow::Result<Value> {
         let (api, name) = self.create(client, self.manifest.object.clone()).await?;
-        self.until_end(&api, &name, limits).await
+        self.until_end(&api, &name, control).await
     }
 
     /// Runs the test under a generated name, and returns its last status. Deletes it with its objects, unless it is to be kept.
@@ -52,7 +62,7 @@ impl Case {
         &self,
         client: &Client,
         keep: bool,
-        limits: &Limits,
+        control: &Control,
     ) -> anyhow::Result<Value> {
         let mut object = self.manifest.object.clone();
         if let Some(Value::Object(metadata)) = object.get_mut("metadata") {
@@ -63,7 +73,7 @@ impl Case {
             );
         }
         let (api, name) = self.create(client, object).await?;
-        let status = self.until_end(&api, &name, limits).await;
+        let status = self.until_end(&api, &name, control).await;
         if !keep && api.get_opt(&name).await?.is_some() {
             api.delete(&name, &DeleteParams::foreground()).await?;
             let gone = timeout(END_PATIENCE, until(&api, &name, |test| test.is_none())).await;
@@ -91,7 +101,7 @@ impl Case {
         &self,
         api: &Api<DynamicObject>,
         name: &str,
-        limits: &Limits,
+        control: &Control,
     ) -> anyhow::Result<Value> {
         let has_started = |test: Option<&Value>| test.is_none_or(|test| !phase(test).is_empty());
         let started = timeout(START_PATIENCE, until(api, name, has_started)).await;
@@ -100,8 +110,14 @@ impl Case {
             "no host has taken up the test within {START_PATIENCE:?}; check the Configurator that runs {}s in its namespace",
             self.kind.kind
         );
-        let ended = timeout(limits.timeout, until(api, name, has_ended));
-        let test = match limits.cancel.run_until_cancelled(ended).await {
+        let has_ended = |test: Option<&Value>| {
+            control
+                .progress
+                .set_message(test.map(activity).unwrap_or_default());
+            test.is_none_or(|test| matches!(phase(test), "Succeeded" | "Failed" | "Aborted"))
+        };
+        let ended = timeout(control.timeout, until(api, name, has_ended));
+        let test = match control.cancel.run_until_cancelled(ended).await {
             Some(Ok(test)) => test,
             Some(Err(_)) | None => {
                 let mark = json!({"metadata": {"annotations": {"cancelled": "true"}}});
@@ -127,15 +143,23 @@ fn phase(test: &Value) -> &str {
     text(test, "/status/phase")
 }
 
-fn has_ended(test: Option<&Value>) -> bool {
-    test.is_none_or(|test| matches!(phase(test), "Succeeded" | "Failed" | "Aborted"))
+/// Returns the step under way with the reason why it waits, or else the phase.
+fn activity(test: &Value) -> String {
+    let mut steps = ["/status/steps", "/status/catch", "/status/finally"]
+        .into_iter()
+        .flat_map(|at| items(test, at));
+    let line = match steps.find(|step| text(step, "/state") == "Running") {
+        Some(step) => format!("{} {}", text(step, "/name"), text(step, "/message")),
+        None => phase(test).to_owned(),
+    };
+    line.replace(char::is_control, " ")
 }
 
 /// Returns the test once a condition holds. `None` stands for a deleted test. Outlasts an outage of the API.
 async fn until(
     api: &Api<DynamicObject>,
     name: &str,
-    holds: fn(Option<&Value>) -> bool,
+    holds: impl Fn(Option<&Value>) -> bool,
 ) -> Option<Value> {
     let config = watcher::Config::default().fields(&format!("metadata.name={name}"));
     let mut events = watcher(api.clone(), config).default_backoff().boxed();

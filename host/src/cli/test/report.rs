@@ -1,6 +1,7 @@
 //! The outcomes of tests, for a terminal, as JUnit and as JSON.
 
 use std::collections::BTreeMap;
+use std::fmt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -10,6 +11,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::case::Case;
+use super::options::Options;
+use super::sandbox::{Played, Requests};
 use crate::cli::explained;
 use crate::cli::terminal::{BAD, FAINT, GOOD, WAITING};
 use crate::objects::text;
@@ -38,49 +41,25 @@ impl Verdict {
 /// The outcome of one run of a test.
 #[derive(Serialize)]
 pub struct Outcome {
-    name: String,
-    kind: &'static str,
-    file: PathBuf,
+    pub name: String,
+    pub kind: &'static str,
+    pub file: PathBuf,
     pub verdict: Verdict,
-    message: String,
+    pub message: String,
     /// The real time that it took.
-    seconds: f64,
+    pub seconds: f64,
     /// The seed of virtual time.
-    seed: Option<u64>,
+    pub seed: Option<u64>,
+    /// The folder of its recordings.
+    pub recording: Option<PathBuf>,
     /// Null if the test could not be run.
-    status: Value,
+    pub status: Value,
+    #[serde(skip)]
+    pub requests: Requests,
 }
 
-impl Outcome {
-    pub fn new(
-        case: &Case,
-        status: anyhow::Result<Value>,
-        took: Duration,
-        seed: Option<u64>,
-    ) -> Self {
-        let (message, mut status) = match status {
-            Ok(status) => (text(&status, "/message").to_owned(), status),
-            Err(error) => (explained(&error), Value::Null),
-        };
-        if let Value::Object(fields) = &mut status {
-            fields.remove("memento");
-        }
-        Self {
-            name: case.manifest.name().to_owned(),
-            kind: case.kind.kind,
-            file: case.manifest.file.clone(),
-            verdict: (status
-                .get("verdict")
-                .and_then(|v| Verdict::deserialize(v).ok()))
-            .unwrap_or(Verdict::Error),
-            message,
-            seconds: took.as_secs_f64(),
-            seed,
-            status,
-        }
-    }
-
-    pub fn print(&self) {
+impl fmt::Display for Outcome {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (style, mark) = match self.verdict {
             Verdict::Passed => (GOOD, "✓"),
             Verdict::Skipped => (FAINT, "-"),
@@ -88,13 +67,72 @@ impl Outcome {
             Verdict::Error => (BAD, "!"),
             Verdict::Failed => (BAD, "✗"),
         };
-        let took = Duration::from_secs_f64(self.seconds);
-        let mut lines = vec![format!(
-            "{style}{mark}{style:#} {} {FAINT}{took:.1?}{FAINT:#}",
-            self.name
-        )];
-        lines.extend(self.details().iter().map(|line| format!("  {line}")));
-        anstream::println!("{}", lines.join("\n"));
+        let (name, took) = (&self.name, Duration::from_secs_f64(self.seconds));
+        write!(
+            f,
+            "{style}{mark}{style:#} {name} {FAINT}{took:.1?}{FAINT:#}"
+        )?;
+        let mut lines = self.details().into_iter().chain(self.measurements());
+        lines.try_for_each(|line| write!(f, "\n  {line}"))
+    }
+}
+
+impl Outcome {
+    pub fn new(
+        case: &Case,
+        played: anyhow::Result<Played>,
+        took: Duration,
+        seed: Option<u64>,
+    ) -> Self {
+        let Played {
+            status,
+            requests,
+            recording,
+        } = played.unwrap_or_else(|error| Played::of(Err(error)));
+        let (message, mut status) = match status {
+            Ok(status) => (text(&status, "/message").to_owned(), status),
+            Err(error) => (explained(&error), Value::Null),
+        };
+        if let Value::Object(fields) = &mut status {
+            fields.remove("memento");
+        }
+        let verdict = status
+            .get("verdict")
+            .and_then(|v| Verdict::deserialize(v).ok());
+        Self {
+            name: case.manifest.name().to_owned(),
+            kind: case.kind.kind,
+            file: case.manifest.file.clone(),
+            verdict: verdict.unwrap_or(Verdict::Error),
+            message,
+            seconds: took.as_secs_f64(),
+            seed,
+            recording,
+            status,
+            requests,
+        }
+    }
+
+    /// Returns the verdict that decides the exit code. A threshold has the code of an inconclusive test.
+    fn severity(&self) -> Verdict {
+        match text(&self.status, "/reason") {
+            "ThresholdExceeded" => Verdict::Inconclusive,
+            _ => self.verdict,
+        }
+    }
+
+    /// Returns the main measurements of a load.
+    fn measurements(&self) -> Option<String> {
+        let number = |pointer: &str| self.status.get("measurements")?.pointer(pointer)?.as_f64();
+        let [p50, p99, max] =
+            ["p50", "p99", "max"].map(|rank| number(&format!("/latencyMillis/{rank}")));
+        Some(format!(
+            "{} samples, latency p50 {} ms, p99 {} ms, max {} ms",
+            number("/samples")?,
+            p50?,
+            p99?,
+            max?
+        ))
     }
 
     /// Returns the message, the diffs of unmet expectations, and the seed. Empty for a test that simply passed.
@@ -108,6 +146,11 @@ impl Outcome {
             .seed
             .filter(|_| self.verdict != Verdict::Skipped && !self.status.is_null());
         lines.extend(seed.map(|seed| format!("repeat it with --seed {seed}")));
+        let recording = self.recording.iter().filter(|_| !self.status.is_null());
+        lines.extend(
+            recording
+                .map(|folder| format!("replay it with: configurator replay {}", folder.display())),
+        );
         // A message may quote what a server or a test has written.
         let printable = |line: String| line.replace(char::is_control, " ");
         lines.into_iter().map(printable).collect()
@@ -141,13 +184,38 @@ fn diffs(status: &Value, lines: &mut Vec<String>) {
             let diff = diff.into_iter().flatten().filter_map(Value::as_str);
             lines.extend(diff.map(|line| format!("  {line}")));
         }
-        Value::Object(fields) => fields.values().for_each(|field| diffs(field, lines)),
+        Value::Object(fields) => {
+            let own = fields.iter().filter(|(name, _)| *name != "artifacts");
+            own.for_each(|(_, field)| diffs(field, lines));
+        }
         Value::Array(items) => items.iter().for_each(|item| diffs(item, lines)),
         _ => {}
     }
 }
 
-pub fn print_summary(outcomes: &[Outcome]) {
+/// Writes the reports, prints the summary, and returns the exit code.
+pub fn finish(outcomes: &[Outcome], options: &Options) -> anyhow::Result<u8> {
+    type Encode = fn(&[Outcome]) -> anyhow::Result<String>;
+    let reports: [(_, Encode); 3] = [
+        (&options.junit, junit),
+        (&options.json, |outcomes| {
+            Ok(serde_json::to_string_pretty(outcomes)?)
+        }),
+        (&options.html, super::html::report),
+    ];
+    for (file, encode) in reports {
+        if let Some(file) = file {
+            std::fs::write(file, encode(outcomes)?)
+                .with_context(|| format!("cannot write {}", file.display()))?;
+        }
+    }
+    anstream::println!("{}", summary(outcomes));
+    let worst = outcomes.iter().map(Outcome::severity).max();
+    Ok(worst.unwrap_or(Verdict::Inconclusive).exit_code())
+}
+
+/// Returns the number of each verdict, as in `3 passed, 1 failed`.
+pub fn summary(outcomes: &[Outcome]) -> String {
     let mut counts = BTreeMap::from([(Verdict::Passed, 0)]);
     for outcome in outcomes {
         *counts.entry(outcome.verdict).or_default() += 1;
@@ -155,11 +223,11 @@ pub fn print_summary(outcomes: &[Outcome]) {
     let counts = counts
         .iter()
         .map(|(verdict, count)| format!("{count} {verdict:?}"));
-    anstream::println!("{}", Vec::from_iter(counts).join(", ").to_lowercase());
+    Vec::from_iter(counts).join(", ").to_lowercase()
 }
 
-/// Writes one suite for each file.
-pub fn write_junit(file: &Path, outcomes: &[Outcome]) -> anyhow::Result<()> {
+/// Encodes one suite for each file.
+fn junit(outcomes: &[Outcome]) -> anyhow::Result<String> {
     let mut suites: BTreeMap<&Path, TestSuite> = BTreeMap::new();
     for outcome in outcomes {
         let suite = suites.entry(&outcome.file);
@@ -168,8 +236,5 @@ pub fn write_junit(file: &Path, outcomes: &[Outcome]) -> anyhow::Result<()> {
     }
     let mut report = Report::new("configurator test");
     report.add_test_suites(suites.into_values());
-    let text = report
-        .to_string()
-        .context("cannot encode the JUnit report")?;
-    std::fs::write(file, text).with_context(|| format!("cannot write {}", file.display()))
+    report.to_string().context("cannot encode the JUnit report")
 }

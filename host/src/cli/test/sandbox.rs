@@ -1,79 +1,148 @@
 //! Runs each test on an embedded API and a host of its own.
 
-use std::collections::BTreeMap;
-use std::path::PathBuf;
-use std::sync::{Arc, Mutex, PoisonError};
-use std::time::Duration;
+mod http;
+mod modules;
+mod observer;
+mod stage;
+mod template;
 
-use anyhow::{bail, ensure};
-use async_trait::async_trait;
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use anyhow::{Context as _, ensure};
 use configurator_apiserver::{ApiServer, ApiServerOptions};
-use configurator_core::authorization::AuthorizedOperation;
-use configurator_core::fault::{Fault, FaultKind};
-use configurator_core::handler::{CallFault, HandlerOutput};
-use configurator_core::request::ObjectRef;
-use configurator_core::result::Answer;
-use configurator_core::run::{Call, Run};
+use configurator_core::document::Document;
 use configurator_core::time::Timestamp;
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
-use configurator_store::Store;
-use kube::Client;
-use kube::api::PatchParams;
-use serde_json::{Value, json};
+use serde_json::Value;
+use tokio::runtime::Handle;
 
-use super::case::{Case, Limits};
-use super::{Place, TestArgs};
+use self::http::InstantHttp;
+use self::modules::SharedModules;
+use self::stage::Stage;
+use super::case::{Case, Control};
+use super::mutation::Mutator;
+use super::options::{Options, Place};
+use super::suite::Suite;
 use crate::cli::embedded;
-use crate::cli::manifests::{self, Manifest};
 use crate::cli::settings::user_folder;
-use crate::clock::{Clock as _, SystemClock, VirtualClock};
-use crate::controller::call_mode::CallMode;
-use crate::host::{Host, HostBuilder, Unselected};
+use crate::clock::{Clock as _, SystemClock};
 use crate::module_source::ModuleDirectory;
-use crate::network::InnerHost;
-use crate::observer::{Notice, RunObserver};
-use crate::seal::StateKey;
-use crate::simulator::loops::LoopDetector;
-use crate::simulator::play::api_options;
-use crate::simulator::ties::break_ties;
-use crate::sinks::http::HttpOptions;
-use crate::sinks::{Scope, Sink};
-use crate::{objects, resource, workloads};
+use crate::objects::text;
+use crate::recording::{Backlog, DEFAULT_RECORDINGS, Recorder};
+use crate::simulator::play::seeded;
+use crate::sinks::http::{HttpOptions, HttpSink};
+use crate::testplane::RequestClass;
+use crate::workloads;
 
 /// The start of virtual time: 2026-01-01.
 const START: Timestamp = Timestamp::from_millis(1_767_225_600_000);
-/// More calls for one object at one instant of virtual time are a loop. A test with the most steps stays below this.
-const MAX_CALLS_PER_INSTANT: usize = 10_000;
-/// Modules do not change during a test.
-const MODULE_INTERVAL: Duration = Duration::from_hours(24 * 365);
+/// The seed of the uids in a template. A test with the same seed would repeat them.
+const TEMPLATE_SEED: u64 = 0x7465_6d70_6c61_7465;
 
 /// The things that the sandboxes of all tests share.
 #[derive(Clone)]
 pub struct Sandbox {
     is_virtual: bool,
-    has_workloads: bool,
+    allows_faults: bool,
+    /// `None`: workloads are not simulated.
+    nodes: Option<u16>,
     guest: GuestRuntime,
-    folders: Vec<PathBuf>,
-    inner_hosts: Vec<InnerHost>,
-    setup: Arc<[Manifest]>,
+    modules: SharedModules,
+    http: InstantHttp,
+    secrets: Arc<[(String, Document)]>,
+    /// By kind of test.
+    templates: BTreeMap<&'static str, ApiServer>,
+    configurators: Arc<[String]>,
+}
+
+/// The settings of one run.
+pub struct Attempt {
+    pub seed: u64,
+    pub recordings: Recordings,
+    pub mutator: Option<Arc<Mutator>>,
+}
+
+/// When a run is recorded, and in which folder.
+pub enum Recordings {
+    Never,
+    /// The run first removes the folder.
+    OnFailure(PathBuf),
+    Always(PathBuf),
+}
+
+/// The requests of the Configurators under test.
+pub type Requests = BTreeMap<(String, RequestClass), u64>;
+
+/// The results of one run.
+pub struct Played {
+    /// The last status of the test.
+    pub status: anyhow::Result<Value>,
+    /// The requests since the test was created.
+    pub requests: Requests,
+    /// The folder of its recordings.
+    pub recording: Option<PathBuf>,
+}
+
+impl Attempt {
+    pub const fn with_seed(seed: u64) -> Self {
+        Self {
+            seed,
+            recordings: Recordings::Never,
+            mutator: None,
+        }
+    }
+}
+
+impl Played {
+    pub const fn of(status: anyhow::Result<Value>) -> Self {
+        Self {
+            status,
+            requests: Requests::new(),
+            recording: None,
+        }
+    }
 }
 
 impl Sandbox {
-    /// Starts the engine for modules.
+    /// Starts the engine, compiles the modules, and applies the setup.
     ///
     /// # Errors
-    /// When no folder has a module that the tests need.
-    pub fn new(args: &TestArgs, cases: &[Case], setup: Vec<Manifest>) -> anyhow::Result<Self> {
-        let mut folders = args.modules.clone();
-        let files = setup.iter().filter(|manifest| manifest.is_configurator());
-        folders.extend(files.map(|manifest| manifest.file.with_file_name(".")));
+    /// When no folder has a module of the test plane, a secret cannot be read, or the API refuses an object.
+    pub async fn new(
+        options: &Options,
+        suite: &Suite,
+        allows_faults: bool,
+    ) -> anyhow::Result<Self> {
+        let mut folders = options.modules.clone();
+        let configurators = Vec::from_iter(suite.setup.iter().filter(|one| one.is_configurator()));
+        folders.extend(
+            configurators
+                .iter()
+                .map(|manifest| manifest.file.with_file_name(".")),
+        );
         folders.extend(embedded::built_modules());
-        let modules = cases.iter().map(|case| case.kind.module);
-        for module in modules.chain((!args.no_workloads).then_some(workloads::MODULE)) {
+        let own = suite.cases.iter().map(|case| case.kind.module);
+        let own = own.chain((!options.no_workloads).then_some(workloads::MODULE));
+        let mut files = BTreeSet::from_iter(own.map(str::to_owned));
+        for module in &files {
             ensure!(
                 folders.iter().any(|folder| folder.join(module).is_file()),
                 "no folder has the module {module}: build it with `cargo xtask guests integration-test load-test workloads`, or name its folder with --modules"
+            );
+        }
+        for configurator in configurators
+            .iter()
+            .filter_map(|one| one.configurator().ok())
+        {
+            files.extend(
+                configurator
+                    .spec
+                    .all_modules()
+                    .filter_map(|module| module.spec.file.clone()),
             );
         }
         let cache = user_folder("XDG_CACHE_HOME", ".cache");
@@ -81,152 +150,105 @@ impl Sandbox {
             module_cache: cache.map(|cache| cache.join("modules")),
             ..GuestOptions::default()
         })?;
+        let secrets = options.secret.iter().map(|(name, file)| {
+            let text =
+                std::fs::read_to_string(file).with_context(|| format!("cannot read {file}"))?;
+            Ok((name.clone(), Document::of(&text.trim_end_matches('\n'))?))
+        });
+        let http = HttpOptions {
+            inner_hosts: options.inner_host.clone(),
+            ..HttpOptions::default()
+        };
+        let (is_virtual, nodes) = (
+            options.on == Place::Virtual,
+            (!options.no_workloads).then_some(options.nodes),
+        );
+        let mut templates = BTreeMap::new();
+        for Case { kind, .. } in &suite.cases {
+            if let Entry::Vacant(missing) = templates.entry(kind.kind) {
+                let api = match is_virtual {
+                    true => seeded(ApiServerOptions::new(|| timestamp(START)), TEMPLATE_SEED),
+                    false => ApiServerOptions::new(|| timestamp(SystemClock.now())),
+                };
+                missing.insert(template::open(*kind, nodes, suite, api).await?);
+            }
+        }
         Ok(Self {
-            is_virtual: args.on == Place::Virtual,
-            has_workloads: !args.no_workloads,
+            is_virtual,
+            allows_faults,
+            nodes,
+            templates,
+            secrets: secrets.collect::<anyhow::Result<_>>()?,
+            modules: SharedModules::load(ModuleDirectory::of(folders), files, &guest).await,
             guest,
-            folders,
-            inner_hosts: args.inner_host.clone(),
-            setup: setup.into(),
+            http: InstantHttp {
+                sink: Arc::new(HttpSink::new(http)),
+                runtime: Handle::current(),
+            },
+            configurators: suite.configurators().into(),
         })
     }
 
-    /// Runs a test on a thread of its own, and returns its last status.
-    pub async fn run(&self, case: &Case, seed: u64, limits: &Limits) -> anyhow::Result<Value> {
-        let (sandbox, case, limits) = (self.clone(), case.clone(), limits.clone());
+    fn template(&self, case: &Case) -> anyhow::Result<&ApiServer> {
+        self.templates
+            .get(case.kind.kind)
+            .context("the test is not part of the suite")
+    }
+
+    /// Runs a test on a thread of its own.
+    pub async fn run(
+        &self,
+        case: &Case,
+        attempt: Attempt,
+        control: &Control,
+    ) -> anyhow::Result<Played> {
+        let (sandbox, case, control) = (self.clone(), case.clone(), control.clone());
         let running = tokio::task::spawn_blocking(move || {
-            let mut runtime = tokio::runtime::Builder::new_current_thread();
-            let runtime = runtime
-                .enable_all()
-                .start_paused(sandbox.is_virtual)
-                .build()?;
-            runtime.block_on(sandbox.play(&case, seed, &limits))
+            let runtime = |is_paused| {
+                tokio::runtime::Builder::new_current_thread()
+                    .enable_all()
+                    .start_paused(is_paused)
+                    .build()
+            };
+            if let Recordings::OnFailure(folder) = &attempt.recordings {
+                // There is none unless the test failed the last time.
+                let _ = std::fs::remove_dir_all(folder);
+            }
+            let backlog = Arc::new(Backlog::default());
+            let recorder = || match &attempt.recordings {
+                Recordings::Never => Ok(None),
+                Recordings::OnFailure(folder) | Recordings::Always(folder) => Ok(Some(
+                    Recorder::new(folder, DEFAULT_RECORDINGS)?.deferred(&backlog),
+                )),
+            };
+            // The host ends with its runtime.
+            let mut played = runtime(sandbox.is_virtual)?.block_on(async {
+                Stage::open(&sandbox, &case, &attempt)
+                    .await?
+                    .play(&case, &control, recorder)
+                    .await
+            })?;
+            let has_passed =
+                (played.status.as_ref()).is_ok_and(|status| text(status, "/phase") == "Succeeded");
+            let folder = match attempt.recordings {
+                Recordings::OnFailure(folder) if !has_passed => folder,
+                Recordings::Always(folder) => folder,
+                Recordings::OnFailure(_) | Recordings::Never => return Ok(played),
+            };
+            let lost = runtime(false)?.block_on(backlog.write());
+            if lost > 0 {
+                anstream::eprintln!(
+                    "the recording in {} lacks its first {lost} runs",
+                    folder.display()
+                );
+            }
+            played.recording = folder.is_dir().then_some(folder);
+            Ok(played)
         });
         running.await?
     }
-
-    async fn play(&self, case: &Case, seed: u64, limits: &Limits) -> anyhow::Result<Value> {
-        let (mut options, builder) = self.in_time(seed);
-        options.namespace_defaults = self.has_workloads;
-        let client = embedded::client(&ApiServer::open(Store::memory(), options).await?);
-        self.fill(&client, case).await?;
-        let observer = Arc::new(SandboxObserver {
-            loops: LoopDetector::new(MAX_CALLS_PER_INSTANT),
-            refusals: Mutex::default(),
-        });
-        let host = builder
-            .client(client.clone())
-            .unselected(Unselected::Allowed)
-            .modules(ModuleDirectory::of(self.folders.clone()).every(MODULE_INTERVAL))
-            .guest(self.guest.clone())
-            .observer(observer.clone())
-            .build()?;
-        let mut report = host.report();
-        // The host ends with the runtime.
-        tokio::spawn(host.run(std::future::pending()));
-        let testing = async {
-            let started = report.wait_for(|report| report.is_ready());
-            // A Configurator under test may never settle. The test then shows what that means.
-            let _ = tokio::time::timeout(limits.timeout, started).await;
-            observer.check_refusals()?;
-            case.run(&client, limits).await
-        };
-        tokio::select! {
-            biased;
-            found = observer.loops.found_loop() => bail!("NoProgress: {found}; let the handler wait"),
-            status = testing => status,
-        }
-    }
-
-    /// Returns the options of the API and the host that depend on the kind of time.
-    fn in_time(&self, seed: u64) -> (ApiServerOptions, HostBuilder) {
-        if !self.is_virtual {
-            let now = || jiff::Timestamp::from_millisecond(SystemClock.now().as_millis());
-            let http = HttpOptions {
-                inner_hosts: self.inner_hosts.clone(),
-                ..HttpOptions::default()
-            };
-            let options = ApiServerOptions::new(move || now().unwrap_or_default());
-            return (options, Host::builder().http(http));
-        }
-        let clock = VirtualClock::starting_at(START);
-        let builder = Host::builder()
-            .clock(clock)
-            .call_mode(CallMode::Inline)
-            .state_key(StateKey::new([0; 32]))
-            .http_sink(NoHttp)
-            .decorate_sinks(move |sinks| break_ties(sinks, seed))
-            .seed(seed);
-        (api_options(clock, seed), builder)
-    }
-
-    async fn fill(&self, client: &Client, case: &Case) -> anyhow::Result<()> {
-        let namespace = Some(case.namespace()).filter(|name| !name.is_empty());
-        let namespace = namespace.map(
-            |name| json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}}),
-        );
-        for object in resource::definitions().into_iter().chain(namespace) {
-            objects::apply(client, &object, &PatchParams::apply("testplane")).await?;
-        }
-        case.kind.install(client).await?;
-        if self.has_workloads {
-            workloads::install(client).await?;
-        }
-        manifests::apply(client, self.setup.to_vec()).await
-    }
 }
 
-struct SandboxObserver {
-    loops: LoopDetector,
-    /// The reasons why Configurators cannot run.
-    refusals: Mutex<BTreeMap<ObjectRef, String>>,
-}
-
-impl SandboxObserver {
-    /// Fails if a Configurator cannot run. A test without its subject would wait for its timeouts, or pass for the wrong reason.
-    fn check_refusals(&self) -> anyhow::Result<()> {
-        let refusals = self.refusals.lock().unwrap_or_else(PoisonError::into_inner);
-        match refusals.first_key_value() {
-            Some((key, message)) => bail!("the Configurator {key} cannot run: {message}"),
-            None => Ok(()),
-        }
-    }
-}
-
-impl RunObserver for Arc<SandboxObserver> {
-    fn may_call(&self, _: &Run) -> bool {
-        !self.loops.has_found()
-    }
-
-    fn called(&self, run: &Run, call: &Call, _: &Result<HandlerOutput, CallFault>) {
-        self.loops.count(run, call);
-    }
-
-    fn noticed(&self, configurator: &ObjectRef, notice: &Notice) {
-        let mut refusals = self.refusals.lock().unwrap_or_else(PoisonError::into_inner);
-        match notice {
-            // The test may apply the definition itself.
-            Notice::Refused { reason, .. } if reason == "WatchedKindMissing" => {}
-            Notice::Refused { message, .. } => {
-                drop(refusals.insert(configurator.clone(), message.clone()))
-            }
-            Notice::Started { .. } => drop(refusals.remove(configurator)),
-            _ => {}
-        }
-    }
-}
-
-/// Refuses all HTTP requests. An endpoint lives in real time, and virtual time would run away while it answers.
-struct NoHttp;
-
-#[async_trait]
-impl Sink for NoHttp {
-    async fn execute(&self, _: &AuthorizedOperation, _: &Scope) -> Result<Answer, Fault> {
-        let message = "HTTP is unavailable in virtual time; run the test with --on embedded";
-        Err(Fault::new(FaultKind::ResourceGeneric, message))
-    }
-
-    async fn probe(&self) -> Result<(), Fault> {
-        Ok(())
-    }
+fn timestamp(time: Timestamp) -> jiff::Timestamp {
+    jiff::Timestamp::from_millisecond(time.as_millis()).unwrap_or_default()
 }

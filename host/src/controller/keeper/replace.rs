@@ -11,11 +11,13 @@ use crate::controller::driver::RunContext;
 use crate::controller::earlier::Earlier;
 use crate::controller::finalizer::Finalizer;
 use crate::controller::machine_run::MachineContext;
+use crate::controller::object_watches::ObjectWatches;
 use crate::controller::report::KeeperReport;
 use crate::controller::rollout::Rollout;
 use crate::controller::state_store::StateStore;
 use crate::controller::worker::{self, WorkerParts, WorkerReport, needs_ledger};
 use crate::idempotency::Effects;
+use crate::identification::identified;
 use crate::impersonation::acting_as;
 use crate::ledger::Ledger;
 use crate::observer::Notice;
@@ -67,6 +69,10 @@ impl Keeper {
         let ledger = needs_ledger(&configurator)
             .then(|| Ledger::new(shared.config_store.clone(), &configurator.uid));
         let client = acting_as(&shared.client, configurator.service_account.as_ref());
+        let (client, object_watches) = match shared.identifies_requests {
+            true => (identified(client, key.clone()), ObjectWatches::default()),
+            false => (client, shared.object_watches.clone()),
+        };
         let finalizer =
             by_finalizer.then(|| Box::new(Finalizer::new(client.clone(), resource.clone(), &key)));
         let configurator = Arc::new(configurator);
@@ -145,7 +151,7 @@ impl Keeper {
             related,
             namespaces: namespaces.map(Box::new),
             client,
-            object_watches: shared.object_watches.clone(),
+            object_watches,
             host_client: shared.client.clone(),
             declarative: shared.declarative.clone(),
             publisher: shared.publisher.clone(),

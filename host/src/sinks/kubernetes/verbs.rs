@@ -5,7 +5,7 @@ use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::field;
 use configurator_core::kubernetes_call::KubernetesCall;
-use configurator_core::request::{KubernetesRequest, KubernetesVerb, api_version};
+use configurator_core::request::{KubernetesRequest, KubernetesVerb, ObjectRef, api_version};
 use configurator_core::result::Answer;
 use configurator_core::service_account::ServiceAccount;
 use http::{Request, StatusCode, header};
@@ -18,6 +18,7 @@ use super::pieces::Pieces;
 use super::versions::version_of;
 use super::{KubernetesSink, MAX_ANSWER, document, generic};
 use crate::answers::AnswerRoom;
+use crate::identification::identify;
 use crate::impersonation::impersonate;
 use crate::kubernetes_faults::{classify, is_mismatch};
 
@@ -39,6 +40,8 @@ pub(super) struct Sender<'a> {
     pub(super) owner: Owner,
     /// As whom it is sent. `None`: as the host.
     pub(super) service_account: Option<&'a ServiceAccount>,
+    /// The Configurator that the requests name in a header.
+    pub(super) configurator: Option<&'a ObjectRef>,
 }
 
 /// An answer that is no success.
@@ -283,6 +286,9 @@ impl Sender<'_> {
         if let Some(account) = self.service_account {
             impersonate(outgoing.headers_mut(), account)
                 .map_err(|error| generic(format!("{what}: {error}")))?;
+        }
+        if let Some(configurator) = self.configurator {
+            identify(outgoing.headers_mut(), configurator);
         }
         let exchange = self.sink.exchange(&what, outgoing, self.room, held);
         let (parts, body) = exchange.await?;

@@ -1,6 +1,4 @@
-//! IntegrationTests and LoadTests, for a cluster that exists only for tests.
-//!
-//! Their controllers are ordinary Configurators, with the modules of `configurators/integration-test` and `configurators/load-test`.
+//! The two kinds of tests, and their installation on a cluster that exists only for tests.
 
 use configurator_core::capability::protected;
 use kube::Client;
@@ -15,15 +13,15 @@ pub const API_VERSION: &str = "infra.testplane.io/v1alpha1";
 pub const INTEGRATION_TEST: TestKind = TestKind {
     kind: "IntegrationTest",
     module: "integration_test.wasm",
-    definition: include_str!("../../configurators/integration-test/crd.yaml"),
-    configurator: include_str!("../../configurators/integration-test/configurator.yaml"),
+    definition: include_str!("../../../configurators/integration-test/crd.yaml"),
+    configurator: include_str!("../../../configurators/integration-test/configurator.yaml"),
 };
 /// The load test.
 pub const LOAD_TEST: TestKind = TestKind {
     kind: "LoadTest",
     module: "load_test.wasm",
-    definition: include_str!("../../configurators/load-test/crd.yaml"),
-    configurator: include_str!("../../configurators/load-test/configurator.yaml"),
+    definition: include_str!("../../../configurators/load-test/crd.yaml"),
+    configurator: include_str!("../../../configurators/load-test/configurator.yaml"),
 };
 
 /// A kind of test, with its controller.
@@ -57,15 +55,20 @@ impl TestKind {
         found.filter(|_| text(object, "/apiVersion") == API_VERSION)
     }
 
-    /// Applies the CustomResourceDefinition, and a ClusterConfigurator that may do anything in Kubernetes and over HTTP. Returns the name of the latter.
-    ///
-    /// Anyone who can then create a test acts with the rights of the host. On a shared cluster, apply the namespaced Configurator of the module instead.
+    /// Returns the CustomResourceDefinition.
     ///
     /// # Errors
-    /// When the API is unavailable or refuses an object. It is safe to call this again.
-    pub async fn install(self, client: &Client) -> Result<String, InstallError> {
+    /// When the built-in manifest is malformed.
+    pub fn definition(self) -> Result<Value, InstallError> {
+        parse(self.definition)
+    }
+
+    /// Returns a ClusterConfigurator that may do anything in Kubernetes and over HTTP, read both stores, inject faults and measure.
+    ///
+    /// # Errors
+    /// When the built-in manifest is malformed.
+    pub fn configurator(self) -> Result<Value, InstallError> {
         let mut configurator = parse(self.configurator)?;
-        let name = text(&configurator, "/metadata/name").to_owned();
         if let Value::Object(fields) = &mut configurator {
             fields.insert("kind".to_owned(), json!("ClusterConfigurator"));
         }
@@ -73,8 +76,20 @@ impl TestKind {
             spec.remove("serviceAccountName");
             spec.insert("capabilities".to_owned(), unrestricted());
         }
+        Ok(configurator)
+    }
+
+    /// Applies the CustomResourceDefinition, and the [ClusterConfigurator](Self::configurator). Returns the name of the latter.
+    ///
+    /// Anyone who can then create a test acts with the rights of the host. On a shared cluster, apply the namespaced Configurator of the module instead.
+    ///
+    /// # Errors
+    /// When the API is unavailable or refuses an object. It is safe to call this again.
+    pub async fn install(self, client: &Client) -> Result<String, InstallError> {
+        let configurator = self.configurator()?;
+        let name = text(&configurator, "/metadata/name").to_owned();
         let params = PatchParams::apply("testplane").force();
-        for object in [parse(self.definition)?, configurator] {
+        for object in [self.definition()?, configurator] {
             objects::apply(client, &object, &params).await?;
         }
         Ok(name)
@@ -88,12 +103,17 @@ fn parse(manifest: &str) -> Result<Value, InstallError> {
 fn unrestricted() -> Value {
     // A pattern does not match the groups that extend rights.
     let groups = [&["*"][..], &protected::GROUPS].concat();
-    let verbs = ["get", "list", "create", "apply", "patch", "delete"];
+    let verbs = [
+        "get", "list", "create", "replace", "apply", "patch", "delete",
+    ];
     json!({
         "kubernetes": [
             {"apiGroups": groups, "resources": ["*"], "namespaces": ["*"], "verbs": verbs},
             {"apiGroups": ["*"], "resources": ["*"], "subresources": ["scale"], "namespaces": ["*"], "verbs": ["patch"]},
         ],
+        "configstore": [{"prefixes": [""], "verbs": ["get"]}],
+        "secretstore": [{"names": ["*"], "verbs": ["get"]}],
+        "extension": [{"extensions": ["faults", "measurements"], "targets": ["*"], "verbs": ["*"]}],
         "http": [{"hosts": ["*"], "methods": ["*"]}],
     })
 }

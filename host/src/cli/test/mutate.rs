@@ -1,0 +1,87 @@
+//! Measures how many changes of requests the tests notice.
+
+use std::collections::BTreeMap;
+
+use configurator_core::backoff::mix;
+use futures::{StreamExt as _, future, stream};
+
+use super::case::Case;
+use super::mutation::{Mutation, Mutator, Site};
+use super::report::{Outcome, Verdict};
+use super::runner::Runner;
+use super::sandbox::Attempt;
+use super::suite::Suite;
+use crate::cli::terminal::WAITING;
+
+/// Draws `count` mutations uniformly from the requests of all tests, and returns the exit code.
+pub async fn run(runner: &Runner, suite: &Suite, count: usize, min_score: usize) -> u8 {
+    let seed = runner.seed;
+    let mut sites: BTreeMap<Site, Vec<&Case>> = BTreeMap::new();
+    for case in &suite.cases {
+        let (outcome, seen) = attempt(runner, suite, case, None).await;
+        runner.print(&outcome.to_string());
+        if outcome.verdict > Verdict::Skipped {
+            return outcome.verdict.exit_code();
+        }
+        seen.into_iter()
+            .for_each(|site| sites.entry(site).or_default().push(case));
+    }
+    let draws = (0..count as u64).filter_map(|number| {
+        let draw = mix(seed ^ mix(number));
+        let (site, cases) = sites
+            .iter()
+            .nth(draw.checked_rem(sites.len() as u64)? as usize)?;
+        Some((Mutation::draw(site, mix(draw)), cases))
+    });
+    let draws = stream::iter(draws).take_while(|_| future::ready(!runner.cancel.is_cancelled()));
+    let judged = draws.map(async |(mutation, cases)| {
+        let mut is_reached = false;
+        for case in cases {
+            let (outcome, seen) = attempt(runner, suite, case, Some(mutation.clone())).await;
+            is_reached |= seen.contains(&mutation.site);
+            if outcome.verdict > Verdict::Skipped && is_reached {
+                return None;
+            }
+        }
+        Some(format!(
+            "{mutation}{}",
+            if is_reached { "" } else { " (not reached)" }
+        ))
+    });
+    let judged: Vec<Option<String>> = judged.buffered(runner.parallel).collect().await;
+    if judged.is_empty() || runner.cancel.is_cancelled() {
+        runner.print("no score: the run was cancelled, or no Configurator in these files has returned a request");
+        return Verdict::Inconclusive.exit_code();
+    }
+    let survivors = Vec::from_iter(judged.iter().flatten());
+    survivors
+        .iter()
+        .for_each(|one| runner.print(&format!("{WAITING}survived:{WAITING:#} {one}")));
+    let (noticed, requests) = (count - survivors.len(), sites.len());
+    let score = noticed * 100 / count;
+    runner.print(&format!("{noticed} of {count} mutations of {requests} requests were noticed: {score} % (seed {seed})"));
+    if score >= min_score {
+        Verdict::Passed
+    } else {
+        Verdict::Inconclusive
+    }
+    .exit_code()
+}
+
+/// Runs a test, and returns its outcome and the sites that it has reached.
+async fn attempt(
+    runner: &Runner,
+    suite: &Suite,
+    case: &Case,
+    mutation: Option<Mutation>,
+) -> (Outcome, Vec<Site>) {
+    let mutator = Mutator::new(suite.configurators(), mutation);
+    let attempt = Attempt {
+        mutator: Some(mutator.clone()),
+        ..Attempt::with_seed(runner.seed)
+    };
+    (
+        runner.run(case, attempt).await,
+        Vec::from_iter(mutator.sites()),
+    )
+}

@@ -1,0 +1,114 @@
+//! The options of a run of tests.
+
+use std::num::NonZeroUsize;
+use std::path::PathBuf;
+
+use anyhow::ensure;
+use clap::{Args, ValueEnum};
+
+use crate::network::InnerHost;
+
+#[derive(Args)]
+pub struct Options {
+    /// Where the tests run.
+    #[arg(long, value_name = "PLACE", default_value = "virtual")]
+    pub on: Place,
+    /// Only tests whose name contains this text.
+    #[arg(long, value_name = "TEXT")]
+    pub filter: Option<String>,
+    /// Only tests with this label. Repeatable.
+    #[arg(long, short = 'l', value_name = "KEY=VALUE", value_parser = pair)]
+    pub selector: Vec<(String, String)>,
+    /// Number of tests that run at one time. Default: one per core, and one on a cluster.
+    #[arg(long, value_name = "N")]
+    pub parallel: Option<NonZeroUsize>,
+    /// Run each test this often. Default: once, and without a limit with --until-failure.
+    #[arg(long, value_name = "N")]
+    pub repeat: Option<NonZeroUsize>,
+    /// Repeat the tests, and start no more after one has not passed.
+    #[arg(long)]
+    pub until_failure: bool,
+    /// Start no more tests after one has not passed.
+    #[arg(long)]
+    pub fail_fast: bool,
+    /// Cancel a test after this many seconds, which are virtual in virtual time.
+    #[arg(long, value_name = "SECONDS", default_value_t = 3600)]
+    pub timeout: u32,
+    /// Write a JUnit report to this file.
+    #[arg(long, value_name = "FILE")]
+    pub junit: Option<PathBuf>,
+    /// Write a JSON report, with the status of each test, to this file.
+    #[arg(long, value_name = "FILE")]
+    pub json: Option<PathBuf>,
+    /// Write one self-contained HTML report, with timelines, differences, artifacts and plots, to this file.
+    #[arg(long, value_name = "FILE")]
+    pub html: Option<PathBuf>,
+    /// Record each test in a folder below this one, for `configurator replay`. Default: only tests that do not pass, in the cache folder.
+    #[arg(long, value_name = "DIR")]
+    pub record: Option<PathBuf>,
+    /// Let steps inject faults.
+    #[arg(long)]
+    pub allow_faults: bool,
+    /// Folders with modules, in addition to those of the files. Repeatable; the variable separates them with colons.
+    #[arg(
+        long,
+        value_name = "DIR",
+        env = "CONFIGURATOR_MODULES",
+        value_delimiter = ':'
+    )]
+    pub modules: Vec<PathBuf>,
+    /// Do not simulate workloads on the embedded API. Deployments then get no Pods.
+    #[arg(long)]
+    pub no_workloads: bool,
+    /// Number of simulated Nodes.
+    #[arg(
+        long,
+        value_name = "N",
+        default_value_t = 3,
+        conflicts_with = "no_workloads"
+    )]
+    pub nodes: u16,
+    /// Put the text of a file into the secret store of each embedded host. Repeatable.
+    #[arg(long, value_name = "NAME=FILE", value_parser = pair)]
+    pub secret: Vec<(String, String)>,
+    /// Seed for uids and the order of simultaneous requests in virtual time. Default: random, and printed with each failure.
+    #[arg(long, value_name = "N")]
+    pub seed: Option<u64>,
+    /// A host without a public address that tests may reach, such as 127.0.0.1:9090. Repeatable.
+    #[arg(long, value_name = "HOST")]
+    pub inner_host: Vec<InnerHost>,
+    /// With --on cluster: its kubeconfig. Default: the cluster of the Pod this runs in.
+    #[arg(long, value_name = "FILE", env = "KUBECONFIG")]
+    pub kubeconfig: Option<PathBuf>,
+    /// With --on cluster: do not delete the tests and the objects that they own.
+    #[arg(long)]
+    pub keep: bool,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub enum Place {
+    /// Each test on its own embedded API, in virtual time.
+    Virtual,
+    /// Each test on its own embedded API, in real time.
+    Embedded,
+    /// On a cluster whose host runs the controllers of the tests.
+    Cluster,
+}
+
+impl Options {
+    /// Refuses options that need a host of this command, if the tests run on a cluster.
+    pub fn check(&self) -> anyhow::Result<()> {
+        ensure!(
+            self.on != Place::Cluster || (self.record.is_none() && self.secret.is_empty()),
+            "--record and --secret do not apply to a cluster, whose host has its own recordings and secret store"
+        );
+        Ok(())
+    }
+}
+
+fn pair(text: &str) -> Result<(String, String), &'static str> {
+    let (key, value) = text
+        .split_once('=')
+        .ok_or("expected two parts with = between them")?;
+    Ok((key.to_owned(), value.to_owned()))
+}

@@ -1,0 +1,200 @@
+//! Runs tests in one place, and shows their progress.
+
+use std::num::NonZeroUsize;
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+use anyhow::bail;
+use futures::{StreamExt as _, stream};
+use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
+use kube::Client;
+use tokio_util::sync::CancellationToken;
+
+use super::case::{Case, Control};
+use super::options::{Options, Place};
+use super::report::{Outcome, Verdict};
+use super::sandbox::{Attempt, Played, Recordings, Sandbox};
+use super::suite::Suite;
+use crate::cli::settings::user_folder;
+use crate::cli::signals::StopSignals;
+use crate::cli::{manifests, servers, simulate};
+
+/// The time between two frames of a spinner.
+const FRAME: Duration = Duration::from_millis(100);
+
+pub struct Runner {
+    target: Target,
+    /// The seed of the first round.
+    pub seed: u64,
+    /// The number of tests that run at one time.
+    pub parallel: usize,
+    pub cancel: CancellationToken,
+    timeout: Duration,
+    allows_faults: bool,
+    is_virtual: bool,
+    /// Draws only on a terminal.
+    progress: MultiProgress,
+}
+
+enum Target {
+    Sandbox(Box<Sandbox>),
+    Cluster { client: Client, keep: bool },
+}
+
+impl Runner {
+    /// Compiles the modules, or applies the setup to the cluster.
+    pub async fn start(
+        options: &Options,
+        suite: &Suite,
+        allows_faults: bool,
+    ) -> anyhow::Result<Self> {
+        let (target, cores) = match options.on {
+            Place::Virtual | Place::Embedded => {
+                let sandbox = Sandbox::new(options, suite, allows_faults).await?;
+                (
+                    Target::Sandbox(Box::new(sandbox)),
+                    std::thread::available_parallelism().ok(),
+                )
+            }
+            Place::Cluster => {
+                let client = servers::cluster_client(options.kubeconfig.as_deref()).await?;
+                let namespaces = suite
+                    .cases
+                    .iter()
+                    .filter_map(|case| case.own_namespace.as_ref());
+                manifests::apply(&client, namespaces.chain(&suite.setup).cloned().collect())
+                    .await?;
+                (
+                    Target::Cluster {
+                        client,
+                        keep: options.keep,
+                    },
+                    None,
+                )
+            }
+        };
+        let cancel = CancellationToken::new();
+        cancel_at_signal(cancel.clone())?;
+        Ok(Self {
+            target,
+            seed: options.seed.map_or_else(simulate::seed, Ok)?,
+            parallel: options.parallel.or(cores).map_or(1, NonZeroUsize::get),
+            cancel,
+            timeout: Duration::from_secs(options.timeout.into()),
+            allows_faults,
+            is_virtual: options.on == Place::Virtual,
+            progress: MultiProgress::new(),
+        })
+    }
+
+    /// Runs a test once.
+    pub async fn run(&self, case: &Case, attempt: Attempt) -> Outcome {
+        let (since, seed) = (Instant::now(), attempt.seed);
+        let control = Control {
+            timeout: self.timeout,
+            cancel: self.cancel.clone(),
+            progress: self.spinner(case.manifest.name()),
+        };
+        let played = self.play(case, attempt, &control).await;
+        control.progress.finish_and_clear();
+        self.progress.remove(&control.progress);
+        Outcome::new(
+            case,
+            played,
+            since.elapsed(),
+            self.is_virtual.then_some(seed),
+        )
+    }
+
+    async fn play(
+        &self,
+        case: &Case,
+        attempt: Attempt,
+        control: &Control,
+    ) -> anyhow::Result<Played> {
+        if case.injects_faults() && !self.allows_faults {
+            bail!("the test injects faults; run it with --allow-faults");
+        }
+        match &self.target {
+            Target::Sandbox(sandbox) => sandbox.run(case, attempt, control).await,
+            Target::Cluster { client, keep } => Ok(Played::of(
+                case.run_on_cluster(client, *keep, control).await,
+            )),
+        }
+    }
+
+    /// Runs the tests as often as the options say, and prints a line for each run.
+    pub async fn run_all(&self, cases: &[Case], options: &Options) -> Vec<Outcome> {
+        let no_more = self.cancel.child_token();
+        let repeat = match options.repeat {
+            None if options.until_failure => u64::MAX,
+            repeat => repeat.map_or(1, |repeat| repeat.get() as u64),
+        };
+        let turns = (0..repeat).flat_map(|round| cases.iter().map(move |case| (round, case)));
+        let outcomes = stream::iter(turns.take_while(|_| !no_more.is_cancelled())).map(
+            async |(round, case)| {
+                let attempt = Attempt {
+                    recordings: recordings(case, round, options.record.clone()),
+                    ..Attempt::with_seed(self.seed.wrapping_add(round))
+                };
+                let outcome = self.run(case, attempt).await;
+                if outcome.verdict > Verdict::Skipped
+                    && (options.fail_fast || options.until_failure)
+                {
+                    no_more.cancel();
+                }
+                self.print(&outcome.to_string());
+                outcome
+            },
+        );
+        outcomes.buffer_unordered(self.parallel).collect().await
+    }
+
+    /// Prints lines above the spinners.
+    pub fn print(&self, lines: &str) {
+        self.progress.suspend(|| anstream::println!("{lines}"));
+    }
+
+    fn spinner(&self, name: &str) -> ProgressBar {
+        if self.progress.is_hidden() {
+            return ProgressBar::hidden();
+        }
+        let style = ProgressStyle::with_template("{spinner} {prefix} {elapsed} {wide_msg}");
+        let bar = ProgressBar::new_spinner()
+            .with_style(style.unwrap_or_else(|_| ProgressStyle::default_spinner()));
+        let bar = self.progress.add(bar.with_prefix(name.to_owned()));
+        bar.enable_steady_tick(FRAME);
+        bar
+    }
+}
+
+/// Returns where a run is recorded: below the given folder, or after a failure in the cache.
+fn recordings(case: &Case, round: u64, given: Option<PathBuf>) -> Recordings {
+    let names = [case.namespace(), case.manifest.name()]
+        .into_iter()
+        .filter(|name| !name.is_empty());
+    let mut name = Vec::from_iter(names)
+        .join("_")
+        .replace(|c: char| !c.is_ascii_alphanumeric() && c != '-', "_");
+    if round > 0 || name.is_empty() {
+        name = format!("{name}_{}", round + 1);
+    }
+    match (given, user_folder("XDG_CACHE_HOME", ".cache")) {
+        (Some(folder), _) => Recordings::Always(folder.join(name)),
+        (None, Some(cache)) => Recordings::OnFailure(cache.join("recordings").join(name)),
+        (None, None) => Recordings::Never,
+    }
+}
+
+/// Cancels the running tests at the first signal, so that they clean up. A second signal ends the program.
+fn cancel_at_signal(cancel: CancellationToken) -> anyhow::Result<()> {
+    let mut signals = StopSignals::listen()?;
+    tokio::spawn(async move {
+        signals.next().await;
+        anstream::eprintln!("cancelling the tests; a second signal stops at once");
+        cancel.cancel();
+        signals.next().await;
+        std::process::exit(Verdict::Inconclusive.exit_code().into());
+    });
+    Ok(())
+}

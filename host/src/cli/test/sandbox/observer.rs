@@ -1,0 +1,71 @@
+//! Finds loops and Configurators that cannot run, and lets a mutator change requests.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use anyhow::bail;
+use configurator_core::handler::{CallFault, HandlerOutput};
+use configurator_core::request::ObjectRef;
+use configurator_core::run::{Call, Run};
+
+use crate::cli::test::mutation::Mutator;
+use crate::observer::{Notice, RunObserver};
+use crate::simulator::loops::LoopDetector;
+
+/// More calls for one object at one instant of virtual time are a loop. A test with the most steps stays below this.
+const MAX_CALLS_PER_INSTANT: usize = 10_000;
+
+pub struct SandboxObserver {
+    pub(super) loops: LoopDetector,
+    mutator: Option<Arc<Mutator>>,
+    /// The reasons why Configurators cannot run.
+    refusals: Mutex<BTreeMap<ObjectRef, String>>,
+}
+
+impl SandboxObserver {
+    pub fn new(mutator: Option<Arc<Mutator>>) -> Arc<Self> {
+        Arc::new(Self {
+            loops: LoopDetector::new(MAX_CALLS_PER_INSTANT),
+            mutator,
+            refusals: Mutex::default(),
+        })
+    }
+
+    /// Fails if a Configurator cannot run. A test without its subject would wait for its timeouts, or pass for the wrong reason.
+    pub fn check_refusals(&self) -> anyhow::Result<()> {
+        let refusals = self.refusals.lock().unwrap_or_else(PoisonError::into_inner);
+        match refusals.first_key_value() {
+            Some((key, message)) => bail!("the Configurator {key} cannot run: {message}"),
+            None => Ok(()),
+        }
+    }
+}
+
+impl RunObserver for Arc<SandboxObserver> {
+    fn may_call(&self, _: &Run) -> bool {
+        !self.loops.has_found()
+    }
+
+    fn alter(&self, run: &Run, call: &Call, output: &mut HandlerOutput) {
+        if let Some(mutator) = &self.mutator {
+            mutator.visit(&run.configurator().key.to_string(), &call.handler, output);
+        }
+    }
+
+    fn called(&self, run: &Run, call: &Call, _: &Result<HandlerOutput, CallFault>) {
+        self.loops.count(run, call);
+    }
+
+    fn noticed(&self, configurator: &ObjectRef, notice: &Notice) {
+        let mut refusals = self.refusals.lock().unwrap_or_else(PoisonError::into_inner);
+        match notice {
+            // The test may apply the definition itself.
+            Notice::Refused { reason, .. } if reason == "WatchedKindMissing" => {}
+            Notice::Refused { message, .. } => {
+                drop(refusals.insert(configurator.clone(), message.clone()))
+            }
+            Notice::Started { .. } => drop(refusals.remove(configurator)),
+            _ => {}
+        }
+    }
+}

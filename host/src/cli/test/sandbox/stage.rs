@@ -1,0 +1,170 @@
+//! The API and the stores of one test. They outlive the restarts of its host.
+
+use std::sync::Arc;
+
+use anyhow::anyhow;
+use configurator_apiserver::ApiServerOptions;
+use kube::Client;
+use tokio::sync::Notify;
+
+use super::observer::SandboxObserver;
+use super::{Attempt, Played, Requests, START, Sandbox, template, timestamp};
+use crate::cli::embedded;
+use crate::cli::test::case::{Case, Control};
+use crate::clock::{Clock as _, SharedClock, SystemClock, VirtualClock};
+use crate::controller::call_mode::CallMode;
+use crate::host::{Host, Unselected};
+use crate::recording::Recorder;
+use crate::seal::StateKey;
+use crate::simulator::play::{NamedSecrets, api_options};
+use crate::simulator::ties::break_ties;
+use crate::sinks::configstore::EmbeddedConfigStore;
+use crate::sinks::secretstore::{EmbeddedSecretStore, SealingKey, SecretStore as _};
+use crate::testplane::{FaultMode, TestSupport};
+
+pub struct Stage<'a> {
+    sandbox: &'a Sandbox,
+    seed: u64,
+    /// `None` in real time.
+    clock: Option<VirtualClock>,
+    client: Client,
+    config: EmbeddedConfigStore,
+    secrets: EmbeddedSecretStore,
+    support: TestSupport,
+    restart: Arc<Notify>,
+    observer: Arc<SandboxObserver>,
+}
+
+impl<'a> Stage<'a> {
+    /// Opens the API and the stores, and fills them.
+    pub async fn open(
+        sandbox: &'a Sandbox,
+        case: &Case,
+        attempt: &Attempt,
+    ) -> anyhow::Result<Self> {
+        let clock = sandbox.is_virtual.then(|| VirtualClock::starting_at(START));
+        let (mut options, shared_clock): (_, SharedClock) = match clock {
+            Some(clock) => (api_options(clock, attempt.seed), Arc::new(clock)),
+            None => (
+                ApiServerOptions::new(|| timestamp(SystemClock.now())),
+                Arc::new(SystemClock),
+            ),
+        };
+        options.namespace_defaults = sandbox.nodes.is_some();
+        let client = embedded::client(&sandbox.template(case)?.fork(options).await?);
+        let restart = Arc::new(Notify::new());
+        let faults = match sandbox.allows_faults {
+            true => FaultMode::Restartable(restart.clone()),
+            false => FaultMode::Forbidden,
+        };
+        let stage = Self {
+            sandbox,
+            seed: attempt.seed,
+            clock,
+            support: TestSupport::new(client.clone(), shared_clock, faults),
+            client,
+            config: EmbeddedConfigStore::memory(),
+            secrets: EmbeddedSecretStore::memory(&SealingKey::random()?),
+            restart,
+            observer: SandboxObserver::new(attempt.mutator.clone()),
+        };
+        stage.fill(case).await?;
+        Ok(stage)
+    }
+
+    async fn fill(&self, case: &Case) -> anyhow::Result<()> {
+        match (&case.own_namespace, case.namespace()) {
+            (Some(own), _) => template::apply(&self.client, &own.object).await?,
+            (None, "") => {}
+            (None, name) => template::apply(&self.client, &template::namespace(name)).await?,
+        }
+        for (name, value) in &*self.sandbox.secrets {
+            self.secrets.create(name, value.clone()).await?;
+        }
+        Ok(())
+    }
+
+    /// Runs a host and the test. `recorder` makes the recorder of each host.
+    pub async fn play(
+        &self,
+        case: &Case,
+        control: &Control,
+        recorder: impl Fn() -> anyhow::Result<Option<Recorder>>,
+    ) -> anyhow::Result<Played> {
+        let mut host = self.host(recorder()?)?;
+        let mut report = host.report();
+        let hosting = async {
+            loop {
+                let tasks = host.tasks();
+                let running = tokio::spawn(host.run(std::future::pending()));
+                self.restart.notified().await;
+                // As in a crash, nothing gets the time to finish.
+                running.abort();
+                tasks.abort();
+                tasks.wait().await;
+                host = self.host(recorder()?)?;
+            }
+        };
+        let testing = async {
+            let started = report.wait_for(|report| report.is_ready());
+            // A Configurator under test may never settle. The test then shows what that means.
+            let _ = tokio::time::timeout(control.timeout, started).await;
+            self.observer.check_refusals()?;
+            let before = self.requests();
+            let mut played = Played::of(case.run(&self.client, control).await);
+            for (class, count) in self.requests() {
+                let count = count - before.get(&class).unwrap_or(&0);
+                played
+                    .requests
+                    .extend((count > 0).then_some((class, count)));
+            }
+            Ok(played)
+        };
+        tokio::select! {
+            biased;
+            found = self.observer.loops.found_loop() => Ok(Played::of(Err(anyhow!("NoProgress: {found}; let the handler wait")))),
+            failed = hosting => failed,
+            played = testing => played,
+        }
+    }
+
+    fn requests(&self) -> Requests {
+        let of = |name: &String| {
+            let name = name.clone();
+            self.support
+                .requests(&name)
+                .into_iter()
+                .map(move |(class, count)| ((name.clone(), class), count))
+        };
+        self.sandbox.configurators.iter().flat_map(of).collect()
+    }
+
+    fn host(&self, recorder: Option<Recorder>) -> anyhow::Result<Host> {
+        let (sandbox, seed) = (self.sandbox, self.seed);
+        let builder = match self.clock {
+            None => self.support.configure(Host::builder(), |sinks| sinks),
+            Some(clock) => (self
+                .support
+                .configure(Host::builder(), move |sinks| break_ties(sinks, seed)))
+            .clock(clock)
+            .call_mode(CallMode::Inline)
+            .state_key(StateKey::new([0; 32]))
+            .secret_generator(NamedSecrets)
+            .seed(seed),
+        };
+        let builder = builder
+            .config_store(self.config.clone())
+            .secret_store(self.secrets.clone())
+            .http_sink(sandbox.http.clone())
+            .unselected(Unselected::Allowed)
+            .modules(sandbox.modules.clone())
+            .guest(sandbox.guest.clone())
+            .observer(self.observer.clone());
+        let host = match recorder {
+            Some(recorder) => builder.recorder(recorder).build()?,
+            None => builder.build()?,
+        };
+        self.support.observe(&host);
+        Ok(host)
+    }
+}

@@ -1,0 +1,27 @@
+//! Names the Configurator in its requests to Kubernetes, so that tests can count them and inject faults into them.
+
+use configurator_core::request::ObjectRef;
+use http::header::{HeaderMap, HeaderName, HeaderValue};
+use kube::Client;
+use kube::client::Body;
+
+/// Holds `NAMESPACE/NAME`, or the `NAME` of a ClusterConfigurator.
+pub(crate) const HEADER: HeaderName = HeaderName::from_static("x-configurator");
+
+/// Adds the header. The API accepts only names that are valid in a header.
+pub(crate) fn identify(headers: &mut HeaderMap, configurator: &ObjectRef) {
+    if let Ok(name) = HeaderValue::from_str(&configurator.to_string()) {
+        headers.insert(HEADER, name);
+    }
+}
+
+/// Returns a client that adds the header to each request.
+pub(crate) fn identified(client: Client, configurator: ObjectRef) -> Client {
+    let namespace = client.default_namespace().to_owned();
+    let send = tower::service_fn(move |mut request: http::Request<Body>| {
+        identify(request.headers_mut(), &configurator);
+        let client = client.clone();
+        async move { client.send(request).await }
+    });
+    Client::new(send, namespace)
+}

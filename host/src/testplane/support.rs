@@ -1,0 +1,135 @@
+//! Adds faults and measurements to a host.
+
+mod counters;
+mod fault_extension;
+mod fault_table;
+mod faulty_api;
+mod faulty_sink;
+mod measurements;
+mod ready_watch;
+mod request;
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use configurator_core::fault::{Fault, FaultKind};
+use kube::Client;
+use tokio::sync::Notify;
+
+use self::counters::Counters;
+pub use self::counters::RequestClass;
+use self::fault_extension::FaultExtension;
+use self::fault_table::FaultTable;
+use self::measurements::Measurements;
+use crate::clock::SharedClock;
+use crate::host::{Host, HostBuilder};
+use crate::sinks::{Scope, Sinks};
+
+/// Whether tests may inject faults, and what injects those of the Kubernetes API.
+#[derive(Debug, Clone)]
+pub enum FaultMode {
+    /// Tests can only measure.
+    Forbidden,
+    /// The API does, because it is [behind a proxy](with_faults).
+    Proxy,
+    /// A layer in this process does.
+    Embedded,
+    /// The same, and `restart-host` wakes this. The caller must then replace the host.
+    Restartable(Arc<Notify>),
+}
+
+/// The state of faults and measurements. It outlives a host, so one value serves the hosts of one API in turn.
+#[derive(Clone)]
+pub struct TestSupport {
+    client: Client,
+    faults: Option<FaultTable>,
+    counters: Counters,
+    measurements: Measurements,
+}
+
+impl TestSupport {
+    /// Creates the support for the hosts of an API. `clock` must be theirs. Call this inside a runtime.
+    #[must_use]
+    pub fn new(client: Client, clock: SharedClock, mode: FaultMode) -> Self {
+        let (faults, is_embedded) = match mode {
+            FaultMode::Forbidden => (None, false),
+            FaultMode::Proxy => (Some(FaultTable::default()), false),
+            FaultMode::Embedded => (Some(FaultTable::default()), true),
+            FaultMode::Restartable(restart) => (Some(FaultTable::restarting(restart)), true),
+        };
+        let client = match faults.clone().filter(|_| is_embedded) {
+            Some(faults) => faulty_api::wrap(client, faults),
+            None => client,
+        };
+        let counters = Counters::default();
+        Self {
+            measurements: Measurements::new(client.clone(), clock, counters.clone()),
+            client: counters.wrap_client(client),
+            faults,
+            counters,
+        }
+    }
+
+    /// Sets the client, the extensions and the decorator of sinks. `decorate` wraps the sinks once more.
+    #[must_use]
+    pub fn configure(
+        &self,
+        builder: HostBuilder,
+        decorate: impl FnOnce(Sinks) -> Sinks + Send + 'static,
+    ) -> HostBuilder {
+        let (faults, counters) = (self.faults.clone(), self.counters.clone());
+        let builder = builder
+            .client(self.client.clone())
+            .identify_requests()
+            .extension("measurements", self.measurements.clone())
+            .decorate_sinks(|sinks| decorate(faulty_sink::wrap(sinks, faults, counters)));
+        match self.faults.clone() {
+            Some(table) => builder.extension(
+                "faults",
+                FaultExtension {
+                    table,
+                    api: self.client.clone(),
+                },
+            ),
+            None => builder,
+        }
+    }
+
+    /// Reads the depths of queues from this host from now on.
+    pub fn observe(&self, host: &Host) {
+        self.measurements.observe(host.metrics());
+    }
+
+    /// Returns the requests of a Configurator so far. It is named `NAMESPACE/NAME`, or `NAME` for a ClusterConfigurator.
+    #[must_use]
+    pub fn requests(&self, configurator: &str) -> BTreeMap<RequestClass, u64> {
+        self.counters.of(configurator)
+    }
+}
+
+/// Returns a client that injects faults before it forwards requests to an API. Hosts with [`FaultMode::Proxy`] control it at the path `/faults`.
+#[must_use]
+pub fn with_faults(api: Client) -> Client {
+    faulty_api::wrap(api, FaultTable::default())
+}
+
+/// Confines the tests of a namespace to that namespace, whatever their rules grant.
+fn check_namespace(namespace: &str, scope: &Scope) -> Result<(), Fault> {
+    match scope.configurator.namespace.as_str() {
+        own if own.is_empty() || own == namespace => Ok(()),
+        own => {
+            let message = format!(
+                "a test of the namespace {own} can name only Configurators and objects of that namespace"
+            );
+            Err(Fault::new(FaultKind::ResourcePermission, message))
+        }
+    }
+}
+
+fn refusal(message: impl ToString) -> Fault {
+    Fault::new(FaultKind::ResourceGeneric, message.to_string())
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

@@ -1,0 +1,228 @@
+//! The faults that tests have injected, with their leases.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use configurator_core::glob;
+use configurator_core::request::SinkName;
+use kube::api::{ApiResource, GroupVersionKind};
+use serde::{Deserialize, Serialize};
+use tokio::sync::{Notify, watch};
+use tokio::time::Instant;
+
+use super::lock;
+use super::request::RequestInfo;
+
+/// The time for which a fault outlives its last renewal.
+const LEASE: Duration = Duration::from_secs(30);
+/// The time for which the counts of an ended fault are kept, for a test that was paused or sends a request twice.
+const RETENTION: Duration = Duration::from_secs(600);
+/// The most faults of the Configurators of one namespace.
+const MAX_FAULTS: usize = 1_000;
+/// The time for which `timeout` holds a request.
+pub(super) const TIMEOUT: Duration = Duration::from_secs(5);
+/// The wait that `throttle` asks for.
+pub(super) const RETRY_AFTER: Duration = Duration::from_secs(1);
+
+/// Injects, renews or clears one fault.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct Order {
+    pub(super) configurator: String,
+    pub(super) id: String,
+    pub(super) rule: Rule,
+    pub(super) clears: bool,
+}
+
+/// A fault, as the step of a test describes it.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub(super) struct Rule {
+    pub(super) target: SinkName,
+    #[serde(rename = "match")]
+    filter: Option<Filter>,
+    #[serde(rename = "do")]
+    effect: Effect,
+    /// Zero: no limit.
+    times: u32,
+    #[serde(default)]
+    after: u32,
+    duration_seconds: Option<u32>,
+}
+
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Filter {
+    verb: Option<String>,
+    kind: Option<String>,
+    resource: Option<String>,
+    namespace: Option<String>,
+    name: Option<String>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(super) enum Effect {
+    Conflict,
+    Throttle,
+    Error,
+    Timeout,
+    LostAnswer,
+    WatchCut,
+    StaleRead,
+    RestartHost,
+}
+
+/// The faults by Configurator, oldest first. Clones share them.
+#[derive(Clone, Default)]
+pub(super) struct FaultTable {
+    faults: Arc<Mutex<BTreeMap<String, Vec<Injected>>>>,
+    /// Changes when a `watch-cut` is injected.
+    pub(super) watch_cuts: watch::Sender<()>,
+    restart: Option<Arc<Notify>>,
+}
+
+struct Injected {
+    id: String,
+    rule: Rule,
+    since: Instant,
+    until: Instant,
+    /// The matching requests that have passed, and those that were hit.
+    passed: u32,
+    hits: u32,
+}
+
+impl Filter {
+    fn matches(&self, request: &RequestInfo) -> bool {
+        let fits = |pattern: &Option<String>, text| {
+            pattern.as_ref().is_none_or(|p| glob::matches(p, text))
+        };
+        let is_kind = |kind: &String| {
+            let plural = ApiResource::from_gvk(&GroupVersionKind::gvk("", "", kind)).plural;
+            request.resource.split('/').next() == Some(&plural)
+        };
+        fits(&self.verb, &request.verb)
+            && fits(&self.resource, &request.resource)
+            && fits(&self.namespace, &request.namespace)
+            && fits(&self.name, &request.name)
+            && self.kind.as_ref().is_none_or(is_kind)
+    }
+}
+
+impl Injected {
+    fn awaits(&self, request: &RequestInfo, now: Instant) -> bool {
+        let Rule {
+            target,
+            filter,
+            times,
+            ..
+        } = &self.rule;
+        now < self.until
+            && (*times == 0 || self.hits < *times)
+            && *target == request.target
+            && filter.as_ref().is_none_or(|filter| filter.matches(request))
+    }
+}
+
+impl FaultTable {
+    /// Returns a table that can restart the host.
+    pub(super) fn restarting(restart: Arc<Notify>) -> Self {
+        Self {
+            restart: Some(restart),
+            ..Self::default()
+        }
+    }
+
+    /// Carries out an order, and returns the hits of its fault. Repeating an order only renews the lease.
+    pub(super) fn execute(&self, order: Order) -> Result<u32, String> {
+        let Order {
+            configurator,
+            id,
+            rule,
+            clears,
+        } = order;
+        if rule.effect == Effect::RestartHost && self.restart.is_none() {
+            return Err("restart-host needs a host that `configurator test` has started; run the test with --on virtual or --on embedded".to_owned());
+        }
+        let (mut all, now) = (lock(&self.faults), Instant::now());
+        all.retain(|_, faults| {
+            faults.retain(|fault| now < fault.until + RETENTION);
+            !faults.is_empty()
+        });
+        let namespace = |key: &'_ str| {
+            key.split_once('/')
+                .map(|(namespace, _)| namespace.to_owned())
+        };
+        let neighbours = all
+            .iter()
+            .filter(|(key, _)| namespace(key) == namespace(&configurator));
+        let is_full = neighbours.map(|(_, faults)| faults.len()).sum::<usize>() >= MAX_FAULTS;
+        let faults = all.entry(configurator).or_default();
+        let until = |since: Instant, rule: &Rule| {
+            let end = rule
+                .duration_seconds
+                .map(|seconds| since + Duration::from_secs(seconds.into()));
+            end.unwrap_or(now + LEASE)
+                .min(if clears { now } else { now + LEASE })
+        };
+        if let Some(known) = faults.iter_mut().find(|fault| fault.id == id) {
+            known.until = until(known.since, &known.rule);
+            return Ok(known.hits);
+        }
+        if clears {
+            return Ok(0);
+        }
+        if is_full {
+            return Err(format!(
+                "this namespace has had {MAX_FAULTS} faults within {RETENTION:?}; try again later"
+            ));
+        }
+        // Without a match, the host restarts at once, and once.
+        let restarts = rule.effect == Effect::RestartHost && rule.filter.is_none();
+        let effect = rule.effect;
+        let rule = Rule {
+            times: if restarts { 1 } else { rule.times },
+            ..rule
+        };
+        faults.push(Injected {
+            id,
+            until: until(now, &rule),
+            rule,
+            since: now,
+            passed: 0,
+            hits: restarts.into(),
+        });
+        match effect {
+            Effect::WatchCut => self.watch_cuts.send_replace(()),
+            _ if restarts => self.restart_host(),
+            _ => {}
+        }
+        Ok(restarts.into())
+    }
+
+    /// Returns the effect that hits a request. Only faults whose effect is `possible` see the request.
+    pub(super) fn hit(
+        &self,
+        request: &RequestInfo,
+        possible: impl Fn(Effect) -> bool,
+    ) -> Option<Effect> {
+        let (mut all, now) = (lock(&self.faults), Instant::now());
+        let faults = all.get_mut(&request.configurator)?.iter_mut();
+        let mut effect = None;
+        for fault in
+            faults.filter(|fault| possible(fault.rule.effect) && fault.awaits(request, now))
+        {
+            if fault.passed < fault.rule.after {
+                fault.passed += 1;
+            } else if effect.is_none() {
+                fault.hits = fault.hits.saturating_add(1);
+                effect = Some(fault.rule.effect);
+            }
+        }
+        effect
+    }
+
+    pub(super) fn restart_host(&self) {
+        self.restart.iter().for_each(|restart| restart.notify_one());
+    }
+}

@@ -1,0 +1,193 @@
+//! A layer before a Kubernetes API that injects faults into the requests of Configurators.
+
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex};
+
+use bytes::Bytes;
+use futures::{FutureExt as _, StreamExt as _, stream};
+use http::{HeaderMap, Request, Response, StatusCode, header};
+use http_body_util::combinators::UnsyncBoxBody;
+use http_body_util::{BodyExt as _, BodyStream, Full, StreamBody};
+use kube::Client;
+use kube::client::Body;
+use serde_json::json;
+use tower::BoxError;
+
+use super::fault_table::{Effect, FaultTable, RETRY_AFTER, TIMEOUT};
+use super::lock;
+use super::request::RequestInfo;
+
+/// The path that takes orders. No request of a handler can have it.
+pub(super) const CONTROL_PATH: &str = "/faults";
+/// The most bytes of earlier answers. At this limit all are forgotten.
+const MAX_EARLIER: usize = 16 << 20;
+/// The bytes that one earlier answer counts for, beside its URL and body.
+const OVERHEAD: usize = 1 << 10;
+
+type Answer = Response<UnsyncBoxBody<Bytes, BoxError>>;
+
+struct FaultyApi {
+    api: Client,
+    table: FaultTable,
+    earlier: Mutex<EarlierAnswers>,
+}
+
+/// The last answer to each read, by Configurator and URL. `stale-read` repeats it.
+#[derive(Default)]
+struct EarlierAnswers {
+    answers: HashMap<(String, String), (StatusCode, HeaderMap, Bytes)>,
+    size: usize,
+}
+
+/// Returns a client that passes each request through the layer.
+pub(super) fn wrap(api: Client, table: FaultTable) -> Client {
+    let namespace = api.default_namespace().to_owned();
+    let layer = Arc::new(FaultyApi {
+        api,
+        table,
+        earlier: Mutex::default(),
+    });
+    Client::new(
+        tower::service_fn(move |request| layer.clone().send(request).boxed()),
+        namespace,
+    )
+}
+
+impl FaultyApi {
+    async fn send(self: Arc<Self>, request: Request<Body>) -> Result<Answer, BoxError> {
+        if request.uri().path() == CONTROL_PATH {
+            return self.control(request).await;
+        }
+        let Some(info) = RequestInfo::of_http(&request) else {
+            return self.forward(request).await;
+        };
+        let is_read = matches!(&*info.verb, "get" | "list");
+        let key = (info.configurator.clone(), request.uri().to_string());
+        let earlier = is_read
+            .then(|| lock(&self.earlier).answers.get(&key).cloned())
+            .flatten();
+        let effect = self.table.hit(&info, |effect| match effect {
+            Effect::WatchCut => false,
+            Effect::StaleRead => earlier.is_some(),
+            _ => true,
+        });
+        let injected = "a test has injected this fault";
+        match (effect, earlier) {
+            (Some(Effect::Conflict), _) => failure(StatusCode::CONFLICT, "Conflict", injected),
+            (Some(Effect::Throttle), _) => {
+                failure(StatusCode::TOO_MANY_REQUESTS, "TooManyRequests", injected)
+            }
+            (Some(Effect::Error), _) => {
+                failure(StatusCode::INTERNAL_SERVER_ERROR, "InternalError", injected)
+            }
+            (Some(Effect::Timeout), _) => {
+                tokio::time::sleep(TIMEOUT).await;
+                failure(StatusCode::GATEWAY_TIMEOUT, "Timeout", injected)
+            }
+            (Some(Effect::LostAnswer), _) => {
+                self.forward(request).await?;
+                Err("a test has dropped the answer".into())
+            }
+            (Some(Effect::RestartHost), _) => {
+                self.forward(request).await?;
+                self.table.restart_host();
+                std::future::pending().await
+            }
+            (Some(Effect::StaleRead), Some((status, headers, body))) => {
+                Ok(whole(status, headers, body))
+            }
+            _ if is_read => self.read(request, key).await,
+            _ if info.verb == "watch" => self.watch(request, info).await,
+            _ => self.forward(request).await,
+        }
+    }
+
+    async fn control(&self, request: Request<Body>) -> Result<Answer, BoxError> {
+        let order = serde_json::from_slice(&request.into_body().collect_bytes().await?);
+        let order = order.map_err(|error| error.to_string());
+        match order.and_then(|order| self.table.execute(order)) {
+            Ok(hits) => Ok(whole(
+                StatusCode::OK,
+                HeaderMap::new(),
+                hits.to_string().into(),
+            )),
+            Err(message) => failure(StatusCode::UNPROCESSABLE_ENTITY, "Invalid", &message),
+        }
+    }
+
+    async fn forward(&self, request: Request<Body>) -> Result<Answer, BoxError> {
+        let answer = self.api.send(request).await?;
+        Ok(answer.map(|body| body.map_err(BoxError::from).boxed_unsync()))
+    }
+
+    /// Forwards a read, and remembers its answer.
+    async fn read(
+        &self,
+        request: Request<Body>,
+        key: (String, String),
+    ) -> Result<Answer, BoxError> {
+        let (head, body) = self.api.send(request).await?.into_parts();
+        let body = body.collect_bytes().await?;
+        let size = key.1.len() + body.len() + OVERHEAD;
+        if size <= MAX_EARLIER && (head.status.is_success() || head.status == StatusCode::NOT_FOUND)
+        {
+            let mut earlier = lock(&self.earlier);
+            if earlier.size + size > MAX_EARLIER {
+                *earlier = EarlierAnswers::default();
+            }
+            let url = key.1.len();
+            let replaced = earlier
+                .answers
+                .insert(key, (head.status, head.headers.clone(), body.clone()));
+            earlier.size =
+                earlier.size + size - replaced.map_or(0, |(_, _, old)| url + old.len() + OVERHEAD);
+        }
+        Ok(whole(head.status, head.headers, body))
+    }
+
+    /// Forwards a watch, and breaks it when a `watch-cut` hits it.
+    async fn watch(&self, request: Request<Body>, info: RequestInfo) -> Result<Answer, BoxError> {
+        let (table, mut cuts) = (self.table.clone(), self.table.watch_cuts.subscribe());
+        let cut = async move {
+            while table
+                .hit(&info, |effect| effect == Effect::WatchCut)
+                .is_none()
+            {
+                // The table holds the sender.
+                let _ = cuts.changed().await;
+            }
+        };
+        let (head, body) = self.forward(request).await?.into_parts();
+        let frames = BodyStream::new(body).take_until(cut.boxed());
+        let frames = stream::unfold(frames, async |mut frames| {
+            let frame = frames.next().await;
+            let cut = || {
+                frames
+                    .take_result()
+                    .map(|()| Err("a test has cut the watch".into()))
+            };
+            Some((frame.or_else(cut)?, frames))
+        });
+        Ok(Response::from_parts(
+            head,
+            StreamBody::new(frames).boxed_unsync(),
+        ))
+    }
+}
+
+fn whole(status: StatusCode, headers: HeaderMap, body: Bytes) -> Answer {
+    let mut answer = Response::new(Full::new(body).map_err(BoxError::from).boxed_unsync());
+    (*answer.status_mut(), *answer.headers_mut()) = (status, headers);
+    answer
+}
+
+fn failure(code: StatusCode, reason: &str, message: &str) -> Result<Answer, BoxError> {
+    let status = json!({
+        "apiVersion": "v1", "kind": "Status", "status": "Failure", "code": code.as_u16(), "reason": reason, "message": message,
+    });
+    let mut headers = HeaderMap::from_iter([(header::CONTENT_TYPE, "application/json".parse()?)]);
+    if code == StatusCode::TOO_MANY_REQUESTS {
+        headers.insert(header::RETRY_AFTER, RETRY_AFTER.as_secs().into());
+    }
+    Ok(whole(code, headers, status.to_string().into()))
+}

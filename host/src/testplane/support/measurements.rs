@@ -1,0 +1,110 @@
+//! The extension `measurements`. `get` takes a Configurator as its target, and `watch` a namespace.
+
+use std::sync::{Arc, Mutex};
+
+use async_trait::async_trait;
+use configurator_core::authorization::AuthorizedOperation;
+use configurator_core::fault::Fault;
+use configurator_core::request::ObjectRef;
+use configurator_core::result::Answer;
+use kube::Client;
+use rustix::time::{ClockId, clock_gettime};
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use super::counters::{Counters, RequestClass};
+use super::ready_watch::ReadyWatches;
+use super::request::{answer, body_of, configurator_of, extension_request};
+use super::{check_namespace, lock, refusal};
+use crate::clock::SharedClock;
+use crate::metrics::Metrics;
+use crate::sinks::{Scope, Sink};
+
+/// Clones share their state.
+#[derive(Clone)]
+pub(super) struct Measurements {
+    /// The time at which the counters began.
+    session: String,
+    counters: Counters,
+    metrics: Arc<Mutex<Option<Arc<Metrics>>>>,
+    watches: Arc<ReadyWatches>,
+}
+
+#[derive(Serialize)]
+struct RequestCount {
+    #[serde(flatten)]
+    class: RequestClass,
+    count: u64,
+}
+
+impl Measurements {
+    pub(super) fn new(client: Client, clock: SharedClock, counters: Counters) -> Self {
+        Self {
+            session: clock.now().to_string(),
+            counters,
+            metrics: Arc::default(),
+            watches: Arc::new(ReadyWatches::new(client, clock)),
+        }
+    }
+
+    pub(super) fn observe(&self, metrics: Arc<Metrics>) {
+        *lock(&self.metrics) = Some(metrics);
+    }
+
+    fn of(&self, configurator: &ObjectRef) -> Value {
+        let depth = lock(&self.metrics)
+            .as_ref()
+            .and_then(|metrics| metrics.queue_depth(configurator));
+        let counts = self.counters.of(&configurator.to_string()).into_iter();
+        let cpu = clock_gettime(ClockId::ProcessCPUTime);
+        json!({
+            "session": self.session,
+            "isRunning": depth.is_some(),
+            "requests": Vec::from_iter(counts.map(|(class, count)| RequestCount { class, count })),
+            "queueDepth": depth.unwrap_or_default(),
+            "cpuMillis": cpu.tv_sec * 1_000 + cpu.tv_nsec / 1_000_000,
+            "memoryBytes": resident_bytes().unwrap_or_default(),
+        })
+    }
+}
+
+/// Returns the resident memory of the process. `None` on other systems than Linux.
+fn resident_bytes() -> Option<u64> {
+    let status = std::fs::read_to_string("/proc/self/status").ok()?;
+    let line = status
+        .lines()
+        .find_map(|line| line.strip_prefix("VmRSS:"))?;
+    Some(line.split_whitespace().next()?.parse::<u64>().ok()? << 10)
+}
+
+#[async_trait]
+impl Sink for Measurements {
+    async fn execute(
+        &self,
+        operation: &AuthorizedOperation,
+        scope: &Scope,
+    ) -> Result<Answer, Fault> {
+        let request = extension_request(operation)?;
+        match request.verb.as_str() {
+            "get" => {
+                let configurator = configurator_of(request);
+                check_namespace(&configurator.namespace, scope)?;
+                answer(&self.of(&configurator))
+            }
+            "watch" => {
+                check_namespace(&request.target, scope)?;
+                answer(
+                    &self
+                        .watches
+                        .poll(&request.target, body_of(request)?, scope)
+                        .await?,
+                )
+            }
+            verb => Err(refusal(format!("unknown verb {verb:?}; use get or watch"))),
+        }
+    }
+
+    async fn probe(&self) -> Result<(), Fault> {
+        Ok(())
+    }
+}

@@ -1,0 +1,228 @@
+//! Watches the objects of a load, and notes when each revision becomes ready.
+
+use std::collections::{HashMap, VecDeque};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use configurator_core::fault::Fault;
+use configurator_core::graph::observation::Health;
+use configurator_core::request::{ObjectRef, Readiness};
+use futures::StreamExt as _;
+use futures::stream::BoxStream;
+use kube::api::{ApiResource, DynamicObject, GroupVersionKind};
+use kube::runtime::watcher::{self, Event, watcher};
+use kube::{Client, ResourceExt as _};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use tokio::time::Instant;
+
+use super::{lock, refusal};
+use crate::clock::SharedClock;
+use crate::impersonation::acting_as;
+use crate::objects;
+use crate::readiness::ReadyWhen;
+use crate::sinks::Scope;
+
+/// The label of the objects of a load, and the annotation that numbers their writes.
+const LABEL: &str = "testplane.io/load";
+const REVISION: &str = "testplane.io/revision";
+/// The time for which a watch outlives its last poll.
+const LEASE: Duration = Duration::from_secs(60);
+/// The most watches of one Configurator.
+const MAX_WATCHES: usize = 32;
+/// The most objects of one watch, and the most events that wait for a poll.
+const MAX_EVENTS: usize = 20_000;
+
+type Changes = BoxStream<'static, watcher::Result<Event<DynamicObject>>>;
+
+/// The body of a request.
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct Poll {
+    load: String,
+    group: String,
+    version: String,
+    kind: String,
+    plural: String,
+    ready_when: Option<String>,
+    /// The number of events that the test has counted.
+    cursor: usize,
+}
+
+/// The watches, by the Configurator of the tests and by load.
+pub(super) struct ReadyWatches {
+    client: Client,
+    clock: SharedClock,
+    logs: Arc<Mutex<HashMap<(ObjectRef, String), Log>>>,
+}
+
+struct Log {
+    /// The start of the watch. A test that sees another one knows that events are lost.
+    session: String,
+    expiry: Instant,
+    /// The number of events before `events`.
+    first: usize,
+    events: VecDeque<ReadyEvent>,
+}
+
+#[derive(Serialize)]
+struct ReadyEvent {
+    name: String,
+    revision: u64,
+    time: i64,
+}
+
+impl ReadyWatches {
+    pub(super) fn new(client: Client, clock: SharedClock) -> Self {
+        Self {
+            client,
+            clock,
+            logs: Arc::default(),
+        }
+    }
+
+    /// Returns the events from the cursor on. Starts the watch if there is none.
+    pub(super) async fn poll(
+        &self,
+        namespace: &str,
+        poll: Poll,
+        scope: &Scope,
+    ) -> Result<Value, Fault> {
+        let key = (
+            scope.configurator.clone(),
+            format!("{namespace}/{}", poll.load),
+        );
+        if !lock(&self.logs).contains_key(&key) {
+            self.start(key.clone(), namespace, &poll, scope).await?;
+        }
+        let mut logs = lock(&self.logs);
+        let log = logs
+            .get_mut(&key)
+            .ok_or_else(|| refusal("the watch of the load has ended"))?;
+        log.expiry = Instant::now() + LEASE;
+        let counted = poll.cursor.saturating_sub(log.first).min(log.events.len());
+        log.first += log.events.drain(..counted).count();
+        Ok(json!({"session": log.session, "events": log.events}))
+    }
+
+    async fn start(
+        &self,
+        key: (ObjectRef, String),
+        namespace: &str,
+        poll: &Poll,
+        scope: &Scope,
+    ) -> Result<(), Fault> {
+        let readiness = poll
+            .ready_when
+            .clone()
+            .map_or(Readiness::Healthy, Readiness::Expression);
+        let ready_when = ReadyWhen::new(&readiness).map_err(refusal)?;
+        let mut changes = self.changes(namespace, poll, scope)?;
+        loop {
+            match changes.next().await {
+                Some(Ok(Event::InitDone)) | None => break,
+                Some(Ok(_)) => {}
+                Some(Err(error)) => {
+                    return Err(refusal(format!(
+                        "cannot watch the load: {}",
+                        objects::explained(&error)
+                    )));
+                }
+            }
+        }
+        let mut logs = lock(&self.logs);
+        if logs.keys().filter(|(owner, _)| *owner == key.0).count() >= MAX_WATCHES {
+            return Err(refusal(format!(
+                "at most {MAX_WATCHES} loads can run within {LEASE:?}"
+            )));
+        }
+        let log = Log {
+            session: self.clock.now().to_string(),
+            expiry: Instant::now() + LEASE,
+            first: poll.cursor,
+            events: VecDeque::new(),
+        };
+        if logs.insert(key.clone(), log).is_none() {
+            let (logs, clock) = (self.logs.clone(), self.clock.clone());
+            // It outlives a host, and ends with its lease.
+            tokio::spawn(async move {
+                follow(changes, &ready_when, &clock, &logs, &key).await;
+                lock(&logs).remove(&key);
+            });
+        }
+        Ok(())
+    }
+
+    /// Watches as the ServiceAccount of the test. No part of the body can leave the namespace.
+    fn changes(&self, namespace: &str, poll: &Poll, scope: &Scope) -> Result<Changes, Fault> {
+        let is_name = |part: &str| {
+            part.starts_with(|c: char| c.is_ascii_alphanumeric())
+                && part
+                    .chars()
+                    .all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '.'))
+        };
+        let group = Some(&*poll.group).filter(|group| !group.is_empty());
+        if ![namespace, &poll.load, &poll.version, &poll.plural]
+            .into_iter()
+            .chain(group)
+            .all(is_name)
+        {
+            return Err(refusal(
+                "the namespace, the load or the resource is not a valid name",
+            ));
+        }
+        let kind = GroupVersionKind::gvk(&poll.group, &poll.version, &poll.kind);
+        let resource = ApiResource::from_gvk_with_plural(&kind, &poll.plural);
+        let client = acting_as(&self.client, scope.service_account.as_ref());
+        let config = watcher::Config::default().labels(&format!("{LABEL}={}", poll.load));
+        Ok(watcher(objects::of(client, &resource, namespace), config).boxed())
+    }
+}
+
+/// Notes events until the lease ends, or until one may have been missed or delayed.
+async fn follow(
+    mut changes: Changes,
+    ready_when: &ReadyWhen,
+    clock: &SharedClock,
+    logs: &Mutex<HashMap<(ObjectRef, String), Log>>,
+    key: &(ObjectRef, String),
+) -> Option<()> {
+    let mut noted = HashMap::new();
+    loop {
+        let expiry = lock(logs)
+            .get(key)
+            .map(|log| log.expiry)
+            .filter(|expiry| *expiry > Instant::now())?;
+        let Ok(change) = tokio::time::timeout_at(expiry, changes.next()).await else {
+            continue;
+        };
+        let time = clock.now().as_millis();
+        let object = match change?.ok()? {
+            Event::Apply(object) => object,
+            Event::Delete(object) => {
+                noted.remove(&object.name_any());
+                continue;
+            }
+            Event::Init | Event::InitApply(_) | Event::InitDone => return None,
+        };
+        let revision = object
+            .annotations()
+            .get(REVISION)
+            .and_then(|number| number.parse().ok());
+        let name = object.name_any();
+        if let Some(revision) = revision.filter(|revision| noted.get(&name) != Some(revision))
+            && matches!(ready_when.health(&json!(object), false), Health::Ready)
+        {
+            noted.insert(name.clone(), revision);
+            let mut logs = lock(logs);
+            let log = logs
+                .get_mut(key)
+                .filter(|log| log.events.len().max(noted.len()) < MAX_EVENTS)?;
+            log.events.push_back(ReadyEvent {
+                name,
+                revision,
+                time,
+            });
+        }
+    }
+}
