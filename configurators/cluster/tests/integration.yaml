@@ -17,7 +17,7 @@ spec:
       expectations:
         allOf:
           - {function: Condition, params: {type: Ready}}
-          - {function: Count, params: {value: 3}, resource: &components {apiVersion: *version, kind: Component, labelSelector: {}}}
+          - {function: Count, params: {value: 3}, resource: &components {apiVersion: *version, kind: Component, labelSelector: {app.kubernetes.io/instance: shop}}}
     - name: scale-in
       resource:
         action: Patch
