@@ -120,3 +120,30 @@ async fn answer(Shared(state): Shared<Arc<State>>, headers: HeaderMap, body: Byt
     }
     Response::new(Body::from(answer))
 }
+
+/// Serves HTTP on loopback until the process ends, and returns its URL. `answer` gets the path, and returns the bytes of the whole answer.
+/// With `None` the connection stays open and silent.
+///
+/// # Panics
+/// When no port is free.
+#[expect(clippy::expect_used, reason = "a test cannot go on without a port")]
+pub fn plain(answer: fn(&str) -> Option<Vec<u8>>) -> String {
+    use std::io::{BufRead as _, Write as _};
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a free port");
+    let address = listener.local_addr().expect("a bound port");
+    let serve = move |stream: std::net::TcpStream| {
+        let (mut reader, mut line) = (std::io::BufReader::new(&stream), String::new());
+        reader.read_line(&mut line)?;
+        if let Some(bytes) = answer(line.split(' ').nth(1).unwrap_or_default()) {
+            (&stream).write_all(&bytes)?;
+        }
+        std::io::copy(&mut reader, &mut std::io::sink())
+    };
+    std::thread::spawn(move || {
+        listener
+            .incoming()
+            .flatten()
+            .for_each(|stream| drop(std::thread::spawn(move || serve(stream))))
+    });
+    format!("http://{address}")
+}

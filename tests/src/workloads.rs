@@ -77,6 +77,12 @@ impl VirtualServers {
         Ok(Self { clock, servers })
     }
 
+    /// Returns a client of the API.
+    #[must_use]
+    pub fn client(&self) -> Client {
+        self.servers.cluster.client.clone()
+    }
+
     /// Starts a host on them.
     ///
     /// # Errors

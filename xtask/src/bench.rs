@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use anyhow::{Context as _, Result};
 use clap::Subcommand;
 
-use crate::{cargo, controlplane, debian, guests, languages};
+use crate::{cargo, chainsaw, controlplane, debian, guests, languages};
 
 /// Measures. Each prints a table, and at its end a line `name: value` for each figure.
 #[derive(clap::Args)]
@@ -54,6 +54,8 @@ enum What {
     Objects,
     /// 5,000 simulated Pods on 500 Nodes, beside the real kube-controller-manager with KWOK.
     Workloads,
+    /// 1,000 IntegrationTests in virtual time, beside the same suite in chainsaw on a real control plane.
+    Tests,
 }
 
 impl Bench {
@@ -118,6 +120,32 @@ impl Bench {
                 controlplane::build()?;
                 guests::build(&["workloads"])?;
                 vec!["workloads".to_owned(), "applications".to_owned()]
+            }
+            What::Tests => {
+                controlplane::build()?;
+                guests::build(&["integration-test"])?;
+                // With the package of the benchmark, both have the same features and share their build.
+                let packages = [
+                    "--package",
+                    "configurator-host",
+                    "--package",
+                    "configurator-tests",
+                ];
+                cargo::run(
+                    &[
+                        &[
+                            "build",
+                            "--release",
+                            "--bin",
+                            "configurator",
+                            "--bench",
+                            "chain",
+                        ],
+                        &packages[..],
+                    ]
+                    .concat(),
+                )?;
+                vec![format!("chainsaw={}", chainsaw::program()?.display())]
             }
             What::Objects => {
                 controlplane::build()?;

@@ -11,6 +11,7 @@ mod test;
 
 mod cache;
 mod cargo;
+mod chainsaw;
 mod debian;
 mod languages;
 mod metadata;

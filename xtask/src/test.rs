@@ -7,12 +7,19 @@ use anyhow::{Result, ensure};
 
 use crate::languages::Tools;
 use crate::metadata::Metadata;
-use crate::{cargo, controlplane, debian, guests, java, kopf, languages, packages};
+use crate::{cargo, chainsaw, controlplane, debian, guests, java, kopf, languages, packages};
 
 /// The number of test programs that run at the same time. Many tests wait for servers, so one program leaves processors idle.
 const PARALLEL_PROGRAMS: usize = 2;
 /// These start first, so that none of them runs alone at the end.
-const SLOWEST: [&str; 5] = ["program", "faults", "sets", "workloads", "languages"];
+const SLOWEST: [&str; 6] = [
+    "program",
+    "testplane",
+    "faults",
+    "sets",
+    "workloads",
+    "languages",
+];
 
 /// Sets up what tests need and runs every test.
 #[derive(clap::Args)]
@@ -35,6 +42,7 @@ impl Test {
                 scope.spawn(|| controlplane::build().and_then(|_| controlplane::clients()));
             build_workspace(&tools).and(join(servers))
         })?;
+        chainsaw::source()?;
         kopf::install()?;
         java::install()?;
         run_programs()

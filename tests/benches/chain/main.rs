@@ -48,6 +48,7 @@ mod replay;
 mod sets;
 mod shares;
 mod swap;
+mod testplane;
 mod waits;
 mod workloads;
 
@@ -178,6 +179,12 @@ fn main() -> Result<()> {
     }
     if is_named("applications") {
         workloads::in_virtual_time(&mut figures)?;
+    }
+    if let Some(chainsaw) = wanted
+        .iter()
+        .find_map(|word| word.strip_prefix("chainsaw="))
+    {
+        runtime.block_on(testplane::measure(chainsaw, &mut figures))?;
     }
     if is_named("objects") {
         runtime.block_on(objects::measure(&mut figures))?;

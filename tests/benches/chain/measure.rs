@@ -80,10 +80,38 @@ pub fn cpu_time() -> Duration {
 
 /// CPU time of another process, to 10 ms.
 pub fn cpu_time_of(process: u32) -> Result<Duration> {
+    ticks(process, 11)
+}
+
+/// CPU time of the children of this process that have ended, to 10 ms.
+pub fn children_cpu_time() -> Result<Duration> {
+    ticks(std::process::id(), 13)
+}
+
+/// CPU time of the running processes below this one, to 10 ms.
+pub fn cpu_time_below() -> Result<Duration> {
+    let (mut parents, mut total) = (vec![std::process::id()], Duration::ZERO);
+    while let Some(parent) = parents.pop() {
+        for thread in std::fs::read_dir(format!("/proc/{parent}/task"))? {
+            // A thread may have ended meanwhile.
+            let children =
+                std::fs::read_to_string(thread?.path().join("children")).unwrap_or_default();
+            for child in children.split_whitespace().map(str::parse) {
+                let child = child?;
+                total += cpu_time_of(child)?;
+                parents.push(child);
+            }
+        }
+    }
+    Ok(total)
+}
+
+/// Adds the user time and the system time, which begin at this field after the name of a process.
+fn ticks(process: u32, field: usize) -> Result<Duration> {
     let stat = std::fs::read_to_string(format!("/proc/{process}/stat"))?;
     // The name of the program, in parentheses, may contain spaces.
     let (_, fields) = stat.rsplit_once(')').context("the fields of a process")?;
-    let ticks = fields.split_whitespace().skip(11).take(2);
+    let ticks = fields.split_whitespace().skip(field).take(2);
     let ticks = ticks.map(str::parse).collect::<Result<Vec<u64>, _>>()?;
     Ok(Duration::from_millis(ticks.iter().sum::<u64>() * 10))
 }

@@ -177,7 +177,7 @@ fn validate_shows_every_mistake_with_its_place() -> Result<()> {
           spec.deletion.by: Invalid value: a finalizer is never placed on Pods, Nodes or Namespaces: use deletion.by: Ledger
     "#]].assert_eq(&both.fails()?);
     expect![[r#"
-        error: there is no Configurator in these files
+        error: there is no Configurator and no test in these files
     "#]]
     .assert_eq(&place.program("validate", "shop.yaml").fails()?);
     Ok(())

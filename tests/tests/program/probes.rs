@@ -150,6 +150,9 @@ fn metrics_count_what_happened() -> Result<()> {
         configurator_objects{configurator_namespace="",configurator="pod-config",state="queued"} 0
         configurator_objects{configurator_namespace="",configurator="pod-config",state="running"} 0
         configurator_objects{configurator_namespace="",configurator="pod-config",state="waiting"} 0
+        # HELP configurator_recordings_dropped Recordings that were removed or not written because of their limits.
+        # TYPE configurator_recordings_dropped counter
+        configurator_recordings_dropped_total 0
         # HELP configurator_requests Requests, by sink and outcome.
         # TYPE configurator_requests counter
         configurator_requests_total{sink="configstore",outcome="ResourceNotFound"} 2

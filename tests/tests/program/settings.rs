@@ -92,7 +92,7 @@ fn a_mistake_in_the_settings_is_named_with_its_place() -> Result<()> {
         (
             "colour = true",
             expect![[r#"
-                error: FOLDER/settings.toml: colour: unknown setting; there are data_dir, listen, namespace_defaults, workloads, metrics_listen, admin_socket, modules, kubeconfig, in_cluster, etcd, sharding, namespaces, selector, vault, secret_key_file, secret_key, registries, module_copies, record, policy, http_inner_hosts, http_servers, http_idle_connections, http_idle_seconds, max_retry_after_seconds, max_status_size, max_pending_commands, command_ttl_seconds, state_retention_seconds, log_format, log, otlp_endpoint, parallel_calls, parallel_long_calls, background_work, guest_memory, answer_memory, parallel_compilations, compile_memory, compile_seconds, max_module_size, max_code_size, max_function_size, max_functions, module_cache, grace_seconds
+                error: FOLDER/settings.toml: colour: unknown setting; there are data_dir, listen, namespace_defaults, workloads, metrics_listen, admin_socket, modules, kubeconfig, in_cluster, etcd, sharding, namespaces, selector, vault, secret_key_file, secret_key, registries, module_copies, record, max_recordings_size, max_recording_age_seconds, allow_faults, allow_measurements, policy, http_inner_hosts, http_servers, http_idle_connections, http_idle_seconds, max_retry_after_seconds, max_status_size, max_pending_commands, command_ttl_seconds, state_retention_seconds, log_format, log, otlp_endpoint, parallel_calls, parallel_long_calls, background_work, guest_memory, answer_memory, parallel_compilations, compile_memory, compile_seconds, max_module_size, max_code_size, max_function_size, max_functions, module_cache, grace_seconds
             "#]],
         ),
         (
@@ -237,7 +237,7 @@ fn help_begins_with_a_sentence() -> Result<()> {
         help: Runs Kubernetes controllers as sandboxed WebAssembly modules
         run: Run the host, on an embedded API and stores or on a cluster
         simulate: Test modules without a cluster: play scenarios against scripted servers in virtual time
-        validate: Check Configurators and settings without running anything
+        validate: Check Configurators, tests and settings without running anything
         inspect: Show a module's handlers, imports, digest and size
         crds: Print the CustomResourceDefinitions of the host
         kubeconfig: Print the kubeconfig of the embedded API, or write it to a file

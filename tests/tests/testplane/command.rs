@@ -1,14 +1,11 @@
 //! `configurator test`.
 
 use anyhow::Result;
-use configurator_host::testplane::{API_VERSION, INTEGRATION_TEST, LOAD_TEST};
-use configurator_tests::program::{Program, timeless};
+use configurator_tests::guests;
 use configurator_tests::world::read;
-use configurator_tests::{guests, workloads};
-use expect_test::{Expect, expect};
-use serde_json::{Value, json};
-use tempfile::TempDir;
+use expect_test::expect;
 
+use crate::program::{Folder, SUBJECT, check, shown};
 use crate::scene::parse;
 
 /// Tests of each verdict, by name.
@@ -21,54 +18,30 @@ fails:
       expectations: {timeoutSeconds: 5, allOf: [{function: Partial, params: {object: {data: {level: debug, size: "3"}}}}]}
 is-skipped: {skip: needs a GPU, steps: [{name: a, waitSeconds: 1}]}
 has-a-typo: {steps: [{name: a, waitSecnods: 1}]}
-calls-http: {steps: [{name: a, http: {url: "https://example.org/"}}]}
+calls-http: {steps: [{name: a, http: {url: "http://127.0.0.1:1/"}, timeoutSeconds: 1}]}
 takes-long: {steps: [{name: a, waitSeconds: 500}]}
 "#;
 
-/// Returns a folder with `suite.yaml`.
-fn suite() -> Result<TempDir> {
-    let folder = tempfile::tempdir()?;
-    let test = |(name, spec): (&String, &Value)| {
-        let metadata =
-            json!({"name": name, "namespace": "shop", "labels": {"size": name.len().to_string()}});
-        json!({"apiVersion": API_VERSION, "kind": "IntegrationTest", "metadata": metadata, "spec": spec})
-    };
-    let items = Vec::from_iter(parse(SUITE).as_object().unwrap().iter().map(test));
-    std::fs::write(
-        folder.path().join("suite.yaml"),
-        json!({"kind": "List", "items": items}).to_string(),
-    )?;
-    Ok(folder)
-}
-
-fn program(arguments: &str) -> Program {
-    let program = Program::new("test").args("--parallel 1 --seed 1 --modules");
-    program.arg(guests::folder().unwrap()).args(arguments)
-}
-
-#[track_caller]
-fn check(program: Program, expected: Expect) {
-    let output = program.output().unwrap();
-    let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-    expected.assert_eq(&format!("{}{}\n", timeless(&printed), output.status));
+fn suite() -> Folder {
+    Folder::new().with_tests("IntegrationTest", SUITE)
 }
 
 #[test]
-fn each_verdict_has_its_mark_and_is_in_the_reports() -> Result<()> {
-    let folder = suite()?;
-    let all =
-        program("suite.yaml --no-workloads --timeout 60 --junit junit.xml --json report.json");
+fn each_verdict_has_its_mark_and_is_in_the_reports() {
+    let folder = suite();
     check(
-        all.folder(folder.path()),
+        folder.test("suite.yaml --no-workloads --timeout 60 --junit junit.xml --json report.json --html report.html"),
         expect![[r#"
             ! calls-http TIME
-              Error: a: HTTP is unavailable in virtual time; run the test with --on embedded
+              Error: a: 127.0.0.1:1: not permitted by the operator (setting http_inner_hosts); the log of the runtime has the reason
               repeat it with --seed 1
+              replay it with: configurator replay CACHE/recordings/shop_calls-http
             ✗ fails TIME
               Failed: a: Partial: ConfigMap a: .data.level is "info", expected "debug"; 1 more differ
                 .data.level is "info", expected "debug"
                 .data.size is absent, expected "3"
               repeat it with --seed 1
+              replay it with: configurator replay CACHE/recordings/shop_fails
             ! has-a-typo TIME
               Error: IntegrationTest in version "v1alpha1" cannot be handled as a IntegrationTest: strict decoding error: unknown field "spec.steps[0].waitSecnods"
             - is-skipped TIME
@@ -77,24 +50,33 @@ fn each_verdict_has_its_mark_and_is_in_the_reports() -> Result<()> {
             ? takes-long TIME
               Inconclusive: aborted
               repeat it with --seed 1
+              replay it with: configurator replay CACHE/recordings/shop_takes-long
             1 passed, 1 skipped, 1 inconclusive, 2 error, 1 failed
             exit status: 1
         "#]],
     );
-    let junit = read(&folder.path().join("junit.xml"))?;
+    let junit = folder.read("junit.xml");
     assert!(
         junit.contains(r#"tests="6""#) && junit.contains(r#"failures="1" errors="3""#),
         "{junit}"
     );
-    let report: Value = serde_json::from_str(&read(&folder.path().join("report.json"))?)?;
+    let report = folder.json("report.json");
     assert_eq!(report[1]["name"], "fails");
     assert_eq!(report[1]["status"]["steps"][0]["state"], "Failed");
-    Ok(())
+    let page = folder.read("report.html");
+    for part in [
+        "class=\"track\"",
+        ".data.size is absent, expected &quot;3&quot;",
+        "<summary>ConfigMap a</summary>",
+    ] {
+        assert!(page.contains(part), "{part} is not in {page}");
+    }
+    assert!(!page.contains("<script") && !page.contains("src=") && !page.contains("href="));
 }
 
 #[test]
 fn the_worst_verdict_decides_the_exit_code() -> Result<()> {
-    let folder = suite()?;
+    let folder = suite();
     let mut shown = String::new();
     for arguments in [
         "--filter passes --repeat 3",
@@ -103,9 +85,13 @@ fn the_worst_verdict_decides_the_exit_code() -> Result<()> {
         "--filter long --timeout 1",
         "--filter nothing",
         "--on mars",
+        "--on cluster",
+        "--on embedded --explore",
     ] {
-        let program = program("suite.yaml --no-workloads").args(arguments);
-        let output = program.folder(folder.path()).output()?;
+        let output = folder
+            .test("suite.yaml --no-workloads --record runs")
+            .args(arguments)
+            .output()?;
         let printed = String::from_utf8(output.stdout)?;
         shown += &format!(
             "{arguments}: {:?} {}\n",
@@ -120,26 +106,48 @@ fn the_worst_verdict_decides_the_exit_code() -> Result<()> {
         --filter long --timeout 1: Some("0 passed, 1 inconclusive") exit status: 4
         --filter nothing: None exit status: 2
         --on mars: None exit status: 2
+        --on cluster: None exit status: 2
+        --on embedded --explore: None exit status: 2
     "#]]
     .assert_eq(&shown);
     Ok(())
 }
 
+fn first_example(page: &str) -> String {
+    let page = read(&guests::workspace().join("docs").join(page)).unwrap();
+    let (_, example) = page.split_once("```yaml\n").unwrap();
+    example.split("```").next().unwrap().to_owned()
+}
+
+#[test]
+fn the_examples_of_faults_and_of_a_load_pass() {
+    let folder = Folder::new();
+    folder.write("lost.yaml", &first_example("faults.md"));
+    folder.write("rollouts.yaml", &first_example("load-testing.md"));
+    let configurator =
+        guests::workspace().join("configurators/disruption-budget/configurator.yaml");
+    check(
+        folder
+            .test("lost.yaml rollouts.yaml --allow-faults")
+            .arg(configurator),
+        expect![[r#"
+            ✓ lost-answer TIME
+            ✓ rollouts TIME
+              70 samples, latency p50 60 ms, p99 90 ms, max 90 ms
+            2 passed
+            exit status: 0
+        "#]],
+    );
+}
+
 #[test]
 fn the_first_example_of_the_documentation_tests_a_configurator() -> Result<()> {
-    let page = read(&guests::workspace().join("docs/testing.md"))?;
-    let example = page
-        .split("```yaml\n")
-        .nth(1)
-        .unwrap()
-        .split("```")
-        .next()
-        .unwrap();
-    let folder = tempfile::tempdir()?;
+    let example = first_example("testing.md");
+    let folder = Folder::new();
     std::fs::write(folder.path().join("budget.yaml"), example)?;
     let configurator =
         read(&guests::workspace().join("configurators/disruption-budget/configurator.yaml"))?;
-    let run = || program("budget.yaml configurator.yaml").folder(folder.path());
+    let run = || folder.test("budget.yaml configurator.yaml");
     std::fs::write(folder.path().join("configurator.yaml"), &configurator)?;
     check(
         run(),
@@ -165,49 +173,88 @@ fn the_first_example_of_the_documentation_tests_a_configurator() -> Result<()> {
     Ok(())
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_same_files_pass_in_all_three_places() -> Result<()> {
-    let (plane, world) = workloads::real().await?;
-    for kind in [INTEGRATION_TEST, LOAD_TEST] {
-        world
-            .settled(&[&kind.install(&world.client).await?])
-            .await?;
-    }
-    for place in ["virtual", "embedded", "cluster"] {
-        let program = program("examples/testing --on")
-            .arg(place)
-            .folder(&guests::workspace());
-        let program = program.env("KUBECONFIG", &plane.about().kubernetes.kubeconfig);
-        tokio::task::block_in_place(|| {
-            check(
-                program,
-                expect![[r#"
-                    ✓ api-stays-ready TIME
-                    ✓ web-survives-an-update TIME
-                    2 passed
-                    exit status: 0
-                "#]],
-            )
-        });
-    }
-    for kind in [INTEGRATION_TEST, LOAD_TEST] {
-        let api =
-            configurator_host::objects::api(&world.client, API_VERSION, kind.kind, "").await?;
-        assert!(api.list(&Default::default()).await?.items.is_empty());
-    }
-    world.kill().await
+#[test]
+fn validate_finds_mistakes_in_fields_and_in_steps() {
+    let specs = r#"
+fine: {steps: [{name: a, waitSeconds: 1}]}
+field: {steps: [{name: a, waitSecnods: 1}]}
+function: {expectations: {allOf: [{function: Redy}]}}
+expression: {expectations: {allOf: [{function: CEL, params: {expression: "1 +"}}]}}
+fault: {steps: [{name: a, fault: {configurators: [c], target: http, do: watch-cut}}]}
+"#;
+    let folder = Folder::new().with_tests("IntegrationTest", specs);
+    check(
+        folder.program("validate suite.yaml"),
+        expect![[r#"
+        ✗ suite.yaml expression
+          expectations: invalid params of CEL: ERROR: <input>:1:4: Syntax error: mismatched input '<EOF>' expecting {'[', '{', '(', '.', '-', '!', 'true', 'false', 'null', NUM_FLOAT, NUM_INT, NUM_UINT, STRING, BYTES, IDENTIFIER}
+        | 1 +
+        | ...^
+        ✗ suite.yaml fault
+          spec.steps[0].fault: Invalid value: watch-cut and stale-read need the target kubernetes
+        ✗ suite.yaml field
+          spec.steps[0].waitSecnods: unknown field
+        ✓ suite.yaml fine
+        ✗ suite.yaml function
+          expectations: unknown function "Redy"; docs/testing.md lists the functions
+        exit status: 1
+    "#]],
+    );
 }
 
 #[test]
-fn the_configurators_of_this_repository_pass_their_tests() {
-    let cluster =
-        "cluster cluster/example/definitions.yaml component cluster/tests/integration.yaml";
-    for files in ["pod-config pod-config/tests/integration.yaml", cluster] {
-        for place in ["virtual", "embedded"] {
-            let program = program(files).args("--on").arg(place);
-            let folder = guests::workspace().join("configurators");
-            let printed = program.folder(&folder).succeeds().unwrap();
-            assert!(printed.ends_with("\n1 passed\n"), "{printed}");
-        }
-    }
+fn a_terminal_shows_the_step_under_way() {
+    let specs = "slow: {steps: [{name: the-long-wait, waitSeconds: 1}]}";
+    let folder = Folder::new().with_tests("IntegrationTest", specs);
+    let arguments = "suite.yaml --on embedded --no-workloads";
+    assert!(!shown(folder.test(arguments)).contains("the-long-wait"));
+    // `script` runs the program on a pseudo-terminal.
+    let program = configurator_tests::program::beside_tests("configurator");
+    let line = format!(
+        "stty cols 100 rows 24; {} test {arguments}",
+        program.display()
+    );
+    let mut script = std::process::Command::new("script");
+    let script = script
+        .args(["-qec", &line, "/dev/null"])
+        .env("TERM", "xterm")
+        .current_dir(folder.path());
+    let printed = String::from_utf8(script.output().unwrap().stdout).unwrap();
+    assert!(
+        printed.contains("the-long-wait") && printed.contains("1 passed"),
+        "{printed}"
+    );
+}
+
+#[test]
+fn mutations_that_no_expectation_notices_are_listed() {
+    let specs = r#"
+copies:
+  steps:
+    - name: a
+      resource: {manifest: {$Widget, metadata: {name: w}}}
+      timeoutSeconds: 5
+      expectations:
+        allOf:
+          - {function: FieldEquals, params: {path: data.copied, value: "yes"}, resource: {$Map, name: w}}
+          - {function: RequestsMade, params: {configurator: subject, target: kubernetes, value: 2}}
+          - {function: ResourceExists, resource: {apiVersion: infra.testplane.io/v1alpha1, kind: ConfigEntry, name: basic/w}}
+"#;
+    let folder = Folder::with_subject(&parse(SUBJECT)).with_tests("IntegrationTest", specs);
+    check(
+        folder.test(". --no-workloads --mutate 12"),
+        expect![[r#"
+            ✓ copies TIME
+            survived: subject root put: doubled
+            survived: subject root secret: altered at /operation/secret/name
+            survived: subject root secret: doubled
+            survived: subject root read: doubled
+            survived: subject root secret: doubled
+            survived: subject root secret: altered at /operation/secret/name
+            survived: subject root put: altered at /operation/config/operations/0/basic/value
+            survived: subject root secret: doubled
+            4 of 12 mutations of 4 requests were noticed: 33 % (seed 1)
+            exit status: 4
+        "#]],
+    );
 }

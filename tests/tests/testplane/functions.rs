@@ -219,3 +219,62 @@ steps: [{name: a, expectations: {timeoutSeconds: 1, allOf: [{function: PromQL, p
         GET https://prometheus/api/v1/query?query=up (10 times)
     "#]]).await;
 }
+
+#[tokio::test(start_paused = true)]
+async fn expressions_and_queries() {
+    let manifest = "{$Widget, metadata: {name: w}, spec: {size: 3, ports: [{name: web, port: 80}, {name: admin, port: 81}]}}";
+    let functions = r#"
+[{function: CEL, params: {expression: "object.spec.size + 1 == 4 && object.metadata.name.matches('^w')"}},
+ {function: CEL, params: {expression: "object.spec.ports.all(p, p.port == 80)"}},
+ {function: CEL, params: {expression: "object.status.ready"}},
+ {function: CEL, params: {expression: "object.spec.size"}},
+ {function: CEL, params: {expression: "object.spec.size / 0 == 1"}, quantifier: None},
+ {function: CEL, params: {expression: "objects.size() == 0"}, resource: {$Pod, labelSelector: {}}},
+ {function: JSONPath, params: {path: "$.spec.ports[?@.name == 'admin'].port", value: 81}},
+ {function: JSONPath, params: {path: "{.spec.ports[?(@.name==\"web\")].port}", value: 80}},
+ {function: JSONPath, params: {path: "$..port", value: 80}},
+ {function: JSONPath, params: {path: "$.status"}}]
+"#;
+    check(
+        Scene::integration().await,
+        manifest,
+        functions,
+        expect![[r#"
+            true CEL: Widget w: the expression is true: object.spec.size + 1 == 4 && object.metadata.name.matches('^w')
+            false CEL: Widget w: the expression is false: object.spec.ports.all(p, p.port == 80)
+            false CEL: Widget w: No such key: status, in object.status.ready
+            false CEL: Widget w: the expression is of type int, expected bool: object.spec.size
+            false CEL: Widget w: Division by zero of Int(3), in object.spec.size / 0 == 1
+            true CEL: the expression is true: objects.size() == 0
+            true JSONPath: Widget w: $.spec.ports[?@.name == 'admin'].port selects [81], expected 81
+            true JSONPath: Widget w: {.spec.ports[?(@.name=="web")].port} selects [80], expected 80
+            false JSONPath: Widget w: $..port selects [80,81], expected 80
+            false JSONPath: Widget w: $.status selects []
+        "#]],
+    )
+    .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn unchanged_starts_over_at_each_change_of_its_field() {
+    let mut seconds = Vec::new();
+    for path in ["", ", path: data.quiet"] {
+        let spec = format!(
+            "steps: [{{name: a, resource: {{manifest: {{$Map, metadata: {{name: a}}}}}}, expectations: {{allOf: [{{function: Unchanged, params: {{seconds: 30{path}}}}}]}}}}]"
+        );
+        let scene = Scene::integration().await.start(&spec).await;
+        scene.at(20).await;
+        scene
+            .patch("{$Map, metadata: {name: a}, data: {noisy: x}}")
+            .await;
+        seconds.push(
+            scene.end().await["roundHistory"][0]["durationSeconds"]
+                .as_i64()
+                .unwrap(),
+        );
+    }
+    assert!(
+        (50..=60).contains(&seconds[0]) && (30..=35).contains(&seconds[1]),
+        "{seconds:?}"
+    );
+}

@@ -8,10 +8,18 @@
     reason = "tests"
 )]
 
+mod cluster;
 mod command;
+mod convert;
+mod faults;
 mod functions;
 mod load;
+mod measurements;
 mod options;
 mod pitfalls;
+mod program;
+mod recordings;
+mod robustness;
+mod samples;
 mod scene;
 mod steps;

@@ -1,9 +1,8 @@
 //! The optional fields of a test.
 
 use configurator_host::objects::text;
-use configurator_host::resource::ClusterConfigurator;
+use configurator_tests::machine::definition;
 use expect_test::expect;
-use kube::Api;
 use serde_json::json;
 
 use crate::scene::{Scene, check};
@@ -329,21 +328,7 @@ steps: [{name: wait, waitSeconds: 10}, {name: a, resource: {manifest: {$Map, met
 #[tokio::test(start_paused = true)]
 async fn a_test_of_a_namespaced_configurator_stays_in_its_namespace_and_its_rules() {
     let scene = Scene::integration().await;
-    let configurators: Api<ClusterConfigurator> = Api::all(scene.world.client.clone());
-    configurators
-        .delete("integration-test", &Default::default())
-        .await
-        .unwrap();
-    scene
-        .world
-        .configure("integration-test", |_| {})
-        .await
-        .unwrap();
-    scene
-        .world
-        .settled(&["default/integration-test"])
-        .await
-        .unwrap();
+    scene.use_namespaced_controller(|_| {}).await;
     let spec = r#"
 steps: [{name: own, resource: {manifest: {$Map, metadata: {name: a}}}}]
 finally:
@@ -367,4 +352,102 @@ finally:
     "#]].assert_eq(&String::from_iter(
         steps.map(|step| format!("{}\n", text(step, "/message"))),
     ));
+}
+
+#[tokio::test(start_paused = true)]
+async fn replace_removes_fields_and_keeps_the_owner() {
+    let spec = r#"
+steps:
+  - {name: create, resource: {action: Create, manifest: {$Map, metadata: {name: a}, data: {old: x}}}}
+  - {name: replace, resource: {action: Replace, manifest: {$Map, metadata: {name: a}, data: {new: x}}}}
+expectations: {allOf: [{function: FieldEquals, params: {path: data, value: {new: x}}}, {function: Owned, params: {kind: IntegrationTest}}]}
+"#;
+    check(
+        spec,
+        expect![[r#"
+        Succeeded Passed Succeeded after 0 s: all steps passed
+        steps: create=Succeeded replace=Succeeded
+        create configmaps default/a
+        replace configmaps default/a
+    "#]],
+    )
+    .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_signal_reaches_a_machine_and_a_refused_command_fails_the_step() {
+    let scene = Scene::integration().await;
+    scene.world.apply(&definition("Thing")).await.unwrap();
+    scene.apply(r#"
+apiVersion: configurator.dev/v1alpha1
+kind: ClusterConfigurator
+metadata: {name: things}
+spec:
+  watch: {apiVersion: example.org/v1, kind: Thing}
+  module: {file: scripted.wasm}
+  machine:
+    phases:
+      - {name: Waiting, handler: root, onDone: Done, parameters: {scripts: [{wait: {signals: [go]}}, {}]}}
+      - {name: Done, terminal: true}
+"#).await;
+    let spec = r#"
+steps:
+  - name: create
+    resource: {manifest: {apiVersion: example.org/v1, kind: Thing, metadata: {name: a}}}
+    expectations: {holdsSeconds: 5, allOf: [{function: FieldEquals, params: {path: status.phase, value: Waiting}}]}
+  - name: go
+    signal: {configurator: things, name: go, data: {speed: 3}, target: &thing {apiVersion: example.org/v1, kind: Thing, name: a}}
+    expectations: {allOf: [{function: FieldEquals, params: {path: status.phase, value: Done}}]}
+  - {name: approve, signal: {configurator: things, verb: Approve, target: *thing}}
+"#;
+    scene.start(spec).await.check(expect![[r#"
+        Failed Failed ExpectationsFailed after 5 s: approve: JSONPath: passed, but must never: Command test-DIGEST: $[?@.phase == 'Refused'].message selects ["nothing waits for an approval"]
+        steps: create=Succeeded go=Succeeded approve=Failed
+        apply things.example.org default/a
+        create commands.configurator.dev default/test-DIGEST
+        create commands.configurator.dev default/test-DIGEST
+    "#]]).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn artifacts_outlive_the_cleanup_are_bounded_and_hide_secrets() {
+    let spec = r#"
+steps:
+  - name: a
+    resource:
+      manifest:
+        - {$Map, metadata: {name: large}, data: {text: LARGE}}
+        - {apiVersion: v1, kind: Secret, metadata: {name: key, annotations: {copy: hunter22}}, stringData: {key: hunter22}}
+        - {$Pod, metadata: {name: web}, spec: {containers: [{name: c, image: web}]}}
+        - {apiVersion: v1, kind: Event, metadata: {name: e}, involvedObject: {kind: Pod, name: web, namespace: default}, type: Warning, reason: BackOff}
+    expectations: {timeoutSeconds: 1, allOf: [{function: PodReady}]}
+cleanup: {policy: Always}
+"#;
+    let scene = Scene::integration()
+        .await
+        .start(&spec.replace("LARGE", &"x".repeat(20_000)))
+        .await;
+    let artifacts = scene.end().await["artifacts"].take();
+    assert!(scene.list("{$Pod}").await.is_empty());
+    let kinds = Vec::from_iter(
+        artifacts["objects"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|object| &object["kind"]),
+    );
+    assert_eq!(kinds, ["Secret", "Pod", "Event"]);
+    assert_eq!(artifacts["omitted"], 1);
+    assert!(
+        artifacts["events"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .any(|event| event["reason"] == "BackOff")
+    );
+    let text = artifacts.to_string();
+    assert!(
+        !text.contains("hunter22") && !text.contains("aHVudGVy") && !text.contains("managedFields"),
+        "{text}"
+    );
 }

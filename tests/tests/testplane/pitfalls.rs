@@ -1,7 +1,5 @@
 //! Mistakes that a controller of tests makes easily. Each would hang a test, or let it pass or fail for the wrong reason.
 
-use std::time::Duration;
-
 use expect_test::expect;
 use serde_json::json;
 
@@ -284,29 +282,6 @@ async fn a_test_that_deletes_its_own_namespace_disappears_and_blocks_nothing() {
             delete namespaces doomed
         "#]])
         .await;
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_test_passes_and_cleans_up_although_its_host_is_killed_again_and_again() {
-    let spec = r#"
-steps:
-  - {name: create, resource: {action: Create, manifest: {$Map, metadata: {name: a}}}, waitSeconds: 1}
-  - {name: patch, resource: {action: Patch, manifest: {$Map, metadata: {name: a}, data: {size: "1"}}}, waitSeconds: 1, outputs: {size: data.size}}
-  - {name: apply, resource: {manifest: {$Map, metadata: {name: "b-${steps.patch.size}"}}}, expectations: {holdsSeconds: 1, allOf: [{function: ResourceExists}]}}
-repeat: {count: 2}
-cleanup: {policy: Always}
-"#;
-    let mut scene = Scene::integration().await.start(spec).await;
-    let mut kills = 0;
-    while scene.status().await["verdict"].is_null() {
-        tokio::time::sleep(Duration::from_millis(150 + 37 * (kills % 10))).await;
-        scene = scene.restart(0).await;
-        kills += 1;
-        assert!(kills < 200, "no end: {:#}", scene.status().await);
-    }
-    assert!(kills >= 10, "only {kills} kills");
-    assert_eq!(scene.end().await["message"], "all steps passed");
-    assert!(scene.list("{$Map}").await.is_empty());
 }
 
 #[tokio::test(start_paused = true)]

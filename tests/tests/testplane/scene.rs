@@ -9,6 +9,7 @@ use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::request::Operation;
 use configurator_core::result::{Answer, HttpResponse};
+use configurator_host::host::HostBuilder;
 use configurator_host::objects::{self, text};
 use configurator_host::sinks::{Scope, Sink};
 use configurator_host::testplane::{API_VERSION, INTEGRATION_TEST, LOAD_TEST, TestKind};
@@ -17,12 +18,13 @@ use configurator_tests::machine::Machine;
 use configurator_tests::workloads::VirtualServers;
 use configurator_tests::world::World;
 use expect_test::Expect;
+use kube::Client;
 use kube::api::{ListParams, Patch, PatchParams};
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
 /// A kind that no controller handles, so that a test can write its status.
-const WIDGET: &str = r#"
+pub const WIDGET: &str = r#"
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata: {name: widgets.example.org}
@@ -61,6 +63,9 @@ pub struct Traffic {
     /// The next HTTP answers. The last one repeats. Status 0 stands for no answer.
     pub answers: Vec<(u16, String)>,
 }
+
+/// Changes the builder of each host of a scene. It gets a client of the API.
+pub type Customize = Arc<dyn Fn(HostBuilder, Client) -> HostBuilder>;
 
 struct Tap {
     inner: Arc<dyn Sink>,
@@ -127,6 +132,7 @@ impl Traffic {
 pub struct Scene {
     servers: VirtualServers,
     pub world: World,
+    customize: Customize,
     kind: TestKind,
     pub tests: Machine,
     traffic: Arc<Mutex<Traffic>>,
@@ -143,8 +149,12 @@ impl Scene {
     }
 
     async fn of(kind: TestKind) -> Self {
+        Self::customized(kind, Arc::new(|builder, _| builder)).await
+    }
+
+    pub async fn customized(kind: TestKind, customize: Customize) -> Self {
         let (servers, traffic) = (VirtualServers::open().await.unwrap(), Arc::default());
-        let world = start_host(&servers, &traffic).await;
+        let world = start_host(&servers, &traffic, &customize).await;
         world.apply_yaml(WIDGET).await.unwrap();
         let name = kind.install(&world.client).await.unwrap();
         world.settled(&[&name]).await.unwrap();
@@ -153,6 +163,7 @@ impl Scene {
             tests: tests.await.unwrap(),
             servers,
             world,
+            customize,
             kind,
             traffic,
             since: Instant::now(),
@@ -163,6 +174,24 @@ impl Scene {
         workloads::install(&self.world.client).await.unwrap();
         sleep(Duration::from_secs(2)).await;
         self
+    }
+
+    /// Replaces the ClusterConfigurator of IntegrationTests with the Configurator for the namespace `default`.
+    pub async fn use_namespaced_controller(&self, change: impl FnOnce(&mut Value)) {
+        let kind = parse("{apiVersion: configurator.dev/v1alpha1, kind: ClusterConfigurator}");
+        let configurators = self.api(&kind).await;
+        configurators
+            .delete("integration-test", &Default::default())
+            .await
+            .unwrap();
+        self.world
+            .configure("integration-test", change)
+            .await
+            .unwrap();
+        self.world
+            .settled(&["default/integration-test"])
+            .await
+            .unwrap();
     }
 
     pub fn with_answers(self, answers: &[(u16, &str)]) -> Self {
@@ -181,7 +210,7 @@ impl Scene {
     pub async fn restart(mut self, downtime: u64) -> Self {
         self.world.kill().await.unwrap();
         sleep(Duration::from_secs(downtime)).await;
-        self.world = start_host(&self.servers, &self.traffic).await;
+        self.world = start_host(&self.servers, &self.traffic, &self.customize).await;
         self
     }
 
@@ -294,18 +323,39 @@ impl Scene {
             let times = (lines.len() > 1).then(|| format!(" ({} times)", lines.len()));
             writeln!(shown, "{}{}", lines[0], times.unwrap_or_default()).unwrap();
         }
-        expected.assert_eq(&shown);
+        expected.assert_eq(&without_digests(&shown));
         status
     }
 }
 
-async fn start_host(servers: &VirtualServers, traffic: &Arc<Mutex<Traffic>>) -> World {
+/// Hides the digests in the names of Commands. They depend on the random uid of the test.
+fn without_digests(text: &str) -> String {
+    let words = text.split_inclusive(['-', ':', '\n']).map(|word| {
+        let (digest, end) = word.split_at_checked(16).unwrap_or_default();
+        match end.len() == 1 && u64::from_str_radix(digest, 16).is_ok() {
+            true => format!("DIGEST{end}"),
+            false => word.to_owned(),
+        }
+    });
+    words.collect()
+}
+
+async fn start_host(
+    servers: &VirtualServers,
+    traffic: &Arc<Mutex<Traffic>>,
+    customize: &Customize,
+) -> World {
     let traffic = traffic.clone();
     let tap = move |inner| Tap {
         inner,
         traffic: traffic.clone(),
     };
-    let host = servers.start(|builder| builder.decorate_sinks(move |sinks| sinks.wrap(&tap)));
+    let host = servers.start(|builder| {
+        customize(
+            builder.decorate_sinks(move |sinks| sinks.wrap(&tap)),
+            servers.client(),
+        )
+    });
     host.await.unwrap()
 }
 

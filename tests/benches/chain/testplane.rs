@@ -1,0 +1,150 @@
+//! IntegrationTests in virtual time, beside the same suite in chainsaw on a real control plane.
+
+use std::path::Path;
+use std::process::Command;
+use std::time::Instant;
+
+use anyhow::{Context as _, Result, ensure};
+use configurator_tests::controlplane::{ControlPlane, Plan};
+use configurator_tests::guests;
+use configurator_tests::program::beside_tests;
+use serde_json::{Value, json};
+
+use crate::measure::{children_cpu_time, cpu_time_below};
+use crate::row;
+
+const TESTS: usize = 1_000;
+/// Chainsaw runs this many tests with each value of `--parallel`, and then all with the best.
+const TRIAL: usize = 200;
+const PARALLEL: [usize; 3] = [25, 100, 200];
+
+/// Seconds, without those that one test alone takes to start.
+#[derive(Clone, Copy)]
+struct Cost {
+    wall: f64,
+    cpu: f64,
+}
+
+pub async fn measure(chainsaw: &str, figures: &mut Vec<(String, f64)>) -> Result<()> {
+    let folder = tempfile::tempdir()?;
+    let [one, trial, all] = [1, TRIAL, TESTS].map(|count| folder.path().join(count.to_string()));
+    for (suite, count) in [(&one, 1), (&trial, TRIAL), (&all, TESTS)] {
+        write_suite(suite, count)?;
+    }
+    let ours = |suite: &Path| {
+        let mut command = Command::new(beside_tests("configurator"));
+        command
+            .arg("test")
+            .arg(suite.join("converted"))
+            .arg("--no-workloads");
+        run(command.arg("--modules").arg(guests::folder()?))
+    };
+    // The first run compiles the module.
+    ours(&one)?;
+    let (start, whole) = (ours(&one)?, ours(&all)?);
+    let virtual_time = whole.wall - start.wall;
+    row(
+        &format!("{TESTS} tests of five steps in virtual time"),
+        &format!(
+            "{virtual_time:.1} s, {:.1} s of CPU; start {:.2} s",
+            whole.cpu - start.cpu,
+            start.wall
+        ),
+    );
+    figures.push((
+        "virtual tests per second".into(),
+        TESTS as f64 / virtual_time,
+    ));
+
+    let plane = ControlPlane::start(&Plan {
+        audit: false,
+        ..Plan::default()
+    })
+    .await?;
+    let theirs = |suite: &Path, parallel: usize| {
+        let mut command = Command::new(chainsaw);
+        command.arg("test").arg(suite.join("chainsaw")).args([
+            "--cleanup-timeout",
+            "10m",
+            "--parallel",
+            &parallel.to_string(),
+        ]);
+        let servers = cpu_time_below()?;
+        let cost = run(command.env("KUBECONFIG", &plane.about().kubernetes.kubeconfig))?;
+        anyhow::Ok(Cost {
+            cpu: cost.cpu + (cpu_time_below()? - servers).as_secs_f64(),
+            ..cost
+        })
+    };
+    let start = theirs(&one, 1)?;
+    let mut trials = Vec::new();
+    for parallel in PARALLEL {
+        let wall = theirs(&trial, parallel)?.wall;
+        row(
+            &format!("{TRIAL} tests in chainsaw, --parallel {parallel}"),
+            &format!("{wall:.1} s"),
+        );
+        trials.push((wall, parallel));
+    }
+    let (_, best) = trials
+        .into_iter()
+        .min_by(|a, b| a.0.total_cmp(&b.0))
+        .context("no trial")?;
+    let whole = theirs(&all, best)?;
+    let real = whole.wall - start.wall;
+    row(
+        &format!("{TESTS} tests in chainsaw, --parallel {best}"),
+        &format!(
+            "{real:.1} s, {:.1} s of CPU with the servers; start {:.2} s",
+            whole.cpu - start.cpu,
+            start.wall
+        ),
+    );
+    figures.push(("speed-up over chainsaw".into(), real / virtual_time));
+    Ok(())
+}
+
+/// Writes tests for chainsaw, and converts them.
+fn write_suite(folder: &Path, count: usize) -> Result<()> {
+    let map = |data: Value| json!({"resource": {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "settings"}, "data": data}});
+    for number in 0..count {
+        let operations = [
+            json!({"apply": map(json!({"number": number.to_string()}))}),
+            json!({"assert": map(json!({"number": number.to_string()}))}),
+            json!({"patch": map(json!({"level": "high"}))}),
+            json!({"assert": map(json!({"number": number.to_string(), "level": "high"}))}),
+            json!({"delete": {"ref": {"apiVersion": "v1", "kind": "ConfigMap", "name": "settings"}}}),
+        ];
+        let test = json!({
+            "apiVersion": "chainsaw.kyverno.io/v1alpha1", "kind": "Test", "metadata": {"name": format!("t{number}")},
+            "spec": {"steps": operations.map(|operation| json!({"try": [operation]}))},
+        });
+        let own = folder.join(format!("chainsaw/t{number}"));
+        std::fs::create_dir_all(&own)?;
+        std::fs::write(
+            own.join("chainsaw-test.yaml"),
+            serde_saphyr::to_string(&test)?,
+        )?;
+    }
+    let mut convert = Command::new(beside_tests("configurator"));
+    run(convert
+        .args(["test", "convert", "chainsaw", "-o", "converted"])
+        .current_dir(folder))
+    .map(drop)
+}
+
+fn run(command: &mut Command) -> Result<Cost> {
+    let (since, cpu) = (Instant::now(), children_cpu_time()?);
+    let output = command.output()?;
+    let printed = String::from_utf8_lossy(&output.stdout);
+    let end = Vec::from_iter(printed.lines().rev().take(20));
+    ensure!(
+        output.status.success(),
+        "{command:?} failed: {end:#?} {}",
+        String::from_utf8_lossy(&output.stderr)
+    );
+    Ok(Cost {
+        wall: since.elapsed().as_secs_f64(),
+        cpu: (children_cpu_time()? - cpu).as_secs_f64(),
+    })
+}

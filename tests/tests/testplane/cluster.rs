@@ -1,0 +1,214 @@
+//! A real control plane, with a host behind the proxy.
+
+use std::time::Duration;
+
+use anyhow::Result;
+use configurator_core::document::Document;
+use configurator_host::sinks::secretstore::{EmbeddedSecretStore, SealingKey, SecretStore as _};
+use configurator_host::testplane::{INTEGRATION_TEST, LOAD_TEST};
+use configurator_tests::controlplane::ControlPlane;
+use configurator_tests::program::{Program, Running, SECRET_KEY};
+use configurator_tests::{cloud, guests, workloads};
+use expect_test::expect;
+use kube::Client;
+use kube::config::Kubeconfig;
+
+use crate::faults::{answered, spec};
+use crate::program::{Folder, SUBJECT, check};
+use crate::scene::parse;
+
+pub struct Cluster {
+    host: Running,
+    proxy: Running,
+    folder: Folder,
+    pub client: Client,
+    plane: ControlPlane,
+}
+
+impl Cluster {
+    /// Starts the servers. The host runs the scheduler and the controllers of tests, has the key of the cloud, and may reach these inner hosts.
+    pub async fn start(inner_hosts: &[&str]) -> Result<Self> {
+        let (plane, world) = workloads::real().await?;
+        let (client, folder) = (world.client.clone(), Folder::new());
+        world.kill().await?;
+        for kind in [INTEGRATION_TEST, LOAD_TEST] {
+            kind.install(&client).await?;
+        }
+        let key = SealingKey::from_text(SECRET_KEY, "the test")?;
+        let secrets = EmbeddedSecretStore::open(&folder.path().join("secrets.redb"), &key).await?;
+        secrets
+            .create("cloud-key", Document::of(&cloud::SECRET_KEY)?)
+            .await?;
+        drop(secrets);
+        let proxy = folder
+            .program("proxy --output proxied --kubeconfig")
+            .arg(&plane.about().kubernetes.kubeconfig)
+            .start()?;
+        proxy.until_printed("the proxy listens")?;
+        folder.write(
+            "settings.toml",
+            &format!("http_inner_hosts = {inner_hosts:?}"),
+        );
+        let host = folder
+            .program("run --kubeconfig proxied --allow-faults --data-dir . --config settings.toml");
+        let host = host.env("CONFIGURATOR_SECRET_KEY", SECRET_KEY).start()?;
+        // The first start compiles the modules.
+        let has_started =
+            |text: &str| text.contains("integration-test runs") && text.contains("load-test runs");
+        host.until_stdout_within("the controllers run", Duration::from_secs(600), has_started)?;
+        Ok(Self {
+            host,
+            proxy,
+            folder,
+            client,
+            plane,
+        })
+    }
+
+    /// Makes a command of tests run on this cluster.
+    pub fn runs(&self, program: Program) -> Program {
+        program
+            .args("--on cluster --kubeconfig")
+            .arg(&self.plane.about().kubernetes.kubeconfig)
+    }
+
+    /// Returns the status with which the proxy answers a request that has this token.
+    async fn status(&self, path: &str, token: Option<&str>) -> Result<u16> {
+        let mut kubeconfig = Kubeconfig::from_yaml(&self.folder.read("proxied"))?;
+        if let Some(token) = token {
+            kubeconfig.auth_infos[0].auth_info.as_mut().unwrap().token = Some(token.into());
+        }
+        let request = http::Request::get(path).body(kube::client::Body::empty())?;
+        Ok(Client::try_from(kubeconfig)?
+            .send(request)
+            .await?
+            .status()
+            .as_u16())
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_same_files_pass_in_all_three_places_and_the_proxy_injects_faults() -> Result<()> {
+    let cluster = Cluster::start(&[]).await?;
+    let folder = Folder::new();
+    let examples = || {
+        folder
+            .test("--allow-faults")
+            .arg(guests::workspace().join("examples/testing"))
+    };
+    for program in [
+        examples(),
+        examples().args("--on embedded"),
+        cluster.runs(examples()),
+    ] {
+        check(
+            program,
+            expect![[r#"
+            ✓ api-stays-ready TIME
+            ✓ web-survives-an-update TIME
+            2 passed
+            exit status: 0
+        "#]],
+        );
+    }
+    for kind in [INTEGRATION_TEST, LOAD_TEST] {
+        let api = configurator_host::objects::api(
+            &cluster.client,
+            configurator_host::testplane::API_VERSION,
+            kind.kind,
+            "",
+        )
+        .await?;
+        assert!(api.list(&Default::default()).await?.items.is_empty());
+    }
+
+    // The copy of a Widget stays, so each test expects the request that follows its fault.
+    let applied = |status| {
+        format!(
+            "{}, {{function: RequestsMade, params: {{configurator: subject, verb: apply, value: 2}}}}",
+            answered(status, 1)
+        )
+    };
+    let mut specs = String::from_iter(
+        [("conflict", 409), ("lost-answer", 0), ("throttle", 429)].map(|(effect, status)| {
+            format!(
+                "{effect}: {}\n",
+                spec(
+                    &format!("match: {{verb: apply}}, do: {effect}"),
+                    &applied(status)
+                )
+            )
+        }),
+    );
+    specs += &format!(
+        "restart: {}\nwatch-cut: {}",
+        spec("do: restart-host", ""),
+        spec("do: watch-cut", "")
+    );
+    let folder = Folder::with_subject(&parse(SUBJECT)).with_tests("IntegrationTest", &specs);
+    check(
+        cluster.runs(folder.test(". --allow-faults")),
+        expect![[r#"
+            ✓ conflict TIME
+            ✓ lost-answer TIME
+            ! restart TIME
+              Error: inject: restart-host needs a host that `configurator test` has started; run the test with --on virtual or --on embedded
+            ✓ throttle TIME
+            ✓ watch-cut TIME
+            4 passed, 1 error
+            exit status: 3
+        "#]],
+    );
+
+    let token = &cluster.plane.about().kubernetes.token;
+    for (path, token, status) in [
+        ("/api", None, 200),
+        ("/api", Some(&**token), 401),
+        ("/healthz", Some(""), 401),
+        ("/faults", Some("x"), 401),
+    ] {
+        assert_eq!(cluster.status(path, token).await?, status, "{path}");
+    }
+    let shown = [
+        cluster.proxy.stdout(),
+        cluster.proxy.stderr(),
+        cluster.host.stderr(),
+        cluster.folder.read("proxied"),
+    ];
+    assert!(shown.iter().all(|text| !text.contains(token)));
+    Ok(())
+}
+
+#[test]
+fn the_proxy_refuses_an_unverified_server_and_a_public_address() {
+    let folder = Folder::new();
+    let mut lines = String::new();
+    for (server, arguments) in [
+        ("server: 'http://127.0.0.1:1'", "-o out"),
+        (
+            "server: 'https://127.0.0.1:1', insecure-skip-tls-verify: true",
+            "-o out",
+        ),
+        ("server: 'https://127.0.0.1:1'", "-o out --listen 0.0.0.0:0"),
+        ("server: 'https://127.0.0.1:1'", "-o ./in"),
+    ] {
+        let clusters = format!("clusters: [{{name: c, cluster: {{{server}}}}}]");
+        folder.write(
+            "in",
+            &format!(
+                "current-context: c\ncontexts: [{{name: c, context: {{cluster: c}}}}]\n{clusters}"
+            ),
+        );
+        lines += &folder
+            .program("proxy --kubeconfig in")
+            .args(arguments)
+            .fails()
+            .unwrap();
+    }
+    expect![[r#"
+        error: the proxy sends credentials only to a verified server: use an https address, and remove insecure-skip-tls-verify
+        error: the proxy sends credentials only to a verified server: use an https address, and remove insecure-skip-tls-verify
+        error: 0.0.0.0:0 is no loopback address. The embedded API is only for this machine: use 127.0.0.1 or [::1]
+        error: --output would replace the kubeconfig of the cluster: name another file
+    "#]].assert_eq(&lines);
+}

@@ -1,0 +1,393 @@
+//! Faults as steps, and the search over them.
+
+use std::sync::{Arc, OnceLock};
+
+use configurator_host::clock::VirtualClock;
+use configurator_host::objects::text;
+use configurator_host::testplane::{FaultMode, INTEGRATION_TEST, TestSupport};
+use configurator_tests::endpoint;
+use expect_test::{Expect, expect};
+use serde_json::{Value, json};
+
+use crate::program::{Folder, SUBJECT, check, shown};
+use crate::scene::{Scene, parse};
+
+/// Returns the spec of a test that injects a fault, and then expects the copy of a Widget.
+pub fn spec(fault: &str, more: &str) -> String {
+    format!(
+        "{{cleanup: {{policy: Always}}, steps: [
+           {{name: inject, fault: {{configurators: [subject], {fault}}}}},
+           {{name: create, resource: {{manifest: {{$Widget, metadata: {{name: w}}}}}}, timeoutSeconds: 60,
+             expectations: {{allOf: [{{function: ResourceExists, resource: {{$Map, name: w}}}}, {more}]}}}}]}}"
+    )
+}
+
+/// Returns an expectation that the subject has made a request that ended with a status.
+pub fn answered(status: u16, count: u32) -> String {
+    format!(
+        "{{function: RequestsMade, params: {{configurator: subject, status: {status}, value: {count}}}}}"
+    )
+}
+
+#[track_caller]
+fn check_all(specs: &[(String, String)], arguments: &str, expected: Expect) -> Value {
+    let specs = String::from_iter(specs.iter().map(|(name, spec)| format!("{name}: {spec}\n")));
+    let folder = Folder::with_subject(&parse(SUBJECT)).with_tests("IntegrationTest", &specs);
+    let program =
+        folder.test("subject.yaml suite.yaml --no-workloads --json report.json --record runs");
+    check(program.args(arguments), expected);
+    folder.json("report.json")
+}
+
+#[test]
+fn each_effect_hits_each_server_and_the_configurator_recovers() {
+    let mut specs = Vec::new();
+    for (target, verb) in [
+        ("kubernetes", "apply"),
+        ("configstore", "update"),
+        ("secretstore", "create"),
+    ] {
+        let timeout = if target == "kubernetes" { 504 } else { 0 };
+        for (effect, status) in [
+            ("conflict", 409),
+            ("throttle", 429),
+            ("error", 500),
+            ("timeout", timeout),
+            ("lost-answer", 0),
+        ] {
+            let fault = format!(
+                "target: {target}, match: {{verb: {verb}, name: '*w'}}, do: {effect}, times: 2"
+            );
+            specs.push((
+                format!("{target}-{effect}"),
+                spec(&fault, &answered(status, 2)),
+            ));
+        }
+        specs.push((
+            format!("{target}-restart"),
+            spec(
+                &format!("target: {target}, match: {{verb: {verb}}}, do: restart-host"),
+                "",
+            ),
+        ));
+    }
+    let watches = "{function: RequestsMade, params: {configurator: subject, verb: watch, operator: '>=', value: 1}}";
+    specs.push((
+        "watch-cut".into(),
+        spec("match: {kind: Widget}, do: watch-cut, times: 2", watches),
+    ));
+    specs.push(("restart".into(), spec("do: restart-host", "")));
+    let report = check_all(
+        &specs,
+        "--allow-faults",
+        expect![[r#"
+        ✓ configstore-conflict TIME
+        ✓ configstore-error TIME
+        ✓ configstore-lost-answer TIME
+        ✓ configstore-restart TIME
+        ✓ configstore-throttle TIME
+        ✓ configstore-timeout TIME
+        ✓ kubernetes-conflict TIME
+        ✓ kubernetes-error TIME
+        ✓ kubernetes-lost-answer TIME
+        ✓ kubernetes-restart TIME
+        ✓ kubernetes-throttle TIME
+        ✓ kubernetes-timeout TIME
+        ✓ restart TIME
+        ✓ secretstore-conflict TIME
+        ✓ secretstore-error TIME
+        ✓ secretstore-lost-answer TIME
+        ✓ secretstore-restart TIME
+        ✓ secretstore-throttle TIME
+        ✓ secretstore-timeout TIME
+        ✓ watch-cut TIME
+        20 passed
+        exit status: 0
+    "#]],
+    );
+    for test in report.as_array().unwrap() {
+        let hits = if text(test, "/name").ends_with("restart") {
+            1
+        } else {
+            2
+        };
+        assert_eq!(
+            test["status"]["faults"],
+            json!([{"step": "inject", "configurator": "subject", "hits": hits}]),
+            "{test:#}"
+        );
+    }
+}
+
+#[test]
+fn a_stale_read_repeats_the_answer_before() {
+    let touch = |n: u32| format!("{{$Widget, metadata: {{name: w}}, spec: {{n: {n}}}}}");
+    let read = |status| {
+        format!(
+            "{{allOf: [{{function: RequestsMade, params: {{configurator: subject, verb: get, status: {status}, value: 1}}}}]}}"
+        )
+    };
+    let spec = format!(
+        "{{steps: [
+          {{name: present, resource: {{manifest: {}}}, expectations: {}}},
+          {{name: source, resource: {{action: Delete, manifest: {{$Map, metadata: {{name: source}}}}}}}},
+          {{name: stale, fault: {{configurators: [subject], do: stale-read}}, resource: {{manifest: {}}}, expectations: {}}},
+          {{name: fresh, resource: {{manifest: {}}}, expectations: {}}}]}}",
+        touch(1), read(200), touch(2), read(200), touch(3), read(404)
+    );
+    check_all(
+        &[("stale".into(), spec)],
+        "--allow-faults",
+        expect![[r#"
+        ✓ stale TIME
+        1 passed
+        exit status: 0
+    "#]],
+    );
+}
+
+#[test]
+fn faults_hit_the_requests_of_an_http_endpoint() {
+    let url = endpoint::plain(|_| {
+        Some(b"HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: 0\r\n\r\n".to_vec())
+    });
+    let host = url.trim_start_matches("http://");
+    let mut subject = parse(SUBJECT);
+    subject["spec"]["parameters"]["root"]["requests"][0] =
+        json!({"name": "call", "http": {"method": "PUT", "url": url}});
+    subject["spec"]["capabilities"]["http"] = json!([{"hosts": [host], "methods": ["PUT"]}]);
+    let specs = [("error", 500), ("lost-answer", 0), ("throttle", 429)].map(|(effect, status)| {
+        format!(
+            "{effect}: {}\n",
+            spec(
+                &format!("target: http, match: {{verb: PUT}}, do: {effect}"),
+                &answered(status, 1)
+            )
+        )
+    });
+    let folder = Folder::with_subject(&subject).with_tests("IntegrationTest", &specs.concat());
+    check(
+        folder
+            .test(". --no-workloads --allow-faults")
+            .arg("--inner-host")
+            .arg(host),
+        expect![[r#"
+            ✓ error TIME
+            ✓ lost-answer TIME
+            ✓ throttle TIME
+            3 passed
+            exit status: 0
+        "#]],
+    );
+}
+
+#[test]
+fn a_fault_that_is_not_allowed_or_hits_nothing_never_passes() {
+    let own = "{steps: [{name: inject, fault: {configurators: [integration-test], do: error}}]}";
+    let specs = [
+        (
+            "after-the-last",
+            spec("match: {verb: apply}, do: error, after: 1", ""),
+        ),
+        (
+            "for-a-while",
+            spec("do: error, times: 0, durationSeconds: 20", ""),
+        ),
+        ("for-good", spec("do: error, times: 0", "")),
+        (
+            "other-configurator",
+            spec("do: error, times: 0", "").replace("[subject]", "[other]"),
+        ),
+        ("own-requests", own.to_owned()),
+    ];
+    let specs = specs.map(|(name, spec)| (name.to_owned(), spec));
+    check_all(
+        &specs,
+        "--allow-faults",
+        expect![[r#"
+        ? after-the-last TIME
+          Inconclusive: inject: the fault has hit no request; check its configurators, match and after
+          repeat it with --seed 1
+          replay it with: configurator replay runs/shop_after-the-last
+        ✓ for-a-while TIME
+        ✗ for-good TIME
+          Failed: create: ResourceExists: ConfigMap w does not exist
+          repeat it with --seed 1
+          replay it with: configurator replay runs/shop_for-good
+        ? other-configurator TIME
+          Inconclusive: inject: the fault has hit no request; check its configurators, match and after
+          repeat it with --seed 1
+          replay it with: configurator replay runs/shop_other-configurator
+        ! own-requests TIME
+          Error: inject: a test cannot inject faults into its own requests
+          repeat it with --seed 1
+          replay it with: configurator replay runs/shop_own-requests
+        1 passed, 2 inconclusive, 1 error, 1 failed
+        exit status: 1
+    "#]],
+    );
+    check_all(
+        &specs,
+        "--filter for-good",
+        expect![[r#"
+        ! for-good TIME
+          Error: the test injects faults; run it with --allow-faults
+        0 passed, 1 error
+        exit status: 3
+    "#]],
+    );
+}
+
+/// Returns a scene whose hosts share faults.
+async fn scene(mode: FaultMode) -> Scene {
+    let support = OnceLock::new();
+    let scene = Scene::customized(
+        INTEGRATION_TEST,
+        Arc::new(move |builder, client| {
+            let clock = Arc::new(VirtualClock::starting_at(Default::default()));
+            support
+                .get_or_init(|| TestSupport::new(client, clock, mode.clone()))
+                .configure(builder, |sinks| sinks)
+        }),
+    );
+    let scene = scene.await;
+    scene.apply("{$Map, metadata: {name: source}}").await;
+    scene.apply(SUBJECT).await;
+    scene.world.settled(&["subject"]).await.unwrap();
+    scene
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_fault_lasts_while_its_test_runs_and_ends_by_its_lease_after_a_cancellation() {
+    let spec = "steps: [{name: inject, fault: {configurators: [subject], match: {verb: apply}, do: conflict, times: 0}, waitSeconds: 500}]";
+    let scene = scene(FaultMode::Embedded).await.start(spec).await;
+    scene.at(100).await;
+    scene.apply("{$Widget, metadata: {name: during}}").await;
+    scene.at(120).await;
+    assert_eq!(scene.list("{$Map}").await.len(), 1);
+    scene.tests.command("t", "Cancel", json!({})).await.unwrap();
+    assert_eq!(scene.end().await["phase"], "Aborted");
+    scene.at(155).await;
+    scene.apply("{$Widget, metadata: {name: after}}").await;
+    scene.at(156).await;
+    assert!(
+        scene
+            .list("{$Map}")
+            .await
+            .iter()
+            .any(|copy| copy["metadata"]["name"] == "after")
+    );
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_fault_that_the_place_cannot_inject_is_an_error() {
+    let mut lines = String::new();
+    for (mode, effect) in [
+        (FaultMode::Forbidden, "error"),
+        (FaultMode::Proxy, "error"),
+        (FaultMode::Embedded, "restart-host"),
+    ] {
+        let spec =
+            format!("steps: [{{name: inject, fault: {{configurators: [subject], do: {effect}}}}}]");
+        let status = scene(mode).await.start(&spec).await.end().await;
+        lines += &format!(
+            "{} {}\n",
+            text(&status, "/verdict"),
+            text(&status, "/message")
+        );
+    }
+    expect![[r#"
+        Error inject: this host has no extension "faults": it has measurements; start the host with --allow-faults
+        Error inject: this Kubernetes API injects no faults; connect the host through `configurator proxy`
+        Error inject: restart-host needs a host that `configurator test` has started; run the test with --on virtual or --on embedded
+    "#]].assert_eq(&lines);
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_tests_of_a_namespace_need_a_rule_and_stay_in_their_namespace() {
+    let mut lines = String::new();
+    let all = json!([{"extensions": ["faults"], "targets": ["*"], "verbs": ["*"]}]);
+    for (rules, target) in [
+        (json!([]), "default/own"),
+        (all.clone(), "default/own"),
+        (all.clone(), "other/far"),
+        (all, "subject"),
+    ] {
+        let scene = scene(FaultMode::Embedded).await;
+        scene
+            .use_namespaced_controller(|configurator| {
+                configurator["spec"]["capabilities"]["extension"] = rules
+            })
+            .await;
+        let spec =
+            format!("steps: [{{name: inject, fault: {{configurators: [{target}], do: error}}}}]");
+        let status = scene.start(&spec).await.end().await;
+        lines += &format!(
+            "{target}: {} {}\n",
+            text(&status, "/verdict"),
+            text(&status, "/message")
+        );
+    }
+    expect![[r#"
+        default/own: Error inject: spec.capabilities has no rule that allows extension: {extensions: ["faults"], targets: ["default/own"], verbs: ["inject"]}
+        default/own: Inconclusive inject: the fault has hit no request; check its configurators, match and after
+        other/far: Error inject: a test of the namespace default can name only Configurators and objects of that namespace
+        subject: Error inject: a test of the namespace default can name only Configurators and objects of that namespace
+    "#]].assert_eq(&lines);
+}
+
+#[test]
+fn the_search_finds_the_one_fault_that_a_handler_does_not_survive() {
+    let specs = r#"
+copies:
+  steps:
+    - {name: create, resource: {manifest: {$Widget, metadata: {name: w}}}, expectations: {allOf: [{function: ResourceExists, resource: {$Map, name: w}}]}}
+"#;
+    let arguments = "subject.yaml suite.yaml --no-workloads --explore --tries";
+    let folder = Folder::with_subject(&parse(SUBJECT)).with_tests("IntegrationTest", specs);
+    check(
+        folder.test(&format!("{arguments} 10")),
+        expect![[r#"
+        ✓ copies survives 9 lists of faults; 1 more gave no verdict (seed 1)
+        exit status: 0
+    "#]],
+    );
+    // This handler catches an error of the config store, and then copies nothing.
+    let mut subject = parse(SUBJECT);
+    let root = subject["spec"]["parameters"]["root"]["requests"]
+        .as_array_mut()
+        .unwrap();
+    let copy = root.pop().unwrap();
+    root[0]["onError"] = json!("catch");
+    root.pop();
+    subject["spec"]["parameters"]["copy"] = json!({"requests": [copy], "ifError": {}});
+    subject["spec"]["chain"]["phases"] =
+        json!([{"name": "root"}, {"name": "copy", "handler": "root"}]);
+    let folder = Folder::with_subject(&subject).with_tests("IntegrationTest", specs);
+    // The four single faults of these tries do no harm, so the search has to reduce a longer list.
+    let printed = shown(folder.test(&format!("{arguments} 8")));
+    expect![[r#"
+        ✗ copies fails in 3 of 3 replays with these faults, and passes without any one of them
+            conflict at request 1 of subject: configstore update
+          Failed: create: ResourceExists: ConfigMap w does not exist
+          reproduce it with: configurator test subject.yaml suite.yaml ./copies.faults.yaml --selector explored=true --allow-faults --seed 1
+        exit status: 1
+    "#]]
+    .assert_eq(&printed);
+    let command = printed
+        .lines()
+        .find_map(|line| line.split_once("reproduce it with: configurator "))
+        .unwrap()
+        .1;
+    check(
+        folder.program(command).args("--no-workloads"),
+        expect![[r#"
+        ✗ copies TIME
+          Failed: create: ResourceExists: ConfigMap w does not exist
+          repeat it with --seed 1
+          replay it with: configurator replay CACHE/recordings/shop_copies
+        0 passed, 1 failed
+        exit status: 1
+    "#]],
+    );
+}

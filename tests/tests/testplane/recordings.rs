@@ -1,0 +1,123 @@
+//! The recordings of tests, and their replays.
+
+use configurator_host::recording::Index;
+use configurator_tests::guests;
+use expect_test::expect;
+
+use crate::program::{Folder, SUBJECT, check, shown};
+use crate::scene::parse;
+
+/// Runs a test that fails after the subject has handled a Widget.
+fn failed(name: &str, arguments: &str) -> Folder {
+    let specs = r#"
+NAME:
+  steps:
+    - name: create
+      resource: {manifest: {$Widget, metadata: {name: w}}}
+      expectations: {allOf: [{function: ResourceExists, resource: {$Map, name: w}}]}
+    - {name: fail, expectations: {timeoutSeconds: 1, allOf: [{function: ResourceExists, resource: {$Map, name: other}}]}}
+"#;
+    let folder = Folder::with_subject(&parse(SUBJECT))
+        .with_tests("IntegrationTest", &specs.replace("NAME", name));
+    folder
+        .test("subject.yaml suite.yaml --no-workloads --json report.json")
+        .args(arguments)
+        .fails()
+        .unwrap();
+    folder
+}
+
+#[test]
+fn a_failed_run_leaves_a_recording_of_the_test_and_of_its_subject() {
+    for place in ["virtual", "embedded"] {
+        let folder = failed("leaves-a-recording", &format!("--on {place}"));
+        let recording = folder.json("report.json")[0]["recording"]
+            .as_str()
+            .unwrap()
+            .to_owned();
+        let printed = folder
+            .program(&format!("replay {recording}"))
+            .succeeds()
+            .unwrap();
+        assert!(
+            printed.contains(" 0 of them with a difference") && !printed.contains("not compared"),
+            "{printed}"
+        );
+        let entries = Index::read(recording.as_ref()).unwrap().entries;
+        let of = |name| {
+            entries
+                .iter()
+                .find(|entry| entry.configurator.name == name)
+                .unwrap()
+        };
+        assert_eq!(of("integration-test").objects, ["shop/leaves-a-recording"]);
+        let entry = of("subject");
+        assert_eq!((entry.uids[0].len(), &*entry.outcome), (36, "succeeded"));
+        assert!(
+            entry.targets.contains("apply configmaps shop/w")
+                && entry.digests[0].starts_with("sha256:")
+        );
+    }
+}
+
+#[test]
+fn the_index_is_listed_and_a_new_module_is_compared_with_the_recorded_load() {
+    let folder = failed("t", "--record runs");
+    check(
+        folder.program("record list runs/shop_t --filter subject --filter shop/w"),
+        expect![[r#"
+            TIME                      CONFIGURATOR  OBJECTS  OUTCOME    FILE
+            2026-01-01T00:00:00.200Z  subject       shop/w   succeeded  runs/shop_t/subject/2026-01-01T000000.200Z-000002-0cc70699b9e65999496fdc921f05f948.json
+            1 of 14 recordings; 0 were dropped
+            exit status: 0
+        "#]],
+    );
+    let compare = |module: &str| {
+        let program = folder
+            .program("load-replay runs/shop_t --configurator subject --json load.json --module");
+        let printed = shown(program.arg(guests::folder().unwrap().join(module)));
+        let comparison = folder.json("load.json");
+        assert!(
+            comparison["recorded"]["runMillis"]["p99"].as_f64() > Some(0.0),
+            "{comparison:#}"
+        );
+        // The rows with times differ from run to run.
+        let lines = printed.lines().filter(|line| !line.contains(", ms"));
+        String::from_iter(
+            lines.map(|line| Vec::from_iter(line.split_whitespace()).join(" ") + "\n"),
+        )
+    };
+    expect![[r#"
+        recorded new change
+        configstore update 1 1
+        kubernetes apply configmaps 1 1
+        kubernetes get configmaps 1 1
+        secretstore create 1 1
+        calls that fail 0 0
+        1 runs with 1 calls: 0 differ, 0 fail only with the new module
+        exit status: 0
+
+        recorded new change
+        configstore update 1 0 -1
+        kubernetes apply configmaps 1 0 -1
+        kubernetes get configmaps 1 0 -1
+        secretstore create 1 0 -1
+        calls that fail 0 0
+        1 runs with 1 calls: 1 differ, 0 fail only with the new module
+        exit status: 0
+
+        recorded new change
+        configstore update 1 0 -1
+        kubernetes apply configmaps 1 0 -1
+        kubernetes get configmaps 1 0 -1
+        secretstore create 1 0 -1
+        calls that fail 0 1 +1
+        1 runs with 1 calls: 1 differ, 1 fail only with the new module
+        exit status: 1
+    "#]]
+    .assert_eq(
+        &["scripted.wasm", "nothing.wasm", "load_test.wasm"]
+            .map(compare)
+            .join("\n"),
+    );
+}
