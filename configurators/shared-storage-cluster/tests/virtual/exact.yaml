@@ -1,4 +1,4 @@
-# Checks every write, and the number of requests. These numbers hold only in virtual time.
+# Checks the written objects and the numbers of requests. These numbers hold only in virtual time.
 apiVersion: &tests infra.testplane.io/v1alpha1
 kind: IntegrationTest
 metadata: {name: a-database-is-made-exactly}
