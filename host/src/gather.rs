@@ -1,8 +1,10 @@
 //! Questions that come while a request is under way go together in the next one.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use tokio::sync::oneshot;
+
+use crate::mutex::lock;
 
 /// What may share a request with others.
 pub trait Question: Clone {
@@ -181,10 +183,6 @@ impl<Q: Question, A> Default for Batch<Q, A> {
             waiting: Vec::new(),
         }
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 #[cfg(test)]

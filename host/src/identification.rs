@@ -3,7 +3,8 @@
 use configurator_core::request::ObjectRef;
 use http::header::{HeaderMap, HeaderName, HeaderValue};
 use kube::Client;
-use kube::client::Body;
+
+use crate::headers::with_headers;
 
 /// Holds `NAMESPACE/NAME`, or the `NAME` of a ClusterConfigurator.
 pub(crate) const HEADER: HeaderName = HeaderName::from_static("x-configurator");
@@ -17,11 +18,8 @@ pub(crate) fn identify(headers: &mut HeaderMap, configurator: &ObjectRef) {
 
 /// Returns a client that adds the header to each request.
 pub(crate) fn identified(client: Client, configurator: ObjectRef) -> Client {
-    let namespace = client.default_namespace().to_owned();
-    let send = tower::service_fn(move |mut request: http::Request<Body>| {
-        identify(request.headers_mut(), &configurator);
-        let client = client.clone();
-        async move { client.send(request).await }
-    });
-    Client::new(send, namespace)
+    with_headers(client, move |headers| {
+        identify(headers, &configurator);
+        Ok(())
+    })
 }

@@ -7,9 +7,8 @@ use http::header::{HeaderMap, HeaderName, HeaderValue, InvalidHeaderValue};
 use k8s_openapi::api::authentication::v1::{SelfSubjectReview, UserInfo};
 use kube::Client;
 use kube::api::{Api, PostParams};
-use kube::client::Body;
-use tower::BoxError;
 
+use crate::headers::with_headers;
 use crate::objects;
 
 const USER: HeaderName = HeaderName::from_static("impersonate-user");
@@ -34,24 +33,13 @@ pub(crate) fn acting_as(client: &Client, account: Option<&ServiceAccount>) -> Cl
 
 /// Returns a client that sends each request as this user, even if the request names a ServiceAccount.
 pub(crate) fn acting_as_user(client: &Client, user: String, groups: Vec<String>) -> Client {
-    let namespace = client.default_namespace().to_owned();
-    let client = client.clone();
-    let add_headers = move |headers: &mut HeaderMap| {
+    with_headers(client.clone(), move |headers| {
         headers.insert(USER, HeaderValue::from_str(&user)?);
         for group in &groups {
             headers.append(GROUP, HeaderValue::from_str(group)?);
         }
-        Ok::<(), InvalidHeaderValue>(())
-    };
-    let send = tower::service_fn(move |mut request: http::Request<Body>| {
-        let impersonated = add_headers(request.headers_mut());
-        let client = client.clone();
-        async move {
-            impersonated?;
-            client.send(request).await.map_err(BoxError::from)
-        }
-    });
-    Client::new(send, namespace)
+        Ok(())
+    })
 }
 
 /// Checks that the API server treats requests of this client as those of the ServiceAccount, without further groups. A proxy may remove

@@ -16,6 +16,7 @@ pub mod declarative;
 mod dry_run;
 pub mod executor;
 mod gather;
+mod headers;
 mod idempotency;
 mod identification;
 mod impersonation;
@@ -34,6 +35,7 @@ pub mod cluster;
 pub mod events;
 pub mod metrics;
 pub mod module_source;
+mod mutex;
 #[cfg(any(feature = "http", feature = "oci"))]
 pub mod network;
 pub mod objects;

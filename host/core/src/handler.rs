@@ -158,6 +158,33 @@ pub struct HandlerInput {
     pub context: Context,
 }
 
+impl HandlerInput {
+    /// Returns the input of the first call in a phase, for calls outside a host. It has no parameters and no results, and its time and seed are 0.
+    #[must_use]
+    pub fn first(phase: &str, resource_object: ResourceObject) -> Self {
+        Self {
+            resource_object,
+            request_results: Vec::new(),
+            pass_through_args: Vec::new(),
+            last: None,
+            outputs: Vec::new(),
+            plan: None,
+            context: Context {
+                configurator: String::new(),
+                phase: phase.to_owned(),
+                node: phase.to_owned(),
+                entry: 1,
+                attempt: 1,
+                cause: Cause::Entered,
+                now: Timestamp::default(),
+                seed: 0,
+                parameters: Document::empty_object(),
+                run_id: String::new(),
+            },
+        }
+    }
+}
+
 /// When a waiting handler is entered again.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]

@@ -2,8 +2,8 @@
 
 use std::sync::{Arc, Mutex};
 
-use super::faults::lock;
 use super::scenario::{ExtensionAnswer, HttpAnswer};
+use crate::mutex::lock;
 
 /// An answer that is given a number of times, or always.
 pub(super) trait Limited: Clone {

@@ -1,7 +1,7 @@
 //! Scripted failures before the sinks, and scripted HTTP endpoints.
 
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
 use configurator_core::authorization::AuthorizedOperation;
@@ -17,6 +17,7 @@ use serde_json::json;
 
 use super::answers::Answers;
 use super::scenario::{HttpAnswer, InjectedAnswer, InjectedFault};
+use crate::mutex::lock;
 use crate::objects;
 use crate::sinks::{Scope, Sink, Sinks, is_safe};
 
@@ -186,10 +187,6 @@ impl FaultScript {
         injected.retry_after = fault.retry_after.map(Into::into);
         Some(Injection::Fault(injected))
     }
-}
-
-pub(super) fn lock<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {
-    shared.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 enum Injection {

@@ -10,7 +10,7 @@ mod ready_watch;
 mod request;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use configurator_core::fault::{Fault, FaultKind};
 use kube::Client;
@@ -128,8 +128,4 @@ fn check_namespace(namespace: &str, scope: &Scope) -> Result<(), Fault> {
 
 fn refusal(message: impl ToString) -> Fault {
     Fault::new(FaultKind::ResourceGeneric, message.to_string())
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

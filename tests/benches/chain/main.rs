@@ -21,10 +21,9 @@ use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::handler::{
-    CallLimits, Cause, Context, HandlerInput, ResourceObject, WatchEvent, WatchedObject,
+    CallLimits, HandlerInput, ResourceObject, WatchEvent, WatchedObject,
 };
 use configurator_core::result::Answer;
-use configurator_core::time::Timestamp;
 use configurator_guest::log::no_log;
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
@@ -232,7 +231,7 @@ fn call(pod: &str, module: &str, handler: &str) -> Result<f64> {
         ..GuestOptions::default()
     })?;
     let module = guest.load_blocking(&std::fs::read(guests::folder()?.join(module))?, module)?;
-    let input = input(ResourceObject::One(watched(pod)?));
+    let input = HandlerInput::first("root", ResourceObject::One(watched(pod)?));
     let limits = CallLimits::default();
     let mut took = Vec::with_capacity(CALLS);
     for _ in 0..CALLS {
@@ -250,30 +249,6 @@ fn watched(object: &str) -> Result<WatchedObject> {
         object: Document::parse(object)?,
         event: WatchEvent::Added,
     })
-}
-
-/// That of a root phase.
-fn input(resource_object: ResourceObject) -> HandlerInput {
-    HandlerInput {
-        resource_object,
-        request_results: Vec::new(),
-        pass_through_args: Vec::new(),
-        last: None,
-        outputs: Vec::new(),
-        plan: None,
-        context: Context {
-            configurator: "bench".into(),
-            phase: "root".into(),
-            node: "root".into(),
-            entry: 1,
-            attempt: 1,
-            cause: Cause::Entered,
-            now: Timestamp::from_millis(0),
-            seed: 0,
-            parameters: Document::empty_object(),
-            run_id: "bench".into(),
-        },
-    }
 }
 
 struct Chain {

@@ -43,9 +43,10 @@ pub fn measure<'a>(others: impl Iterator<Item = &'a str>) -> Result<()> {
     let object = std::fs::read_to_string(
         guests::workspace().join("configurators/workload-config/testdata/deployment.json"),
     )?;
-    let input = crate::input(ResourceObject::Batch(vec![crate::watched(
-        object.trim_end(),
-    )?]));
+    let input = HandlerInput::first(
+        "root",
+        ResourceObject::Batch(vec![crate::watched(object.trim_end())?]),
+    );
     let cache = tempfile::tempdir()?;
     let guest = runtime(&cache)?;
     let mut languages = LANGUAGES

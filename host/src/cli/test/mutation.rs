@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::fmt;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use configurator_core::backoff::mix;
 use configurator_core::desired::DesiredEntry;
@@ -12,6 +12,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
+use crate::mutex::lock;
 use crate::objects::text;
 
 /// A request, a read or an entry of a set. Byte-identical ones of one handler are the same site.
@@ -89,10 +90,7 @@ impl Mutator {
 
     /// Returns the sites so far.
     pub fn sites(&self) -> BTreeSet<Site> {
-        self.sites
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .clone()
+        lock(&self.sites).clone()
     }
 
     pub fn visit(&self, configurator: &str, handler: &str, output: &mut HandlerOutput) {
@@ -131,10 +129,7 @@ impl Mutator {
                 ),
                 None => items.push(item),
             }
-            self.sites
-                .lock()
-                .unwrap_or_else(PoisonError::into_inner)
-                .insert(site);
+            lock(&self.sites).insert(site);
         }
     }
 }

@@ -8,9 +8,8 @@ use std::sync::Arc;
 use anyhow::Context as _;
 use configurator_core::document::Document;
 use configurator_core::handler::{
-    CallLimits, Cause, Context, HandlerInput, ResourceObject, WatchEvent, WatchedObject,
+    CallLimits, HandlerInput, ResourceObject, WatchEvent, WatchedObject,
 };
-use configurator_core::time::Timestamp;
 use configurator_guest::log::no_log;
 use configurator_guest::module::Module;
 use configurator_guest::runtime::GuestRuntime;
@@ -62,14 +61,13 @@ impl Checker {
         if !mistakes.is_empty() {
             return Ok(mistakes);
         }
+        let object = WatchedObject {
+            object: Document::of(&test)?,
+            event: WatchEvent::Added,
+        };
+        let input = HandlerInput::first("Pending", ResourceObject::One(object));
         let output = guest
-            .call_blocking(
-                module,
-                "check",
-                &input(Document::of(&test)?),
-                limits,
-                no_log(),
-            )
+            .call_blocking(module, "check", &input, limits, no_log())
             .result?;
         let statuses = output
             .statuses
@@ -103,32 +101,5 @@ impl Controller {
             guest,
             limits: configurator.limits,
         })
-    }
-}
-
-/// Returns the input of the first call for a test.
-fn input(object: Document) -> HandlerInput {
-    HandlerInput {
-        resource_object: ResourceObject::One(WatchedObject {
-            object,
-            event: WatchEvent::Added,
-        }),
-        request_results: Vec::new(),
-        pass_through_args: Vec::new(),
-        last: None,
-        outputs: Vec::new(),
-        plan: None,
-        context: Context {
-            configurator: String::new(),
-            phase: "Pending".to_owned(),
-            node: "Pending".to_owned(),
-            entry: 1,
-            attempt: 1,
-            cause: Cause::Entered,
-            now: Timestamp::default(),
-            seed: 0,
-            parameters: Document::empty_object(),
-            run_id: String::new(),
-        },
     }
 }

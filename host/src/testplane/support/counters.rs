@@ -8,8 +8,8 @@ use kube::Client;
 use kube::client::Body;
 use serde::Serialize;
 
-use super::lock;
 use super::request::RequestInfo;
+use crate::mutex::lock;
 
 /// The most classes of one Configurator. Requests of further classes are counted without their verb and resource.
 const MAX_CLASSES: usize = 256;

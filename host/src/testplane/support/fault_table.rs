@@ -11,8 +11,8 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
 
-use super::lock;
 use super::request::RequestInfo;
+use crate::mutex::lock;
 
 /// The time for which a fault outlives its last renewal.
 const LEASE: Duration = Duration::from_secs(30);

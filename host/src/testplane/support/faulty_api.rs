@@ -14,8 +14,8 @@ use serde_json::json;
 use tower::BoxError;
 
 use super::fault_table::{Effect, FaultTable, RETRY_AFTER, TIMEOUT};
-use super::lock;
 use super::request::RequestInfo;
+use crate::mutex::lock;
 
 /// The path that takes orders. No request of a handler can have it.
 pub(super) const CONTROL_PATH: &str = "/faults";

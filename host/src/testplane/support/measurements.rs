@@ -15,9 +15,10 @@ use serde_json::{Value, json};
 use super::counters::{Counters, RequestClass};
 use super::ready_watch::ReadyWatches;
 use super::request::{answer, body_of, configurator_of, extension_request};
-use super::{check_namespace, lock, refusal};
+use super::{check_namespace, refusal};
 use crate::clock::SharedClock;
 use crate::metrics::Metrics;
+use crate::mutex::lock;
 use crate::sinks::{Scope, Sink};
 
 /// Clones share their state.

@@ -16,9 +16,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
-use super::{lock, refusal};
+use super::refusal;
 use crate::clock::SharedClock;
 use crate::impersonation::acting_as;
+use crate::mutex::lock;
 use crate::objects;
 use crate::readiness::ReadyWhen;
 use crate::sinks::Scope;

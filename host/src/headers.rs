@@ -1,0 +1,23 @@
+//! Adds headers to all requests of a Kubernetes client.
+
+use http::header::{HeaderMap, InvalidHeaderValue};
+use kube::Client;
+use kube::client::Body;
+use tower::BoxError;
+
+/// Returns a client that calls `add` on the headers of each request. If that fails, the request fails and is not sent.
+pub(crate) fn with_headers(
+    client: Client,
+    add: impl Fn(&mut HeaderMap) -> Result<(), InvalidHeaderValue> + Send + 'static,
+) -> Client {
+    let namespace = client.default_namespace().to_owned();
+    let send = tower::service_fn(move |mut request: http::Request<Body>| {
+        let added = add(request.headers_mut());
+        let client = client.clone();
+        async move {
+            added?;
+            client.send(request).await.map_err(BoxError::from)
+        }
+    });
+    Client::new(send, namespace)
+}
