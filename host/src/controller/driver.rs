@@ -1,7 +1,7 @@
 //! Takes one run through its phases.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 
 use configurator_core::configurator::DeletionBy;
 use configurator_core::document::Document;
@@ -23,7 +23,7 @@ use configurator_guest::module::Module;
 use configurator_guest::report::CallReport;
 use configurator_guest::runtime::GuestRuntime;
 use kube::Client;
-use kube::api::{ApiResource, Patch, PatchParams};
+use kube::api::{ApiResource, DynamicObject, Patch, PatchParams};
 use serde_json::{Value, json};
 use tokio::sync::{mpsc, oneshot};
 use tracing::Instrument as _;
@@ -31,6 +31,7 @@ use tracing::Instrument as _;
 use super::awaited::Sought;
 use super::call_mode::CallMode;
 use super::finalizer::Finalizer;
+use super::handler_status::HandlerStatus;
 use super::machine_run::{MachineContext, SetClaim, Standing};
 use super::places::PlaceUser;
 use super::rollout::Rollout;
@@ -147,36 +148,9 @@ pub(crate) type SendingGate = mpsc::Sender<(u64, oneshot::Sender<()>)>;
 /// What a leaf has of its machine.
 pub(crate) struct OfMachine {
     pub(crate) gate: SendingGate,
-    pub(crate) said: Arc<Said>,
+    pub(crate) status: Arc<HandlerStatus>,
     /// `None`: the entry is none of a node, or there are no sets.
     pub(crate) set: Option<SetClaim>,
-}
-
-/// What the handlers of one object's machine have said of its status. Each apply is complete, so what one leaf says is applied together
-/// with what all have said before.
-#[derive(Default)]
-pub(crate) struct Said {
-    /// Held while it is applied: of two leaves, one says it after the other.
-    applying: tokio::sync::Mutex<()>,
-    status: std::sync::Mutex<Value>,
-}
-
-impl Said {
-    pub(crate) fn new(status: Value) -> Arc<Self> {
-        Arc::new(Self {
-            status: std::sync::Mutex::new(status),
-            ..Self::default()
-        })
-    }
-
-    pub(crate) fn status(&self) -> Value {
-        let status = self.status.lock();
-        status.unwrap_or_else(PoisonError::into_inner).clone()
-    }
-
-    fn set(&self, status: Value) {
-        *self.status.lock().unwrap_or_else(PoisonError::into_inner) = status;
-    }
 }
 
 /// Takes a run through its phases, until it is over or rests.
@@ -626,13 +600,10 @@ impl Drive {
         for (key, status) in statuses {
             self.ready().await;
             let applied = match &self.machine {
-                None => self.apply_status(&key, status).await,
-                Some(OfMachine { said, .. }) => {
-                    let _alone = said.applying.lock().await;
-                    let mut all = said.status();
-                    json_patch::merge(&mut all, &status);
-                    let applied = self.apply_status(&key, all.clone()).await;
-                    applied.map(|()| said.set(all))
+                None => self.apply_status(&key, status).await.map(drop),
+                Some(machine) => {
+                    let apply = |all| self.apply_status(&key, all);
+                    machine.status.update(&status, apply).await
                 }
             };
             if let Err(fault) = applied {
@@ -642,7 +613,12 @@ impl Drive {
         failure
     }
 
-    async fn apply_status(&self, key: &ObjectRef, status: Value) -> Result<(), Fault> {
+    /// Returns the object with its new status, or `None` if it is deleted.
+    async fn apply_status(
+        &self,
+        key: &ObjectRef,
+        status: Value,
+    ) -> Result<Option<DynamicObject>, Fault> {
         let limit = self.run.configurator().limits.status_size;
         let size = status.to_string().len() as u64;
         if size > limit {
@@ -675,9 +651,10 @@ impl Drive {
             .patch_status(&key.name, &params, &Patch::Apply(&body))
             .await
         {
-            Ok(_) => Ok(()),
-            // The object has gone, or another has its name: its status is nobody's concern any more.
-            Err(kube::Error::Api(status)) if status.code == 404 || is_of_another(&status) => Ok(()),
+            Ok(object) => Ok(Some(object)),
+            Err(kube::Error::Api(status)) if status.code == 404 || is_of_another(&status) => {
+                Ok(None)
+            }
             Err(error) => Err(fault_of(&format!("the status of {key}"), true, &error)),
         }
     }

@@ -13,6 +13,7 @@ pub(crate) mod commands;
 pub mod driver;
 mod earlier;
 pub mod finalizer;
+mod handler_status;
 mod inbox;
 pub mod keeper;
 mod kinds;

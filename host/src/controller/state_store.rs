@@ -463,6 +463,17 @@ impl StateStore {
         Ok(true)
     }
 
+    /// Takes the version of an object that a status write returned, so that the next write of the state has no conflict. Ignores an object that
+    /// carries another state: the write must then notice that.
+    pub(crate) fn note_version(&self, held: &mut Held, object: &DynamicObject) {
+        if let StatePlace::Status { memento, .. } = &self.place
+            && at(&object.data, memento).and_then(Value::as_str) == held.stored.as_deref()
+            && let Some(version) = &object.metadata.resource_version
+        {
+            held.version.clone_from(version);
+        }
+    }
+
     /// Whether the object is known anew with each write of its state.
     pub(crate) fn shows_objects(&self) -> bool {
         matches!(self.place, StatePlace::Status { .. })

@@ -157,7 +157,7 @@ impl MachineRun {
         let token = run.token();
         let machine = Some(OfMachine {
             gate: self.gate.clone(),
-            said: self.standing.said.clone(),
+            status: self.standing.status.clone(),
             set: self.set_claim(&run),
         });
         let driving = drive(
@@ -278,7 +278,7 @@ impl MachineRun {
             ..
         } = outcome;
         self.is_fresh = false;
-        self.standing.state.status = self.standing.said.status();
+        self.standing.state.status = self.standing.status.fields();
         self.written.has_written |= has_written;
         self.written.own_writes.extend(own_writes);
         for secret in run.secrets() {

@@ -14,7 +14,7 @@ use configurator_core::time::Timestamp;
 use super::set_claims::SetClaims;
 use super::{LeafEnd, Results};
 use crate::controller::commands::CommandRef;
-use crate::controller::driver::Said;
+use crate::controller::handler_status::HandlerStatus;
 use crate::controller::state_store::Held;
 
 /// What is kept of a machine between two of its turns: what handlers are to be told, and what could not be done yet.
@@ -33,8 +33,7 @@ pub(crate) struct Standing {
     pub(super) parked: Vec<Parked>,
     /// What the secret store has answered, and handlers may have been told.
     pub(super) secrets: Vec<Document>,
-    /// What handlers have said of the object's status.
-    pub(super) said: Arc<Said>,
+    pub(super) status: Arc<HandlerStatus>,
     /// Resources that commands came by, by their uid.
     pub(super) commands: HashMap<String, CommandRef>,
     /// The nodes of the phase that have returned a set.
@@ -76,7 +75,7 @@ impl Rest {
 impl Standing {
     pub(super) fn new(held: Held, state: State) -> Box<Self> {
         Box::new(Self {
-            said: Said::new(state.status.clone()),
+            status: HandlerStatus::new(state.status.clone()),
             held,
             state,
             pending: VecDeque::new(),

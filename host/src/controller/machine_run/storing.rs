@@ -42,8 +42,15 @@ impl MachineRun {
             ..
         } = self;
         let Standing {
-            held, state, ended, ..
+            held,
+            state,
+            ended,
+            status,
+            ..
         } = &mut **standing;
+        if let Some(object) = status.take_applied() {
+            own.store.note_version(held, &object);
+        }
         let saving = async {
             let fences = match permit {
                 Some(permit) => {
