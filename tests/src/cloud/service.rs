@@ -37,6 +37,7 @@ pub(super) async fn serve(listener: TcpListener, cloud: Cloud, passes: Passes) {
         .route("/addresses/{id}/bind", post(bind))
         .route("/quotas", post(quota))
         .route("/operations/{id}", get(operation))
+        .route("/reset", post(reset))
         .with_state(cloud)
         .layer(from_fn_with_state(passes, guard));
     // It ends with the test.
@@ -442,4 +443,10 @@ async fn operation(
         };
         Ok((200, body))
     })
+}
+
+/// Restores the state of the start, so that a test can run again.
+async fn reset(Shared(cloud): Shared<Cloud>) {
+    let mut state = cloud.lock().unwrap_or_else(PoisonError::into_inner);
+    *state = State::new(state.instances.len(), state.manners.clone());
 }

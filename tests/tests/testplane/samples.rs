@@ -1,5 +1,7 @@
 //! The IntegrationTests and LoadTests of the configurators of this repository.
 
+use std::time::Duration;
+
 use anyhow::Result;
 use configurator_tests::cloud::{self, Cloud, Manners};
 use configurator_tests::guests;
@@ -19,32 +21,44 @@ const SAMPLES: [&str; 4] = [
     "pod-config pod-config/tests",
 ];
 
+/// The time that an operation of the cloud takes.
+const LATENCY: Duration = Duration::from_millis(20);
+
 const MUTATIONS: usize = 200;
 const MUTATION_SEED: u64 = 1;
 
 /// The tests move the instances 10 to 12, and 99.
-async fn cloud() -> Result<Cloud> {
-    Cloud::start(
-        99,
-        Manners {
-            quota: 200,
-            ..Manners::default()
-        },
-    )
-    .await
+async fn cloud(latency: Duration) -> Result<Cloud> {
+    let manners = Manners {
+        quota: 200,
+        latency,
+        ..Manners::default()
+    };
+    Cloud::start(99, manners).await
 }
 
-async fn check(cloud: &Cloud, place: impl Fn(Program) -> Program) -> Result<()> {
-    let (folder, root) = (Folder::new(), guests::workspace().join("configurators"));
+/// Writes the Configurator `move-to-vpc` for this cloud, and the access key. Returns the files that its tests need.
+fn write_mover(folder: &Folder, cloud: &Cloud) -> Result<String> {
     let mut mover = manifest("move-to-vpc", "configurator.yaml")?;
     mover["spec"]["parameters"]["endpoint"] = json!(cloud.url);
     mover["spec"]["parameters"]["pollMilliseconds"] = json!(100);
     mover["spec"]["capabilities"]["http"][0]["hosts"] = json!([cloud.host]);
     folder.write_objects("mover.yaml", [mover]);
-    let mover = format!(
-        "{}/mover.yaml move-to-vpc/crd.yaml move-to-vpc/tests",
+    folder.write("key", cloud::SECRET_KEY);
+    Ok(format!(
+        "{}/mover.yaml move-to-vpc/crd.yaml",
         folder.path().display()
-    );
+    ))
+}
+
+/// Returns the option that puts the access key into an embedded secret store.
+fn key_option(folder: &Folder) -> String {
+    format!("--secret cloud-key={}/key", folder.path().display())
+}
+
+async fn check(cloud: &Cloud, place: impl Fn(Program, &Folder) -> Program) -> Result<()> {
+    let (folder, root) = (Folder::new(), guests::workspace().join("configurators"));
+    let mover = write_mover(&folder, cloud)? + " move-to-vpc/tests";
     // The garbage collector of a cluster takes 30 s to learn of a new kind.
     let kinds = ["shared-storage-cluster/crd.yaml", "cluster/crd.yaml"].join(" ");
     for files in [&*format!("{mover} {kinds}")].into_iter().chain(SAMPLES) {
@@ -55,6 +69,7 @@ async fn check(cloud: &Cloud, place: impl Fn(Program) -> Program) -> Result<()> 
                     cloud.host
                 ))
                 .folder(&root),
+            &folder,
         );
         let printed = tokio::task::block_in_place(|| program.succeeds())?;
         assert!(printed.ends_with("\n2 passed\n"), "{printed}");
@@ -71,13 +86,8 @@ async fn check(cloud: &Cloud, place: impl Fn(Program) -> Program) -> Result<()> 
 }
 
 async fn check_embedded(place: &str) -> Result<()> {
-    let folder = Folder::new();
-    folder.write("key", cloud::SECRET_KEY);
-    check(&cloud().await?, |program| {
-        program.args(&format!(
-            "--on {place} --secret cloud-key={}/key",
-            folder.path().display()
-        ))
+    check(&cloud(LATENCY).await?, |program, folder| {
+        program.args(&format!("--on {place} {}", key_option(folder)))
     })
     .await
 }
@@ -94,19 +104,32 @@ async fn on_the_embedded_api() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn on_a_cluster() -> Result<()> {
-    let cloud = cloud().await?;
+    let cloud = cloud(LATENCY).await?;
     let cluster = Cluster::start(&[&cloud.host]).await?;
-    check(&cloud, |program| cluster.runs(program)).await
+    check(&cloud, |program, _| cluster.runs(program)).await
 }
 
-/// `move-to-vpc` is left out: each run changes the cloud, and nothing resets it.
 #[test]
 fn the_tests_notice_95_percent_of_mutations() -> Result<()> {
     let (folder, root) = (Folder::new(), guests::workspace().join("configurators"));
+    let runtime = tokio::runtime::Runtime::new()?;
+    let cloud = runtime.block_on(cloud(Duration::ZERO))?;
+    let mut exact = manifest("move-to-vpc", "tests/virtual/exact.yaml")?;
+    exact["spec"]["bindings"]["cloud"] = json!(cloud.url);
+    folder.write_objects("exact.yaml", [exact]);
+    let mover = format!(
+        "{} {}/exact.yaml --parallel 1 --inner-host {} {}",
+        write_mover(&folder, &cloud)?,
+        folder.path().display(),
+        cloud.host,
+        key_option(&folder)
+    );
+    let suites = SAMPLES.iter().map(|files| format!("{files}/virtual"));
+    let suites = Vec::from_iter(suites.chain([mover]));
     // Returns the numbers of noticed mutations and of distinct requests.
     let mutate = |files: &str, count: usize| -> Result<(usize, usize)> {
         let options = format!("--mutate {count} --min-score 0 --seed {MUTATION_SEED}");
-        let program = folder.program(&format!("test {files}/virtual {options}"));
+        let program = folder.program(&format!("test {files} {options}"));
         let printed = program.folder(&root).succeeds()?;
         print!("{printed}");
         let summary = printed.lines().last().unwrap_or_default();
@@ -114,10 +137,10 @@ fn the_tests_notice_95_percent_of_mutations() -> Result<()> {
         Ok((numbers[0], numbers[2]))
     };
     // Each configurator runs alone, because `pod-config` would handle the Pods of the others.
-    let requests = SAMPLES.iter().map(|files| Ok(mutate(files, 1)?.1));
+    let requests = suites.iter().map(|files| Ok(mutate(files, 1)?.1));
     let requests: Vec<usize> = requests.collect::<Result<_>>()?;
     let (mut noticed, mut drawn) = (0, 0);
-    for (files, share) in SAMPLES.iter().zip(&requests) {
+    for (files, share) in suites.iter().zip(&requests) {
         let count = (MUTATIONS * share).div_ceil(requests.iter().sum());
         noticed += mutate(files, count)?.0;
         drawn += count;
