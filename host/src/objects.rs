@@ -5,11 +5,14 @@ use std::time::Duration;
 
 pub use configurator_core::field::text;
 use configurator_core::request::ObjectRef;
-use kube::api::{Api, ApiResource, DynamicObject, ListMeta, ListParams, Patch, PatchParams};
+use kube::api::{
+    Api, ApiResource, DynamicObject, GetParams, ListMeta, ListParams, Patch, PatchParams,
+};
 use kube::core::{GroupVersionKind, Request, Status};
 use kube::discovery::{self, Scope};
 use kube::{Client, ResourceExt};
 use serde::Deserialize;
+use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 /// How long a new kind may take until it is served.
@@ -128,6 +131,43 @@ pub fn of(client: Client, resource: &ApiResource, namespace: &str) -> Api<Dynami
     } else {
         Api::namespaced_with(client, namespace, resource)
     }
+}
+
+/// Reads an object as any type. Even a [`Value`] costs half as much as a [`DynamicObject`]. `None`: it does not exist.
+pub(crate) async fn get_json<T: DeserializeOwned>(
+    api: &Api<DynamicObject>,
+    name: &str,
+) -> Result<Option<T>, kube::Error> {
+    let request = Request::new(api.resource_url()).get(name, &GetParams::default());
+    match send_json(api, request).await {
+        Err(kube::Error::Api(status)) if status.code == 404 => Ok(None),
+        answer => answer.map(Some),
+    }
+}
+
+/// Applies `body` to the status of an object, and returns the object as JSON.
+pub(crate) async fn apply_status(
+    api: &Api<DynamicObject>,
+    name: &str,
+    params: &PatchParams,
+    body: &Value,
+) -> Result<Value, kube::Error> {
+    let requests = Request::new(api.resource_url());
+    send_json(
+        api,
+        requests.patch_subresource("status", name, params, &Patch::Apply(body)),
+    )
+    .await
+}
+
+async fn send_json<T: DeserializeOwned>(
+    api: &Api<DynamicObject>,
+    request: WriteRequest,
+) -> Result<T, kube::Error> {
+    let client = api.clone().into_client();
+    client
+        .request(request.map_err(kube::Error::BuildRequest)?)
+        .await
 }
 
 /// Applies an object of any kind on the server. Of a CustomResourceDefinition, returns when its kind is served.

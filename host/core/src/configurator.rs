@@ -173,6 +173,8 @@ pub struct MachineMode {
     pub place: StatePlace,
     /// Whether the entries of a phase stay on the module that it began with, whatever is swapped meanwhile.
     pub pins_modules: bool,
+    /// The longest time for which the state is not stored while entries follow one another. Zero: it is stored after each entry.
+    pub checkpoint_interval: Duration,
 }
 
 /// Where the state of an object is kept.

@@ -214,6 +214,14 @@ pub enum Outcome {
     Stop,
 }
 
+impl Outcome {
+    /// Returns whether the handler asks for its next entry without a delay.
+    #[must_use]
+    pub const fn continues_at_once(&self) -> bool {
+        matches!(self, Self::Again(None | Some(Duration::ZERO)))
+    }
+}
+
 /// How far a handler has come.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]

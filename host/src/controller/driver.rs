@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use configurator_core::configurator::DeletionBy;
+use configurator_core::configurator::{Configurator, DeletionBy};
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind, Reaction};
 use configurator_core::field_manager;
@@ -15,15 +15,16 @@ use configurator_core::request::{ObjectRef, SinkName};
 use configurator_core::result::RequestResult;
 use configurator_core::retry::Tries;
 use configurator_core::run::{
-    Call, Chain, Finish, Pause, Run, RunEnd, RunOutcome, SetOutcome, SetRequest, Step, UnreadyPlan,
-    host_failure,
+    Call, Chain, Finish, Member, Pause, Run, RunEnd, RunOutcome, SetOutcome, SetRequest, Step,
+    UnreadyPlan, host_failure,
 };
+use configurator_core::time::Timestamp;
 use configurator_guest::log::{LogLevel, LogLine, LogSink};
 use configurator_guest::module::Module;
 use configurator_guest::report::CallReport;
 use configurator_guest::runtime::GuestRuntime;
 use kube::Client;
-use kube::api::{ApiResource, DynamicObject, Patch, PatchParams};
+use kube::api::{ApiResource, PatchParams};
 use serde_json::{Value, json};
 use tokio::sync::{mpsc, oneshot};
 use tracing::Instrument as _;
@@ -120,6 +121,40 @@ impl RunContext {
             journal: None,
         })
     }
+
+    /// Applies the status fields of a Configurator's handlers. Returns the object, or `None` if it is deleted.
+    pub(crate) async fn write_status(
+        &self,
+        configurator: &Configurator,
+        Member { key, uid, .. }: &Member,
+        status: Value,
+    ) -> Result<Option<Value>, Fault> {
+        let limit = configurator.limits.status_size;
+        let size = status.to_string().len() as u64;
+        if size > limit {
+            return Err(Fault::new(
+                FaultKind::ResourceGeneric,
+                format!(
+                    "the status of {key} has {size} bytes; the host's setting max_status_size allows {limit}"
+                ),
+            ));
+        }
+        let api = objects::of(self.client.clone(), &self.resource, &key.namespace);
+        let body = json!({
+            "apiVersion": self.resource.api_version,
+            "kind": self.resource.kind,
+            "metadata": {"name": key.name, "uid": uid},
+            "status": status,
+        });
+        let params = PatchParams::apply(&field_manager::of_status(&configurator.key));
+        match objects::apply_status(&api, &key.name, &params, &body).await {
+            Ok(object) => Ok(Some(object)),
+            Err(kube::Error::Api(status)) if status.code == 404 || is_of_another(&status) => {
+                Ok(None)
+            }
+            Err(error) => Err(fault_of(&format!("the status of {key}"), true, &error)),
+        }
+    }
 }
 
 /// What is needed to go on with what rests.
@@ -149,6 +184,8 @@ pub(crate) type SendingGate = mpsc::Sender<(u64, oneshot::Sender<()>)>;
 pub(crate) struct OfMachine {
     pub(crate) gate: SendingGate,
     pub(crate) status: Arc<HandlerStatus>,
+    /// Until this time, an entry that continues at once defers its status.
+    pub(crate) checkpoint_due: Timestamp,
     /// `None`: the entry is none of a node, or there are no sets.
     pub(crate) set: Option<SetClaim>,
 }
@@ -597,66 +634,37 @@ impl Drive {
             );
         }
         let mut failure = None;
-        for (key, status) in statuses {
-            self.ready().await;
-            let applied = match &self.machine {
-                None => self.apply_status(&key, status).await.map(drop),
-                Some(machine) => {
-                    let apply = |all| self.apply_status(&key, all);
-                    machine.status.update(&status, apply).await
-                }
-            };
-            if let Err(fault) = applied {
+        for member in self.run.members() {
+            let status = statuses.remove(&member.key);
+            if let Err(fault) = self.publish_status(member, status).await {
                 failure = Some(Failure::of_request("status", fault));
             }
         }
         failure
     }
 
-    /// Returns the object with its new status, or `None` if it is deleted.
-    async fn apply_status(
-        &self,
-        key: &ObjectRef,
-        status: Value,
-    ) -> Result<Option<DynamicObject>, Fault> {
-        let limit = self.run.configurator().limits.status_size;
-        let size = status.to_string().len() as u64;
-        if size > limit {
-            return Err(Fault::new(
-                FaultKind::ResourceGeneric,
-                format!(
-                    "the status of {key} has {size} bytes; the host's setting max_status_size allows {limit}"
-                ),
-            ));
-        }
-        let resource = &self.context.resource;
-        let api = objects::of(self.context.client.clone(), resource, &key.namespace);
-        let uid = self
-            .run
-            .members()
-            .iter()
-            .find(|member| member.key == *key)
-            .map(|member| member.uid.as_str());
-        let body = json!({
-            "apiVersion": resource.api_version,
-            "kind": resource.kind,
-            "metadata": {"name": key.name, "uid": uid},
-            "status": status,
-        });
-        let params = PatchParams {
-            field_manager: Some(field_manager::of_status(&self.run.configurator().key)),
-            ..PatchParams::default()
+    async fn publish_status(&self, member: &Member, status: Option<Value>) -> Result<(), Fault> {
+        let write = |status| async move {
+            self.ready().await;
+            let configurator = self.run.configurator();
+            self.context
+                .write_status(configurator, member, status)
+                .await
         };
-        match api
-            .patch_status(&key.name, &params, &Patch::Apply(&body))
-            .await
-        {
-            Ok(object) => Ok(Some(object)),
-            Err(kube::Error::Api(status)) if status.code == 404 || is_of_another(&status) => {
-                Ok(None)
+        match (&self.machine, status) {
+            (None, None) => {}
+            (None, Some(status)) => drop(write(status).await?),
+            (Some(machine), status)
+                if self.run.continues_at_once()
+                    && self.context.clock.now() < machine.checkpoint_due =>
+            {
+                if let Some(status) = status {
+                    machine.status.defer(&status).await;
+                }
             }
-            Err(error) => Err(fault_of(&format!("the status of {key}"), true, &error)),
+            (Some(machine), status) => machine.status.apply(status.as_ref(), write).await?,
         }
+        Ok(())
     }
 
     /// The object that a status or an Event is about. One that has left the batch is not spoken of any more.

@@ -3,7 +3,6 @@
 use std::sync::{Arc, Mutex};
 
 use configurator_core::fault::Fault;
-use kube::api::DynamicObject;
 use serde_json::Value;
 
 use crate::mutex::lock;
@@ -11,11 +10,11 @@ use crate::mutex::lock;
 /// The status fields of all leaves so far. An apply removes the fields that it omits, so each apply has all of them.
 #[derive(Default)]
 pub(crate) struct HandlerStatus {
-    /// Lets parallel leaves apply one after the other.
-    applying: tokio::sync::Mutex<()>,
+    /// True while the object lacks some of the fields. The lock lets parallel leaves apply one after the other.
+    is_deferred: tokio::sync::Mutex<bool>,
     fields: Mutex<Value>,
     /// The answer to the last apply.
-    applied: Mutex<Option<DynamicObject>>,
+    applied: Mutex<Option<Value>>,
 }
 
 impl HandlerStatus {
@@ -30,26 +29,41 @@ impl HandlerStatus {
         lock(&self.fields).clone()
     }
 
-    /// Merges `update` into the fields, if `apply` succeeds in writing them. `apply` returns the object, or `None` if it is deleted.
-    pub(crate) async fn update<F>(
+    /// Merges `update` into the fields, and leaves the write to the next [`apply`](Self::apply).
+    pub(crate) async fn defer(&self, update: &Value) {
+        let mut is_deferred = self.is_deferred.lock().await;
+        json_patch::merge(&mut lock(&self.fields), update);
+        *is_deferred = true;
+    }
+
+    /// Writes the fields with `update`, which counts only if the write succeeds. Writes nothing without an update and without deferred fields.
+    ///
+    /// `write` returns the object, or `None` if it is deleted.
+    pub(crate) async fn apply<F>(
         &self,
-        update: &Value,
-        apply: impl FnOnce(Value) -> F,
+        update: Option<&Value>,
+        write: impl FnOnce(Value) -> F,
     ) -> Result<(), Fault>
     where
-        F: Future<Output = Result<Option<DynamicObject>, Fault>>,
+        F: Future<Output = Result<Option<Value>, Fault>>,
     {
-        let _alone = self.applying.lock().await;
+        let mut is_deferred = self.is_deferred.lock().await;
+        if update.is_none() && !*is_deferred {
+            return Ok(());
+        }
         let mut fields = self.fields();
-        json_patch::merge(&mut fields, update);
-        let applied = apply(fields.clone()).await?;
+        if let Some(update) = update {
+            json_patch::merge(&mut fields, update);
+        }
+        let applied = write(fields.clone()).await?;
         *lock(&self.applied) = applied;
         *lock(&self.fields) = fields;
+        *is_deferred = false;
         Ok(())
     }
 
-    /// Returns the object as the last apply left it. Returns `None` if there was no apply since the last call.
-    pub(crate) fn take_applied(&self) -> Option<DynamicObject> {
+    /// Returns the object as the last write left it. Returns `None` if there was no write since the last call.
+    pub(crate) fn take_applied(&self) -> Option<Value> {
         lock(&self.applied).take()
     }
 }

@@ -1,5 +1,6 @@
 //! Carries out for one object what the machine of its Configurator decides, until nothing is left to be done for now.
 
+mod checkpoint;
 mod entries;
 mod set_claims;
 mod standing;
@@ -34,6 +35,7 @@ use futures::stream::FuturesUnordered;
 use tokio::sync::{mpsc, oneshot};
 use tokio_util::sync::CancellationToken;
 
+use self::checkpoint::Checkpoint;
 pub(crate) use self::entries::missing_handler;
 pub(crate) use self::set_claims::SetClaim;
 pub(crate) use self::standing::Standing;
@@ -156,6 +158,7 @@ struct MachineRun {
     /// Whether the upkeep of the phase has begun since anything has happened to the object.
     is_kept_up: bool,
     book_due: Timestamp,
+    checkpoint: Checkpoint,
     /// Objects that have changed while entries were under way, which may yet wait for them.
     changed: Vec<Seen>,
     written: Written,
@@ -340,7 +343,10 @@ impl MachineRun {
                 .retain(|parked| parked.run.token() != Some(UPKEEP));
         }
         let (gate, sending) = mpsc::channel(1);
+        let mode = start.configurator.machine.as_ref();
+        let interval = mode.map_or(Duration::ZERO, |mode| mode.checkpoint_interval);
         let mut run = Self {
+            checkpoint: Checkpoint::new(interval, context.clock.now()),
             book_due: context.clock.now().after(BOOK_AFTER),
             context,
             machine: own.store.machine(),
@@ -398,6 +404,10 @@ impl MachineRun {
                 Err(end) => break end,
             }
         };
+        if self.checkpoint.deadline().is_some() && !self.standing.pending.contains(&Action::Persist)
+        {
+            self.standing.pending.push_front(Action::Persist);
+        }
         // What was to be sent but once and waits to be is not sent.
         self.sending.close();
         while self.sending.try_recv().is_ok() {}
@@ -416,11 +426,19 @@ impl MachineRun {
         }
         let now = self.context.clock.now();
         if let Some(event) = self.next_event(now)? {
+            let may_defer = self.checkpoint.allows_deferral(&event, now);
             let state = std::mem::take(&mut self.standing.state);
-            let (state, actions) = apply(&self.machine, state, event, now);
+            let (state, mut actions) = apply(&self.machine, state, event, now);
+            if may_defer {
+                self.checkpoint.defer(&mut actions);
+            }
             self.standing.state = state;
             self.standing.pending.extend(actions);
             return Ok(());
+        }
+        let checkpoint = self.checkpoint.deadline();
+        if checkpoint.is_some_and(|due| due <= now || self.leaves.is_empty()) {
+            return self.carry_out(Action::Persist).await;
         }
         if self.leaves.is_empty() {
             return self.rest(now).await;
@@ -501,7 +519,11 @@ impl MachineRun {
     /// Waits until something happens.
     async fn wait(&mut self, now: Timestamp) -> Result<(), TurnEnd> {
         let due = deadline(&self.machine, &self.standing.state);
-        let tick = until(self.context.clock.clone(), due.filter(|due| *due > now));
+        let due = due.filter(|due| *due > now).into_iter();
+        let tick = until(
+            self.context.clock.clone(),
+            due.chain(self.checkpoint.deadline()).min(),
+        );
         tokio::select! {
             biased;
             Some((token, go)) = self.sending.recv() => self.announce(token, go).await?,

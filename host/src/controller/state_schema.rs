@@ -1,14 +1,60 @@
 //! Whether the schema of a kind keeps what a machine writes to the status. What a schema does not have, the API server prunes without
 //! a word, and a state that is pruned is a state that is lost.
 
+use std::collections::BTreeMap;
+
 use configurator_core::configurator::StatePlace;
+use serde::Deserialize;
 use serde_json::Value;
+use serde_json::value::RawValue;
+
+/// The parts of a CustomResourceDefinition that the check reads.
+#[derive(Deserialize)]
+pub(crate) struct Definition {
+    spec: Spec,
+}
+
+#[derive(Deserialize)]
+struct Spec {
+    versions: Vec<Version>,
+}
+
+#[derive(Deserialize)]
+struct Version {
+    name: String,
+    #[serde(default)]
+    subresources: Value,
+    #[serde(default)]
+    schema: Validation,
+}
+
+#[derive(Default, Deserialize)]
+struct Validation {
+    #[serde(default, rename = "openAPIV3Schema")]
+    root: Node,
+}
+
+/// A node of a schema. Its children stay text, because the check visits only a few of them.
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct Node {
+    #[serde(rename = "type")]
+    kind: Option<String>,
+    #[serde(rename = "x-kubernetes-preserve-unknown-fields")]
+    is_open: bool,
+    properties: BTreeMap<String, Box<RawValue>>,
+    additional_properties: Option<Box<RawValue>>,
+}
 
 /// Holds a CustomResourceDefinition against the place of states.
 ///
 /// # Errors
 /// What is missing in it, and what to do.
-pub(crate) fn check(definition: &Value, version: &str, place: &StatePlace) -> Result<(), String> {
+pub(crate) fn check(
+    definition: &Definition,
+    version: &str,
+    place: &StatePlace,
+) -> Result<(), String> {
     let StatePlace::Status {
         phase,
         state,
@@ -17,22 +63,19 @@ pub(crate) fn check(definition: &Value, version: &str, place: &StatePlace) -> Re
     else {
         return Ok(());
     };
-    let versions = definition
-        .pointer("/spec/versions")
-        .and_then(Value::as_array);
-    let is_it = |found: &&Value| found.get("name").and_then(Value::as_str) == Some(version);
-    let found = versions.into_iter().flatten().find(is_it);
+    let found = definition
+        .spec
+        .versions
+        .iter()
+        .find(|found| found.name == version);
     let Some(found) = found else {
         return Err(format!("its definition has no version {version}"));
     };
-    if found.pointer("/subresources/status").is_none() {
+    if found.subresources.get("status").is_none() {
         return Err(format!(
             "its version {version} has no subresource status: add subresources: {{status: {{}}}}"
         ));
     }
-    let schema = found
-        .pointer("/schema/openAPIV3Schema")
-        .unwrap_or(&Value::Null);
     for (path, wanted, form) in [
         (phase, Wanted::Text, "{type: string}"),
         (
@@ -42,7 +85,7 @@ pub(crate) fn check(definition: &Value, version: &str, place: &StatePlace) -> Re
         ),
         (memento, Wanted::Text, "{type: string}"),
     ] {
-        if !keeps(schema, path, wanted) {
+        if !keeps(&found.schema.root, path, wanted) {
             return Err(format!(
                 "its schema would not keep .{}: declare it as {form}, or say spec.machine.state.in: ConfigMap",
                 path.join(".")
@@ -58,27 +101,21 @@ enum Wanted {
     Anything,
 }
 
-fn keeps(schema: &Value, path: &[String], wanted: Wanted) -> bool {
-    let is_open = |node: &Value| {
-        node.get("x-kubernetes-preserve-unknown-fields")
-            .and_then(Value::as_bool)
-            == Some(true)
+fn keeps(node: &Node, path: &[String], wanted: Wanted) -> bool {
+    let Some((name, rest)) = path.split_first() else {
+        return match wanted {
+            Wanted::Text => node.kind.as_deref().is_none_or(|kind| kind == "string"),
+            Wanted::Anything => node.is_open,
+        };
     };
-    let mut node = schema;
-    for name in path {
-        let declared = node.get("properties").and_then(|fields| fields.get(name));
-        let declared = declared.or_else(|| {
-            node.get("additionalProperties")
-                .filter(|rest| rest.is_object())
-        });
-        match declared {
-            Some(declared) => node = declared,
-            None => return is_open(node),
-        }
-    }
-    match wanted {
-        Wanted::Text => node.get("type").is_none_or(|kind| kind == "string"),
-        Wanted::Anything => is_open(node),
+    let child = node
+        .properties
+        .get(name)
+        .or(node.additional_properties.as_ref());
+    // `additionalProperties` may be a boolean, which declares nothing.
+    match child.and_then(|child| serde_json::from_str(child.get()).ok()) {
+        Some(child) => keeps(&child, rest, wanted),
+        None => node.is_open,
     }
 }
 
@@ -96,6 +133,7 @@ mod tests {
             "subresources": {"status": {}},
             "schema": {"openAPIV3Schema": {"type": "object", "properties": {"status": status}}},
         }]}});
+        let definition = serde_json::from_str(&definition.to_string()).unwrap();
         let names = |last: &str| vec!["status".to_owned(), last.to_owned()];
         let place = StatePlace::Status {
             phase: names("phase"),

@@ -31,6 +31,7 @@ use configurator_core::machine::tree::Node;
 use configurator_core::request::ObjectRef;
 use kube::Client;
 use kube::api::{Api, ApiResource, DynamicObject, Patch, PatchParams};
+use kube::core::Request;
 use serde_json::{Map, Value, json};
 use tokio::sync::OnceCell;
 
@@ -422,11 +423,10 @@ impl StateStore {
     /// When the API cannot be asked.
     pub(crate) async fn object(&self, key: &ObjectRef, uid: &str) -> Result<Option<Value>, Fault> {
         let api = objects::of(self.client.clone(), &self.resource, &key.namespace);
-        let object = api.get_opt(&key.name).await;
+        let object = objects::get_json::<Value>(&api, &key.name).await;
         let object =
             object.map_err(|error| fault_of(&format!("the object {key}"), false, &error))?;
-        let object = object.filter(|object| object.metadata.uid.as_deref() == Some(uid));
-        object.map(|object| value_of(&object)).transpose()
+        Ok(object.filter(|object| objects::text(object, "/metadata/uid") == uid))
     }
 
     /// The uid of the object of this name; `None` if there is none.
@@ -454,23 +454,18 @@ impl StateStore {
         let Some(object) = self.object(&held.key, &held.uid).await? else {
             return Ok(false);
         };
-        if let StatePlace::Status { memento, .. } = &self.place
-            && at(&object, memento).and_then(Value::as_str) == held.stored.as_deref()
-        {
-            held.version = objects::text(&object, "/metadata/resourceVersion").to_owned();
-        }
+        self.note_version(held, &object);
         held.object = object;
         Ok(true)
     }
 
-    /// Takes the version of an object that a status write returned, so that the next write of the state has no conflict. Ignores an object that
-    /// carries another state: the write must then notice that.
-    pub(crate) fn note_version(&self, held: &mut Held, object: &DynamicObject) {
+    /// Takes the version of a newer object, so that the next write of the state has no conflict. Ignores an object that carries another state:
+    /// the write must then notice that.
+    pub(crate) fn note_version(&self, held: &mut Held, object: &Value) {
         if let StatePlace::Status { memento, .. } = &self.place
-            && at(&object.data, memento).and_then(Value::as_str) == held.stored.as_deref()
-            && let Some(version) = &object.metadata.resource_version
+            && at(object, memento).and_then(Value::as_str) == held.stored.as_deref()
         {
-            held.version.clone_from(version);
+            held.version = objects::text(object, "/metadata/resourceVersion").to_owned();
         }
     }
 
@@ -517,9 +512,8 @@ impl StateStore {
                     "the ConfigMap {}/{name}, which has the state",
                     namespace_beside(&key.namespace)
                 );
-                let map = self.config_maps(key).get_opt(&name).await;
+                let map = objects::get_json::<Value>(&self.config_maps(key), &name).await;
                 let map = map.map_err(|error| fault_of(&what, false, &error))?;
-                let map = map.as_ref().map(value_of).transpose()?;
                 Ok(map
                     .map(|map| carried_by(&self.place, &map))
                     .unwrap_or_default())
@@ -549,13 +543,9 @@ impl StateStore {
             held.attempted = Some(text.to_owned());
             match self.send(held, phase, &nodes, text).await {
                 Ok(carrier) => {
-                    held.version = carrier
-                        .metadata
-                        .resource_version
-                        .clone()
-                        .unwrap_or_default();
+                    held.version = objects::text(&carrier, "/metadata/resourceVersion").to_owned();
                     if let StatePlace::Status { .. } = self.place {
-                        held.object = value_of(&carrier)?;
+                        held.object = carrier;
                     }
                     return Ok(Saved::Stored);
                 }
@@ -591,7 +581,7 @@ impl StateStore {
         phase: &str,
         nodes: &Value,
         text: &str,
-    ) -> Result<DynamicObject, kube::Error> {
+    ) -> Result<Value, kube::Error> {
         let params = PatchParams::apply(&field_manager::of_states(&self.configurator)).force();
         let mut metadata = Map::new();
         if !held.version.is_empty() {
@@ -614,8 +604,7 @@ impl StateStore {
                 put(&mut body, state, nodes.clone());
                 put(&mut body, memento, text.into());
                 let api = objects::of(self.client.clone(), &self.resource, &held.key.namespace);
-                api.patch_status(&held.key.name, &params, &Patch::Apply(&body))
-                    .await
+                objects::apply_status(&api, &held.key.name, &params, &body).await
             }
             StatePlace::ConfigMap | StatePlace::ConfigStore => {
                 let name = config_map_name(&self.configurator, &held.uid);
@@ -633,8 +622,10 @@ impl StateStore {
                     "metadata": metadata,
                     "data": {"phase": phase, "state": nodes.to_string(), "memento": text},
                 });
-                self.config_maps(&held.key)
-                    .patch(&name, &params, &Patch::Apply(&body))
+                let requests = Request::new(self.config_maps(&held.key).resource_url());
+                let request = requests.patch(&name, &params, &Patch::Apply(&body));
+                self.client
+                    .request(request.map_err(kube::Error::BuildRequest)?)
                     .await
             }
         }
@@ -781,11 +772,6 @@ fn put(object: &mut Value, path: &[String], value: Value) {
         place = &mut place[name.as_str()];
     }
     *place = value;
-}
-
-fn value_of(object: &DynamicObject) -> Result<Value, Fault> {
-    serde_json::to_value(object)
-        .map_err(|error| Fault::new(FaultKind::ResourceGeneric, error.to_string()))
 }
 
 #[cfg(test)]

@@ -79,6 +79,10 @@ pub(super) fn check(spec: &MachineSpec, shared: &Flows) -> Result<MachineMode, D
         machine: Arc::new(Machine::new(initial, requeue_after, phases, error_codes)),
         place: place(spec.state.as_ref())?,
         pins_modules: spec.module_upgrade == Some(ModuleUpgradeSpec::Pinned),
+        checkpoint_interval: match spec.checkpoint_interval {
+            Some(interval) => span("spec.machine.checkpointInterval", interval)?,
+            None => Duration::ZERO,
+        },
     })
 }
 

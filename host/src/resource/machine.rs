@@ -40,6 +40,9 @@ pub struct MachineSpec {
     /// The module that continues a phase under way when a new module takes over. Defaults to the new one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub module_upgrade: Option<ModuleUpgradeSpec>,
+    /// The longest time for which the state is not stored while entries follow one another. A crash repeats these entries. Defaults to 0s.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub checkpoint_interval: Option<Duration>,
 }
 
 /// The module that continues a phase under way when a new module takes over.

@@ -9,6 +9,7 @@
 )]
 
 mod books;
+mod checkpoints;
 mod control;
 mod failures;
 mod flows;

@@ -1,9 +1,9 @@
 //! A host that goes leaves states, and another goes on from them.
 
 use anyhow::Result;
-use configurator_tests::gate::{Gate, Pass};
-use configurator_tests::machine::{Machine, definition};
-use configurator_tests::world::{Place, World};
+use configurator_tests::gate::Pass;
+use configurator_tests::machine::Machine;
+use configurator_tests::world::Place;
 use expect_test::expect;
 use serde_json::json;
 use tempfile::TempDir;
@@ -14,18 +14,6 @@ fn place(folder: &TempDir) -> Place {
     Place {
         folder: Some(folder.path().to_owned()),
     }
-}
-
-/// A host at this place that knows Things, and before its config store a gate that holds what comes.
-async fn held_at(place: &Place) -> Result<(World, Gate)> {
-    let gate = Gate::new(Pass::Held);
-    let before = gate.clone();
-    let world = World::start_at(place, |builder| {
-        builder.decorate_sinks(move |sinks| before.before_configstore(sinks))
-    })
-    .await?;
-    world.apply(&definition("Thing")).await?;
-    Ok((world, gate))
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

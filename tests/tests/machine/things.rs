@@ -4,6 +4,7 @@ use anyhow::Result;
 use configurator_core::layers::Write;
 use configurator_host::resource::ClusterConfigurator;
 use configurator_tests::configurator;
+use configurator_tests::gate::{Gate, Pass};
 use configurator_tests::machine::{Machine, definition};
 use configurator_tests::world::{Place, World};
 use kube::api::{Api, DeleteParams, DynamicObject, Patch, PatchParams, PostParams};
@@ -231,4 +232,16 @@ pub fn put(name: &str, value: &str) -> Value {
         name,
         json!({"requests": [{"name": "put", "put": {"key": name, "value": value}}]}),
     )
+}
+
+/// Starts a host that knows Things. A gate holds the requests of handlers to its config store.
+pub async fn held_at(place: &Place) -> Result<(World, Gate)> {
+    let gate = Gate::new(Pass::Held);
+    let before = gate.clone();
+    let world = World::start_at(place, |builder| {
+        builder.decorate_sinks(move |sinks| before.before_configstore(sinks))
+    })
+    .await?;
+    world.apply(&definition("Thing")).await?;
+    Ok((world, gate))
 }

@@ -138,6 +138,15 @@ impl Run {
         self.react(failure)
     }
 
+    /// Returns whether the entry has succeeded, and its handler asks for the next one without a delay.
+    #[must_use]
+    pub fn continues_at_once(&self) -> bool {
+        self.leaf.as_ref().is_some_and(|leaf| {
+            let outcome = leaf.output.as_ref().map(|output| &output.outcome);
+            leaf.failure.is_none() && outcome.is_some_and(Outcome::continues_at_once)
+        })
+    }
+
     /// The token of the entry that the run is for.
     #[must_use]
     pub fn token(&self) -> Option<u64> {

@@ -265,9 +265,9 @@ pub(super) async fn check_state(
     let name = format!("{}.{}", resource.plural, resource.group);
     let definitions = ApiResource::erase::<CustomResourceDefinition>(&());
     let definitions = objects::of(client.clone(), &definitions, "");
-    match definitions.get_opt(&name).await {
+    match objects::get_json(&definitions, &name).await {
         Ok(Some(definition)) => {
-            state_schema::check(&definition.data, &resource.version, &mode.place)
+            state_schema::check(&definition, &resource.version, &mode.place)
                 .map_err(not_kept)
         }
         Ok(None) => Err(not_kept(

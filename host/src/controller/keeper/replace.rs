@@ -133,7 +133,9 @@ impl Keeper {
         self.known.running = Some((configurator.generation, digest.clone()));
         self.known.is_suspended = configurator.suspend;
         self.known.report = WorkerReport::default();
-        self.rights.begin(configurator.clone(), watched);
+        if self.shared.unreviewed.as_ref() != Some(&configurator.key) {
+            self.rights.begin(configurator.clone(), watched);
+        }
         self.reporter.say(KeeperReport::default());
         tracing::info!(
             configurator = %key,

@@ -158,6 +158,7 @@ impl MachineRun {
         let machine = Some(OfMachine {
             gate: self.gate.clone(),
             status: self.standing.status.clone(),
+            checkpoint_due: self.checkpoint.due,
             set: self.set_claim(&run),
         });
         let driving = drive(

@@ -26,6 +26,7 @@ impl MachineRun {
         self.shown = None;
         self.is_fresh = self.own.store.shows_objects();
         let now = self.context.clock.now();
+        self.checkpoint.restart(now);
         if now >= self.book_due {
             self.book_due = now.after(BOOK_AFTER);
             self.try_to_book().await;
@@ -35,7 +36,10 @@ impl MachineRun {
 
     pub(super) async fn save(&mut self) -> Result<Saved, Fault> {
         let Self {
+            context,
             own,
+            start,
+            member,
             standing,
             leaves,
             permit,
@@ -48,9 +52,6 @@ impl MachineRun {
             status,
             ..
         } = &mut **standing;
-        if let Some(object) = status.take_applied() {
-            own.store.note_version(held, &object);
-        }
         let saving = async {
             let fences = match permit {
                 Some(permit) => {
@@ -59,6 +60,18 @@ impl MachineRun {
                 }
                 None => &[],
             };
+            let write = |status| context.write_status(&start.configurator, member, status);
+            match status.apply(None, write).await {
+                Err(fault) if fault.kind.is_outage() => return Err(fault),
+                // The next entry fails with the same fault, so the state must be stored.
+                Err(fault) => {
+                    tracing::warn!(object = %member.key, %fault, "cannot write the deferred status")
+                }
+                Ok(()) => {}
+            }
+            if let Some(object) = status.take_applied() {
+                own.store.note_version(held, &object);
+            }
             own.store.save(held, state, fences).await
         };
         beside(leaves, ended, saving).await

@@ -1,0 +1,60 @@
+//! Decides when a machine with `checkpointInterval` may go on without storing its state.
+
+use std::time::Duration;
+
+use configurator_core::handler::Outcome;
+use configurator_core::machine::action::Action;
+use configurator_core::machine::event::{End, Event};
+use configurator_core::time::Timestamp;
+
+/// The next write of the state.
+pub(super) struct Checkpoint {
+    interval: Duration,
+    /// From this time on, no write is deferred.
+    pub(super) due: Timestamp,
+    /// True if the state has changes that are not stored.
+    is_deferred: bool,
+}
+
+impl Checkpoint {
+    pub(super) fn new(interval: Duration, now: Timestamp) -> Self {
+        Self {
+            interval,
+            due: now.after(interval),
+            is_deferred: false,
+        }
+    }
+
+    /// Returns whether the write that follows an event may be deferred: before the deadline, and only for an entry that succeeded. Failures,
+    /// waits and commands are stored at once.
+    pub(super) fn allows_deferral(&self, event: &Event, now: Timestamp) -> bool {
+        let Event::Ended {
+            end: End::Output(output),
+            ..
+        } = event
+        else {
+            return false;
+        };
+        !self.interval.is_zero()
+            && now < self.due
+            && (output.outcome == Outcome::Done || output.outcome.continues_at_once())
+    }
+
+    /// Removes the write from the actions if they go on with an entry.
+    pub(super) fn defer(&mut self, actions: &mut Vec<Action>) {
+        if matches!(actions.last(), Some(Action::Enter(_))) {
+            actions.retain(|action| *action != Action::Persist);
+            self.is_deferred = true;
+        }
+    }
+
+    /// Returns the deadline of the deferred write, if there is one.
+    pub(super) fn deadline(&self) -> Option<Timestamp> {
+        self.is_deferred.then_some(self.due)
+    }
+
+    /// Records that the state is stored.
+    pub(super) fn restart(&mut self, now: Timestamp) {
+        *self = Self::new(self.interval, now);
+    }
+}

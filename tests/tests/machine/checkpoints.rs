@@ -1,0 +1,109 @@
+//! Machines with `checkpointInterval`, and the writes of a machine without one.
+
+use std::sync::Arc;
+
+use anyhow::Result;
+use configurator_host::clock::SystemClock;
+use configurator_host::testplane::{FaultMode, TestSupport};
+use configurator_tests::gate::{Gate, Pass};
+use configurator_tests::machine::definition;
+use configurator_tests::world::{Place, World};
+use expect_test::{Expect, expect};
+use serde_json::{Value, json};
+
+use super::things::*;
+
+/// Returns a machine whose first step reports a status in each of three entries.
+fn counting(interval: &str, last: Value) -> Value {
+    let count = json!([
+        {"again": true, "status": {"made": {"first": 1}}},
+        {"again": true, "status": {"made": {"second": 2}}},
+        last,
+    ]);
+    machine(json!({"checkpointInterval": interval, "phases": [
+        {"name": "Work", "onDone": "Done", "onError": "Failed", "serial": [steps("count", count), put("after", "{cause}")]},
+        {"name": "Done", "terminal": true},
+        {"name": "Failed", "terminal": true},
+    ]}))
+}
+
+/// Returns when the third entry waits for the config store.
+async fn held(place: &Place, interval: &str) -> Result<(Things, Gate)> {
+    let (world, gate) = held_at(place).await?;
+    let last = json!({"requests": [{"name": "put", "put": {"key": "count", "value": "{cause}"}}]});
+    world.apply(&counting(interval, last)).await?;
+    world.apply(&thing("one", json!({}))).await?;
+    gate.arrivals(1).await;
+    Ok((Things { world }, gate))
+}
+
+async fn made(things: &Things) -> Result<String> {
+    Ok(things.get("one").await?["status"]["made"].to_string())
+}
+
+async fn check_writes(interval: &str, expected: Expect) -> Result<()> {
+    let servers = Place::default().open().await?;
+    let client = servers.cluster.client.clone();
+    let support = TestSupport::new(client, Arc::new(SystemClock), FaultMode::Forbidden);
+    let world =
+        World::start_on(servers, |builder| support.configure(builder, |sinks| sinks)).await?;
+    world.apply(&definition("Thing")).await?;
+    world.apply(&counting(interval, json!({}))).await?;
+    world.apply(&thing("one", json!({}))).await?;
+    let things = Things { world };
+    things.until_phase("Done").await?;
+    assert_eq!(made(&things).await?, r#"{"first":1,"second":2}"#);
+    things.world.stop().await?;
+    let requests = support.requests("things").into_iter();
+    let writes = requests.filter(|(class, _)| class.resource == "things/status");
+    let writes = writes.map(|(class, count)| format!("{count} times {}", class.status));
+    expected.assert_eq(&Vec::from_iter(writes).join(", "));
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_state_is_written_without_a_conflict_after_a_status() -> Result<()> {
+    check_writes("0s", expect!["6 times 200"]).await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn entries_within_the_interval_share_their_writes() -> Result<()> {
+    check_writes("1h", expect!["2 times 200"]).await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn deferred_writes_are_made_at_the_deadline_while_an_entry_runs() -> Result<()> {
+    let (things, gate) = held(&Place::default(), "500ms").await?;
+    let is_written = || async { Ok(made(&things).await?.contains("second")) };
+    things.world.until("the status", is_written).await?;
+    things.until_phase("Work").await?;
+    gate.set(Pass::Open);
+    things.until_phase("Done").await?;
+    things.world.stop().await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_failure_writes_the_deferred_status() -> Result<()> {
+    let failing = json!({"fail": {"message": "no", "isFatal": true}});
+    let things = Things::declared(&counting("1h", failing)).await?;
+    things.until_phase("Failed").await?;
+    assert_eq!(made(&things).await?, r#"{"first":1,"second":2}"#);
+    things.world.stop().await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_host_that_stops_stores_the_deferred_state() -> Result<()> {
+    let folder = tempfile::tempdir()?;
+    let place = Place {
+        folder: Some(folder.path().to_owned()),
+    };
+    let (things, gate) = held(&place, "1h").await?;
+    assert_eq!(things.get("one").await?["status"], Value::Null);
+    things.world.begin_stop().await;
+    gate.set(Pass::Open);
+    things.world.stop().await?;
+    let things = Things::start_at(&place).await?;
+    things.until_phase("Done").await?;
+    assert_eq!(things.key("after").await?.as_deref(), Some("recovered"));
+    things.world.stop().await
+}
