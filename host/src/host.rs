@@ -10,6 +10,7 @@ use configurator_core::capability::Capabilities;
 use configurator_core::ceiling::Ceiling;
 use configurator_core::configurator::Configurator;
 use configurator_core::handler::DEFAULT_MAX_STATUS_SIZE;
+use configurator_core::request::ObjectRef;
 #[cfg(not(feature = "http"))]
 use configurator_core::request::SinkName;
 use configurator_guest::memory::available_memory;
@@ -93,6 +94,8 @@ pub(crate) struct Shared {
     pub(crate) rbac_changes: NamespaceChanges,
     /// Limits the reviews of rights.
     pub(crate) reviews: Arc<Semaphore>,
+    /// The Configurator whose rights are not reviewed.
+    pub(crate) unreviewed: Option<ObjectRef>,
     /// Limits how often runs of each namespace begin.
     pub(crate) run_rates: RunRates,
     /// What the Configurators of each namespace use of its quotas.
@@ -183,13 +186,14 @@ pub struct HostBuilder {
     policy: Option<Capabilities>,
     unselected: Option<Unselected>,
     guest: Option<GuestRuntime>,
-    guest_options: GuestOptions,
+    guest_options: Option<GuestOptions>,
     answer_memory: Option<u64>,
     background: Background,
     call_mode: CallMode,
     observer: Option<SharedObserver>,
     recorder: Option<Recorder>,
     identifies_requests: bool,
+    unreviewed: Option<ObjectRef>,
     grace: Option<Duration>,
     max_retry_after: Option<Duration>,
     max_status_size: Option<u64>,
@@ -254,6 +258,13 @@ impl HostBuilder {
         self
     }
 
+    /// Skips the review of one Configurator's rights, which takes up to 256 requests. Its status then lacks that condition.
+    #[must_use]
+    pub fn skip_rights_review(mut self, configurator: ObjectRef) -> Self {
+        self.unreviewed = Some(configurator);
+        self
+    }
+
     /// Wraps the sinks, to see or change what passes.
     #[must_use]
     pub fn decorate_sinks(
@@ -312,7 +323,7 @@ impl HostBuilder {
     /// Options of the runtime of modules, when none is shared.
     #[must_use]
     pub fn guest_options(mut self, options: GuestOptions) -> Self {
-        self.guest_options = options;
+        self.guest_options = Some(options);
         self
     }
 
@@ -457,7 +468,7 @@ impl HostBuilder {
         let default_http: Arc<dyn Sink> = Arc::new(AbsentSink(SinkName::Http));
         let guest = match self.guest {
             Some(guest) => guest,
-            None => GuestRuntime::new(self.guest_options)?,
+            None => GuestRuntime::new(self.guest_options.unwrap_or_default())?,
         };
         // Virtual time must not advance while an answer is read.
         let background = match &self.call_mode {
@@ -569,6 +580,7 @@ impl HostBuilder {
             requesters,
             rbac_changes: NamespaceChanges::default(),
             reviews: Arc::new(Semaphore::new(MAX_REVIEWS)),
+            unreviewed: self.unreviewed,
             run_rates,
             quota_usage: QuotaUsage::default(),
             namespaces: Namespaces::default(),

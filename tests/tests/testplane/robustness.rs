@@ -57,7 +57,7 @@ impl Killer {
         let state = memento.chars().skip_while(|c| *c != '{');
         let state = state.filter(|c| !c.is_ascii_digit()).collect();
         let round = memento.split(r#""totalRounds":"#).last();
-        let round = round.and_then(|rest| rest.split('}').next()?.parse().ok());
+        let round = round.and_then(|rest| rest.split(',').next()?.parse().ok());
         self.seen.lock().unwrap().insert((round, state))
     }
 }

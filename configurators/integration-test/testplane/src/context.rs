@@ -14,6 +14,7 @@ use crate::field_path::{items, text};
 use crate::resource::Action;
 use crate::selector::Selector;
 use crate::step::Step;
+use crate::test::Test;
 use crate::variables::Variables;
 
 /// The state that all phases of a test share.
@@ -42,7 +43,7 @@ pub(crate) struct Condition {
 
 /// One call of a test: its clock and its client, and the status and Events that it reports.
 pub struct Context<'a> {
-    pub(crate) test: &'a Value,
+    pub(crate) test: &'a Test<'a>,
     pub(crate) shared: Shared,
     pub(crate) client: Client<'a>,
     pub(crate) status: Map<String, Value>,
@@ -63,7 +64,7 @@ impl Context<'_> {
     /// Returns the uid of the test.
     #[must_use]
     pub fn uid(&self) -> &str {
-        text(self.test, "/metadata/uid")
+        text(&self.test.metadata, "/uid")
     }
 
     /// Returns a number that differs between tests, rounds and scopes.
@@ -96,9 +97,9 @@ impl Context<'_> {
     pub(crate) fn own(&self, object: &mut Value) {
         let mut owners = items(object, "/metadata/ownerReferences").to_vec();
         owners.push(json!({
-            "apiVersion": self.test["apiVersion"],
-            "kind": self.test["kind"],
-            "name": self.test["metadata"]["name"],
+            "apiVersion": self.test.api_version,
+            "kind": self.test.kind,
+            "name": self.test.metadata["name"],
             "uid": self.uid(),
             "blockOwnerDeletion": true,
         }));
@@ -180,9 +181,9 @@ impl Context<'_> {
 
     /// Reports the start of the test.
     pub fn report_start(&mut self) {
-        let kind = text(self.test, "/kind");
+        let kind = self.test.kind;
         self.set_status("startTime", self.shared.clock.timestamp());
-        self.set_status("observedGeneration", &self.test["metadata"]["generation"]);
+        self.set_status("observedGeneration", &self.test.metadata["generation"]);
         self.set_condition("Progressing", true, "Running", "");
         self.event(&format!("{kind}Started"), "the test has started");
     }
@@ -202,7 +203,7 @@ impl Context<'_> {
         self.set_condition("Progressing", false, reason, "");
         self.set_condition("Complete", true, reason, "");
         self.set_condition("Ready", has_succeeded, reason, message);
-        let kind = text(self.test, "/kind");
+        let kind = self.test.kind;
         match (has_succeeded, reason.as_str()) {
             (true, _) => self.event(&format!("{kind}Succeeded"), message),
             (false, "Timeout") if kind == "IntegrationTest" => {

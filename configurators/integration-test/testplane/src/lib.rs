@@ -28,6 +28,7 @@ mod step;
 mod step_run;
 mod store_entry;
 mod teardown;
+mod test;
 mod variables;
 
 pub use answer::Timing;

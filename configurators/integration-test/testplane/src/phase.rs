@@ -3,16 +3,18 @@
 use std::task::Poll;
 use std::time::Duration;
 
-use configurator_sdk::{Cause, HandlerError, Input, Output, Wake};
+use configurator_sdk::{Cause, HandlerError, Input, Json, Output, Wake};
 use jiff::Timestamp;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
 use serde_json::{Map, Value};
 
 use crate::client::{Client, ClientState, digest};
 use crate::conclusion::Conclusion;
 use crate::context::{Context, Shared};
 use crate::field_path::text;
+use crate::test::Test;
 
 /// The signal that stops a test and its clock.
 const PAUSE: &str = "pause";
@@ -48,22 +50,23 @@ struct Notes<P> {
 #[derive(Serialize, Deserialize)]
 struct Execution {
     /// The spec at the start of the test.
-    spec: Value,
+    spec: Box<RawValue>,
     shared: Shared,
 }
 
 impl Execution {
-    fn start(test: &Value, now: i64) -> Self {
+    fn start(test: &Test<'_>, now: i64) -> Self {
         let mut shared = Shared::default();
         shared.clock.skip_to(now);
         for name in ["name", "namespace"] {
-            let value = test["metadata"][name].clone();
-            shared.variables.set("test", name, value);
+            shared
+                .variables
+                .set("test", name, test.metadata[name].clone());
         }
-        for (name, value) in test["spec"]["bindings"].as_object().into_iter().flatten() {
-            shared.variables.set("bindings", name, value.clone());
+        for (name, value) in test.bindings() {
+            shared.variables.set("bindings", &name, value);
         }
-        let spec = test["spec"].clone();
+        let spec = test.spec.to_owned();
         Self { spec, shared }
     }
 }
@@ -73,7 +76,7 @@ impl Execution {
 /// # Errors
 /// Fatal, if the input or the notes cannot be read.
 pub fn enter<P: Phase>(input: &Input) -> Result<Output, HandlerError> {
-    let test: Value = input.object()?;
+    let test: Test<'_> = input.object()?;
     let now = input.context.now.parse().map(Timestamp::as_millisecond);
     let now = now.map_err(|error| HandlerError::fatal(format!("invalid time: {error}")))?;
     let mut notes = input.notes()?.unwrap_or_else(|| Notes {
@@ -91,7 +94,7 @@ pub fn enter<P: Phase>(input: &Input) -> Result<Output, HandlerError> {
         true => shared.clock.skip_to(now),
         false => shared.clock.advance_to(now),
     }
-    let namespace = text(&test, "/metadata/namespace").to_owned();
+    let namespace = text(&test.metadata, "/namespace").to_owned();
     let mut context = Context {
         test: &test,
         shared,
@@ -99,32 +102,37 @@ pub fn enter<P: Phase>(input: &Input) -> Result<Output, HandlerError> {
         status: Map::new(),
         events: Vec::new(),
     };
-    follow_spec::<P>(&mut spec, &mut context);
+    if spec.get() != test.spec.get() {
+        spec = follow_spec::<P>(&spec, &mut context)?;
+    }
     if let Cause::Signal(signal) = &input.context.cause {
         notes.is_paused = signal.name == PAUSE;
         let reason = if notes.is_paused { "Paused" } else { "Running" };
         context.set_condition("Progressing", !notes.is_paused, reason, "");
     }
-    let next = match P::Spec::deserialize(&spec) {
+    let next = match read::<P::Spec>(&spec) {
         _ if notes.is_paused => Poll::Pending,
         Ok(spec) => notes.phase.advance(&spec, &mut context),
         Err(error) => Poll::Ready(context.report_end(&Conclusion::invalid(error.to_string()))),
     };
-    context.set_status(
-        "conditions",
-        serde_json::to_value(&context.shared.conditions)?,
-    );
-    context.set_status(
-        "createdObjects",
-        serde_json::to_value(&context.shared.created)?,
-    );
+    // The check of the spec has nothing to report, and saves a write.
+    if !context.shared.conditions.is_empty() {
+        context.set_status(
+            "conditions",
+            serde_json::to_value(&context.shared.conditions)?,
+        );
+        context.set_status(
+            "createdObjects",
+            serde_json::to_value(&context.shared.created)?,
+        );
+    }
     let mut output = match next {
         Poll::Ready(phase) => Output::new().next_phase(phase),
         Poll::Pending => wait(&mut context, notes.is_paused),
     };
-    let status = Value::Object(context.status);
-    let written = std::mem::replace(&mut notes.status, digest(&status));
-    if written != notes.status {
+    let status = Json::of(&context.status)?;
+    let written = std::mem::replace(&mut notes.status, digest(&status.as_str()));
+    if written != notes.status && !context.status.is_empty() {
         output = output.status(status);
     }
     for (kind, reason, message) in context.events {
@@ -135,13 +143,24 @@ pub fn enter<P: Phase>(input: &Input) -> Result<Output, HandlerError> {
     match next {
         // Empty notes keep the status of a finished test small.
         Poll::Ready(_) => output.data(Value::Null).pass(EXECUTION, &notes.execution),
-        Poll::Pending => Ok(output.data(serde_json::to_value(&notes)?)),
+        Poll::Pending => Ok(output.data(Json::of(&notes)?)),
     }
 }
 
-/// Takes over the live field of a changed spec, and reports any other change.
-fn follow_spec<P: Phase>(spec: &mut Value, context: &mut Context<'_>) {
-    let live = &context.test["spec"];
+/// Reads a spec. An error has no line and column, because the text is not the author's.
+fn read<T: DeserializeOwned>(spec: &RawValue) -> serde_json::Result<T> {
+    serde_json::from_str(spec.get()).or_else(|_| T::deserialize(Value::deserialize(spec)?))
+}
+
+/// Returns the spec with the current value of its live field, and reports any other change.
+fn follow_spec<P: Phase>(
+    spec: &RawValue,
+    context: &mut Context<'_>,
+) -> serde_json::Result<Box<RawValue>> {
+    let (mut spec, live) = (
+        Value::deserialize(spec)?,
+        Value::deserialize(context.test.spec)?,
+    );
     if let Some(field) = P::LIVE_FIELD
         && let Some(value) = spec.get_mut(field)
     {
@@ -151,6 +170,7 @@ fn follow_spec<P: Phase>(spec: &mut Value, context: &mut Context<'_>) {
         let message = "the test goes on with the spec that it had at its start";
         context.set_condition("SpecChangedIgnored", true, "SpecChanged", message);
     }
+    serde_json::value::to_raw_value(&spec)
 }
 
 /// Returns the output of a phase that goes on.

@@ -39,29 +39,47 @@ enum Stage {
     Finished,
 }
 
-/// The state of one step in one round.
+/// The state of one step in one round. Each call reads and writes it, so it omits the fields that have their default.
 #[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
 pub struct StepRun {
+    #[serde(skip_serializing_if = "is_default")]
     stage: Stage,
+    #[serde(skip_serializing_if = "is_default")]
     stage_since: Millis,
+    #[serde(skip_serializing_if = "is_default")]
     deadline: Millis,
+    #[serde(skip_serializing_if = "is_default")]
     next_poll: Millis,
+    #[serde(skip_serializing_if = "is_default")]
     holds_since: Option<Millis>,
     /// True once the baselines are taken and the fault is injected.
+    #[serde(skip_serializing_if = "is_default")]
     is_prepared: bool,
     /// The number of objects of the manifest that are written.
+    #[serde(skip_serializing_if = "is_default")]
     written: usize,
+    #[serde(skip_serializing_if = "is_default")]
     is_applied: bool,
     /// The refusals in a row.
+    #[serde(skip_serializing_if = "is_default")]
     refusals: u32,
+    #[serde(skip_serializing_if = "is_default")]
     retries: u32,
+    #[serde(skip_serializing_if = "is_default")]
     started_at: Option<String>,
+    #[serde(skip_serializing_if = "is_default")]
     finished_at: Option<String>,
+    #[serde(skip_serializing_if = "is_default")]
     waits_for: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
     conclusion: Option<Conclusion>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
     ready_results: Vec<ExpectationResult>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
     results: Vec<ExpectationResult>,
     /// The deleted objects that still exist.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
     remaining: Vec<String>,
 }
 
@@ -404,6 +422,10 @@ impl StepRun {
             "expectationResults": (!self.results.is_empty()).then_some(&self.results),
         })
     }
+}
+
+fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
 }
 
 /// Returns the observed and the current generation of an object whose controller is behind.

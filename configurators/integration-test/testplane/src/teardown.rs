@@ -95,7 +95,8 @@ impl Phase for Aborting {
     fn advance(&mut self, spec: &TeardownSpec, context: &mut Context<'_>) -> Poll<&'static str> {
         let teardown = self.0.get_or_insert_with(|| take_over(context));
         let failure = ready!(teardown.advance(spec, false, context));
-        let phases = context.test["status"]["state"].as_object().into_iter();
+        let status = context.test.status();
+        let phases = status["state"].as_object().into_iter();
         let mut errors = phases.flatten().filter_map(|(_, phase)| phase.get("error"));
         let mut message = errors
             .find_map(Value::as_str)
@@ -111,7 +112,7 @@ impl Phase for Aborting {
 
 /// Continues from the status, because an interrupted phase passes nothing on. Its unfinished steps become skipped.
 fn take_over(context: &mut Context<'_>) -> Teardown {
-    let status = &context.test["status"];
+    let status = context.test.status();
     context.shared.conditions = Vec::deserialize(&status["conditions"]).unwrap_or_default();
     context.shared.created = Vec::deserialize(&status["createdObjects"]).unwrap_or_default();
     if let Some(mut steps) = status["steps"].as_array().cloned() {

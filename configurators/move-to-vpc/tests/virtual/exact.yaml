@@ -34,7 +34,7 @@ spec:
                   phase: Succeeded
                   instances: {ins-99: {state: Moved, interfaces: {eni-99-second: {ip: 10.0.2.109, publicAddress: eip-99}}}}
           - {function: RequestsMade, params: {configurator: move-to-vpc, target: http, verb: POST, value: 6}}
-          - {function: RequestsMade, params: {configurator: move-to-vpc, target: http, verb: GET, value: 0}}
-          - {function: RequestsMade, params: {configurator: move-to-vpc, target: http, status: 404, value: 0}}
-          - {function: RequestsMade, params: {configurator: move-to-vpc, target: secretstore, value: 0}}
+          - {function: RequestsMade, params: {configurator: move-to-vpc, target: http, verb: GET, value: 21}}
+          - {function: RequestsMade, params: {configurator: move-to-vpc, target: http, status: 200, value: 23}}
+          - {function: RequestsMade, params: {configurator: move-to-vpc, target: secretstore, value: 32}}
           - {function: RequestsMade, params: {configurator: move-to-vpc, status: 409, value: 0}}

@@ -12,9 +12,10 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use anyhow::{Context as _, ensure};
-use configurator_apiserver::{ApiServer, ApiServerOptions};
+use configurator_apiserver::ApiServerOptions;
 use configurator_core::document::Document;
 use configurator_core::time::Timestamp;
+use configurator_guest::memory::available_memory;
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
 use serde_json::Value;
@@ -23,10 +24,12 @@ use tokio::runtime::Handle;
 use self::http::InstantHttp;
 use self::modules::SharedModules;
 use self::stage::Stage;
+use self::template::Template;
 use super::case::{Case, Control};
 use super::mutation::Mutator;
 use super::options::{Options, Place};
 use super::suite::Suite;
+use crate::answers::ANSWER_MEMORY;
 use crate::cli::embedded;
 use crate::cli::settings::user_folder;
 use crate::clock::{Clock as _, SystemClock};
@@ -51,11 +54,12 @@ pub struct Sandbox {
     /// `None`: workloads are not simulated.
     nodes: Option<u16>,
     guest: GuestRuntime,
+    answer_memory: u64,
     modules: SharedModules,
     http: InstantHttp,
     secrets: Arc<[(String, Document)]>,
     /// By kind of test.
-    templates: BTreeMap<&'static str, ApiServer>,
+    templates: BTreeMap<&'static str, Template>,
     configurators: Arc<[String]>,
 }
 
@@ -170,7 +174,7 @@ impl Sandbox {
                     true => seeded(ApiServerOptions::new(|| timestamp(START)), TEMPLATE_SEED),
                     false => ApiServerOptions::new(|| timestamp(SystemClock.now())),
                 };
-                missing.insert(template::open(*kind, nodes, suite, api).await?);
+                missing.insert(template::open(*kind, nodes, suite, allows_faults, api).await?);
             }
         }
         Ok(Self {
@@ -181,6 +185,7 @@ impl Sandbox {
             secrets: secrets.collect::<anyhow::Result<_>>()?,
             modules: SharedModules::load(ModuleDirectory::of(folders), files, &guest).await,
             guest,
+            answer_memory: ANSWER_MEMORY.of(available_memory()),
             http: InstantHttp {
                 sink: Arc::new(HttpSink::new(http)),
                 runtime: Handle::current(),
@@ -189,7 +194,7 @@ impl Sandbox {
         })
     }
 
-    fn template(&self, case: &Case) -> anyhow::Result<&ApiServer> {
+    fn template(&self, case: &Case) -> anyhow::Result<&Template> {
         self.templates
             .get(case.kind.kind)
             .context("the test is not part of the suite")

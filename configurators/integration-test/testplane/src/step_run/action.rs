@@ -112,7 +112,7 @@ fn claim(selector: Selector, context: &mut Context<'_>) -> Result<bool, Stall> {
     if context.shared.created.contains(&selector) {
         return Ok(true);
     }
-    let uid = &context.test["metadata"]["uid"];
+    let uid = &context.test.metadata["uid"];
     let is_owned = |object: &Value| {
         let mut owners = items(object, "/metadata/ownerReferences").iter();
         owners.any(|owner| owner["uid"] == *uid)

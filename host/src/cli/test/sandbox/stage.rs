@@ -4,7 +4,10 @@ use std::sync::Arc;
 
 use anyhow::anyhow;
 use configurator_apiserver::ApiServerOptions;
-use kube::Client;
+use configurator_core::request::ObjectRef;
+use k8s_openapi::api::core::v1::Namespace;
+use kube::api::{Patch, PatchParams};
+use kube::{Api, Client};
 use tokio::sync::Notify;
 
 use super::observer::SandboxObserver;
@@ -14,6 +17,7 @@ use crate::cli::test::case::{Case, Control};
 use crate::clock::{Clock as _, SharedClock, SystemClock, VirtualClock};
 use crate::controller::call_mode::CallMode;
 use crate::host::{Host, Unselected};
+use crate::objects::ObjectError;
 use crate::recording::Recorder;
 use crate::seal::StateKey;
 use crate::simulator::play::{NamedSecrets, api_options};
@@ -24,6 +28,7 @@ use crate::testplane::{FaultMode, TestSupport};
 
 pub struct Stage<'a> {
     sandbox: &'a Sandbox,
+    controller: ObjectRef,
     seed: u64,
     /// `None` in real time.
     clock: Option<VirtualClock>,
@@ -51,7 +56,8 @@ impl<'a> Stage<'a> {
             ),
         };
         options.namespace_defaults = sandbox.nodes.is_some();
-        let client = embedded::client(&sandbox.template(case)?.fork(options).await?);
+        let template = sandbox.template(case)?;
+        let client = embedded::client(&template.api.fork(options).await?);
         let restart = Arc::new(Notify::new());
         let faults = match sandbox.allows_faults {
             true => FaultMode::Restartable(restart.clone()),
@@ -59,6 +65,7 @@ impl<'a> Stage<'a> {
         };
         let stage = Self {
             sandbox,
+            controller: template.controller.clone(),
             seed: attempt.seed,
             clock,
             support: TestSupport::new(client.clone(), shared_clock, faults),
@@ -73,10 +80,18 @@ impl<'a> Stage<'a> {
     }
 
     async fn fill(&self, case: &Case) -> anyhow::Result<()> {
-        match (&case.own_namespace, case.namespace()) {
-            (Some(own), _) => template::apply(&self.client, &own.object).await?,
-            (None, "") => {}
-            (None, name) => template::apply(&self.client, &template::namespace(name)).await?,
+        let name = case.namespace();
+        if !name.is_empty() {
+            let own = case.own_namespace.as_ref().map(|own| own.object.clone());
+            let namespace = own.unwrap_or_else(|| template::namespace(name));
+            Api::<Namespace>::all(self.client.clone())
+                .patch(
+                    name,
+                    &PatchParams::apply("testplane"),
+                    &Patch::Apply(namespace),
+                )
+                .await
+                .map_err(ObjectError::from)?;
         }
         for (name, value) in &*self.sandbox.secrets {
             self.secrets.create(name, value.clone()).await?;
@@ -157,6 +172,8 @@ impl<'a> Stage<'a> {
             .secret_store(self.secrets.clone())
             .http_sink(sandbox.http.clone())
             .unselected(Unselected::Allowed)
+            .skip_rights_review(self.controller.clone())
+            .answer_memory(sandbox.answer_memory)
             .modules(sandbox.modules.clone())
             .guest(sandbox.guest.clone())
             .observer(self.observer.clone());

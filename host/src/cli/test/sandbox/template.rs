@@ -1,28 +1,39 @@
 //! The API that the sandboxes of one kind of test are forked from.
 
 use configurator_apiserver::{ApiServer, ApiServerOptions};
+use configurator_core::request::ObjectRef;
 use configurator_store::Store;
 use k8s_openapi::api::core::v1::Node;
-use kube::api::{DeleteParams, PatchParams};
+use kube::api::{DeleteParams, Patch, PatchParams};
 use kube::{Api, Client};
 use serde_json::{Value, json};
 
 use crate::cli::test::suite::Suite;
 use crate::cli::{embedded, manifests};
 use crate::objects::{self, ObjectError};
+use crate::resource::ClusterConfigurator;
 use crate::testplane::TestKind;
 use crate::{resource, workloads};
 
 /// The number of Nodes that the simulated workloads come with.
 const DEFAULT_NODES: u16 = 3;
 
-/// Opens an API with the controller of a kind, the workloads if there are `nodes`, and the setup of a suite. No host runs on it.
+/// An API on which no host runs.
+#[derive(Clone)]
+pub struct Template {
+    pub api: ApiServer,
+    /// The ClusterConfigurator that runs the tests.
+    pub controller: ObjectRef,
+}
+
+/// Opens an API with the controller of a kind, the workloads if there are `nodes`, and the setup of a suite.
 pub async fn open(
     kind: TestKind,
     nodes: Option<u16>,
     suite: &Suite,
+    may_restart: bool,
     options: ApiServerOptions,
-) -> anyhow::Result<ApiServer> {
+) -> anyhow::Result<Template> {
     let server = ApiServer::open(Store::memory(), options).await?;
     let client = &embedded::client(&server);
     for object in resource::definitions()
@@ -31,13 +42,27 @@ pub async fn open(
     {
         apply(client, &object).await?;
     }
-    kind.install(client).await?;
+    let name = kind.install(client).await?;
+    // Only a restarted host reads the stored states of a test.
+    if !may_restart {
+        let patch = Patch::Merge(json!({"spec": {"machine": {"checkpointInterval": "1s"}}}));
+        Api::<ClusterConfigurator>::all(client.clone())
+            .patch(&name, &PatchParams::default(), &patch)
+            .await?;
+    }
     if let Some(nodes) = nodes {
         workloads::install(client).await?;
         set_nodes(client, nodes).await?;
     }
     manifests::apply(client, suite.setup.clone()).await?;
-    Ok(server)
+    let controller = ObjectRef {
+        namespace: String::new(),
+        name,
+    };
+    Ok(Template {
+        api: server,
+        controller,
+    })
 }
 
 async fn set_nodes(client: &Client, count: u16) -> anyhow::Result<()> {
@@ -58,6 +83,6 @@ pub fn namespace(name: &str) -> Value {
     json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}})
 }
 
-pub async fn apply(client: &Client, object: &Value) -> Result<(), ObjectError> {
+async fn apply(client: &Client, object: &Value) -> Result<(), ObjectError> {
     objects::apply(client, object, &PatchParams::apply("testplane")).await
 }
