@@ -454,6 +454,12 @@ spec:
                 description: "A state machine: each object is in one of its phases, and its progress is persisted. Set either this or `chain`."
                 nullable: true
                 properties:
+                  checkpointInterval:
+                    description: >-
+                      The longest time for which the state is not stored while entries follow one
+                      another. A crash repeats these entries. Defaults to 0s.
+                    nullable: true
+                    type: string
                   errorCodes:
                     additionalProperties:
                       description: How errors with a code are handled.
@@ -2739,6 +2745,12 @@ spec:
                 description: "A state machine: each object is in one of its phases, and its progress is persisted. Set either this or `chain`."
                 nullable: true
                 properties:
+                  checkpointInterval:
+                    description: >-
+                      The longest time for which the state is not stored while entries follow one
+                      another. A crash repeats these entries. Defaults to 0s.
+                    nullable: true
+                    type: string
                   errorCodes:
                     additionalProperties:
                       description: How errors with a code are handled.

@@ -18,7 +18,6 @@ use configurator_core::run::{
     Call, Chain, Finish, Member, Pause, Run, RunEnd, RunOutcome, SetOutcome, SetRequest, Step,
     UnreadyPlan, host_failure,
 };
-use configurator_core::time::Timestamp;
 use configurator_guest::log::{LogLevel, LogLine, LogSink};
 use configurator_guest::module::Module;
 use configurator_guest::report::CallReport;
@@ -33,7 +32,7 @@ use super::awaited::Sought;
 use super::call_mode::CallMode;
 use super::finalizer::Finalizer;
 use super::handler_status::HandlerStatus;
-use super::machine_run::{MachineContext, SetClaim, Standing};
+use super::machine_run::{Checkpoint, MachineContext, SetClaim, Standing};
 use super::places::PlaceUser;
 use super::rollout::Rollout;
 use crate::answers::{AnswerBudget, RestingAnswers, RunAnswers};
@@ -184,8 +183,8 @@ pub(crate) type SendingGate = mpsc::Sender<(u64, oneshot::Sender<()>)>;
 pub(crate) struct OfMachine {
     pub(crate) gate: SendingGate,
     pub(crate) status: Arc<HandlerStatus>,
-    /// Until this time, an entry that continues at once defers its status.
-    pub(crate) checkpoint_due: Timestamp,
+    /// Until it is due, an entry that continues at once defers its status.
+    pub(crate) checkpoint: Checkpoint,
     /// `None`: the entry is none of a node, or there are no sets.
     pub(crate) set: Option<SetClaim>,
 }
@@ -656,7 +655,7 @@ impl Drive {
             (None, Some(status)) => drop(write(status).await?),
             (Some(machine), status)
                 if self.run.continues_at_once()
-                    && self.context.clock.now() < machine.checkpoint_due =>
+                    && !machine.checkpoint.is_due(self.context.clock.now()) =>
             {
                 if let Some(status) = status {
                     machine.status.defer(&status).await;

@@ -10,9 +10,10 @@ use crate::mutex::lock;
 /// The status fields of all leaves so far. An apply removes the fields that it omits, so each apply has all of them.
 #[derive(Default)]
 pub(crate) struct HandlerStatus {
-    /// True while the object lacks some of the fields. The lock lets parallel leaves apply one after the other.
-    is_deferred: tokio::sync::Mutex<bool>,
+    /// The fields that the API has accepted.
     fields: Mutex<Value>,
+    /// The fields with the updates that are not written yet. The lock lets parallel leaves apply one after the other.
+    deferred: tokio::sync::Mutex<Option<Value>>,
     /// The answer to the last apply.
     applied: Mutex<Option<Value>>,
 }
@@ -29,14 +30,13 @@ impl HandlerStatus {
         lock(&self.fields).clone()
     }
 
-    /// Merges `update` into the fields, and leaves the write to the next [`apply`](Self::apply).
+    /// Leaves an update to the next [`apply`](Self::apply).
     pub(crate) async fn defer(&self, update: &Value) {
-        let mut is_deferred = self.is_deferred.lock().await;
-        json_patch::merge(&mut lock(&self.fields), update);
-        *is_deferred = true;
+        let mut deferred = self.deferred.lock().await;
+        json_patch::merge(deferred.get_or_insert_with(|| self.fields()), update);
     }
 
-    /// Writes the fields with `update`, which counts only if the write succeeds. Writes nothing without an update and without deferred fields.
+    /// Writes the deferred updates and this one, if there are any. If the API refuses them, all are dropped. Deferred ones outlast an outage.
     ///
     /// `write` returns the object, or `None` if it is deleted.
     pub(crate) async fn apply<F>(
@@ -47,18 +47,20 @@ impl HandlerStatus {
     where
         F: Future<Output = Result<Option<Value>, Fault>>,
     {
-        let mut is_deferred = self.is_deferred.lock().await;
-        if update.is_none() && !*is_deferred {
+        let mut deferred = self.deferred.lock().await;
+        if update.is_none() && deferred.is_none() {
             return Ok(());
         }
-        let mut fields = self.fields();
+        let mut fields = deferred.clone().unwrap_or_else(|| self.fields());
         if let Some(update) = update {
             json_patch::merge(&mut fields, update);
         }
-        let applied = write(fields.clone()).await?;
-        *lock(&self.applied) = applied;
+        let written = write(fields.clone()).await;
+        if !written.as_ref().is_err_and(|fault| fault.kind.is_outage()) {
+            *deferred = None;
+        }
+        *lock(&self.applied) = written?;
         *lock(&self.fields) = fields;
-        *is_deferred = false;
         Ok(())
     }
 

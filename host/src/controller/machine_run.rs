@@ -35,7 +35,7 @@ use futures::stream::FuturesUnordered;
 use tokio::sync::{mpsc, oneshot};
 use tokio_util::sync::CancellationToken;
 
-use self::checkpoint::Checkpoint;
+pub(crate) use self::checkpoint::Checkpoint;
 pub(crate) use self::entries::missing_handler;
 pub(crate) use self::set_claims::SetClaim;
 pub(crate) use self::standing::Standing;
@@ -415,6 +415,8 @@ impl MachineRun {
         while let Some(end) = self.leaves.next().await {
             self.standing.ended.extend(end);
         }
+        // The next turn reads the object itself.
+        self.standing.status.take_applied();
         let is_kept = !matches!(end, TurnEnd::Foreign);
         (end, is_kept.then_some(self.standing), self.written)
     }
@@ -436,8 +438,8 @@ impl MachineRun {
             self.standing.pending.extend(actions);
             return Ok(());
         }
-        let checkpoint = self.checkpoint.deadline();
-        if checkpoint.is_some_and(|due| due <= now || self.leaves.is_empty()) {
+        let is_deferred = self.checkpoint.deadline().is_some();
+        if is_deferred && (self.leaves.is_empty() || self.checkpoint.is_due(now)) {
             return self.carry_out(Action::Persist).await;
         }
         if self.leaves.is_empty() {

@@ -107,3 +107,36 @@ async fn a_host_that_stops_stores_the_deferred_state() -> Result<()> {
     assert_eq!(things.key("after").await?.as_deref(), Some("recovered"));
     things.world.stop().await
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_deferred_status_that_is_refused_fails_one_entry() -> Result<()> {
+    let large = json!([{"again": true, "status": {"made": {"large": "x".repeat(100_000)}}}, {}]);
+    let things = Things::with(json!({"checkpointInterval": "1h", "phases": [
+        {"name": "Work", "onDone": "Done", "onError": "Report", "serial": [steps("large", large)]},
+        {"name": "Report", "onDone": "Done", "serial": [step("small", json!({"status": {"made": {"small": 1}}}))]},
+        {"name": "Done", "terminal": true},
+    ]}))
+    .await?;
+    things.until_phase("Done").await?;
+    assert_eq!(made(&things).await?, r#"{"small":1}"#);
+    things.world.stop().await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_state_is_stored_before_requests_that_are_sent_only_once() -> Result<()> {
+    let (world, gate) = held_at(&Place::default()).await?;
+    let mut once = put("once", "1");
+    once["once"] = json!(true);
+    world
+        .apply(&machine(json!({"checkpointInterval": "1h", "phases": [
+            {"name": "Work", "onDone": "Done", "serial": [step("first", json!({})), once]},
+            {"name": "Done", "terminal": true},
+        ]})))
+        .await?;
+    world.apply(&thing("one", json!({}))).await?;
+    gate.arrivals(1).await;
+    let things = Things { world };
+    let status = things.get("one").await?["status"].take();
+    assert_eq!(status["state"]["Work"]["state"]["first"]["done"], true);
+    things.world.kill().await
+}

@@ -8,10 +8,11 @@ use configurator_core::machine::event::{End, Event};
 use configurator_core::time::Timestamp;
 
 /// The next write of the state.
-pub(super) struct Checkpoint {
+#[derive(Clone, Copy)]
+pub(crate) struct Checkpoint {
     interval: Duration,
     /// From this time on, no write is deferred.
-    pub(super) due: Timestamp,
+    due: Timestamp,
     /// True if the state has changes that are not stored.
     is_deferred: bool,
 }
@@ -25,6 +26,11 @@ impl Checkpoint {
         }
     }
 
+    /// Returns whether no write may be deferred now. That includes an interval of zero, and a clock that was set back.
+    pub(crate) fn is_due(&self, now: Timestamp) -> bool {
+        now >= self.due || self.due.since(now) > self.interval
+    }
+
     /// Returns whether the write that follows an event may be deferred: before the deadline, and only for an entry that succeeded. Failures,
     /// waits and commands are stored at once.
     pub(super) fn allows_deferral(&self, event: &Event, now: Timestamp) -> bool {
@@ -35,9 +41,7 @@ impl Checkpoint {
         else {
             return false;
         };
-        !self.interval.is_zero()
-            && now < self.due
-            && (output.outcome == Outcome::Done || output.outcome.continues_at_once())
+        !self.is_due(now) && (output.outcome == Outcome::Done || output.outcome.continues_at_once())
     }
 
     /// Removes the write from the actions if they go on with an entry.

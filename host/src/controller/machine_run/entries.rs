@@ -158,7 +158,7 @@ impl MachineRun {
         let machine = Some(OfMachine {
             gate: self.gate.clone(),
             status: self.standing.status.clone(),
-            checkpoint_due: self.checkpoint.due,
+            checkpoint: self.checkpoint,
             set: self.set_claim(&run),
         });
         let driving = drive(
@@ -279,7 +279,6 @@ impl MachineRun {
             ..
         } = outcome;
         self.is_fresh = false;
-        self.standing.state.status = self.standing.status.fields();
         self.written.has_written |= has_written;
         self.written.own_writes.extend(own_writes);
         for secret in run.secrets() {

@@ -63,12 +63,13 @@ impl MachineRun {
             let write = |status| context.write_status(&start.configurator, member, status);
             match status.apply(None, write).await {
                 Err(fault) if fault.kind.is_outage() => return Err(fault),
-                // The next entry fails with the same fault, so the state must be stored.
+                // No entry is left to fail, and the state must not depend on the status.
                 Err(fault) => {
                     tracing::warn!(object = %member.key, %fault, "cannot write the deferred status")
                 }
                 Ok(()) => {}
             }
+            state.status = status.fields();
             if let Some(object) = status.take_applied() {
                 own.store.note_version(held, &object);
             }
@@ -129,6 +130,7 @@ impl MachineRun {
         }
         match self.own.store.refresh(&mut self.standing.held).await {
             Ok(true) => {
+                self.standing.status.take_applied();
                 self.is_fresh = true;
                 self.shown = None;
                 Ok(())
