@@ -1,6 +1,7 @@
 //! Measures how many changes of requests the tests notice.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use configurator_core::backoff::mix;
 use futures::{StreamExt as _, future, stream};
@@ -16,15 +17,20 @@ use crate::cli::terminal::WAITING;
 /// Draws `count` mutations uniformly from the requests of all tests, and returns the exit code.
 pub async fn run(runner: &Runner, suite: &Suite, count: usize, min_score: usize) -> u8 {
     let seed = runner.seed;
-    let mut sites: BTreeMap<Site, Vec<&Case>> = BTreeMap::new();
+    let mut sites: BTreeMap<Site, Vec<(&Case, Arc<Mutator>)>> = BTreeMap::new();
     for case in &suite.cases {
-        let (outcome, seen) = attempt(runner, suite, case, None).await;
+        let observer = Mutator::new(suite.configurators());
+        let outcome = attempt(runner, case, &observer).await;
         runner.print(&outcome.to_string());
         if outcome.verdict > Verdict::Skipped {
             return outcome.verdict.exit_code();
         }
-        seen.into_iter()
-            .for_each(|site| sites.entry(site).or_default().push(case));
+        for site in observer.sites() {
+            sites
+                .entry(site)
+                .or_default()
+                .push((case, observer.clone()));
+        }
     }
     let draws = (0..count as u64).filter_map(|number| {
         let draw = mix(seed ^ mix(number));
@@ -36,9 +42,10 @@ pub async fn run(runner: &Runner, suite: &Suite, count: usize, min_score: usize)
     let draws = stream::iter(draws).take_while(|_| future::ready(!runner.cancel.is_cancelled()));
     let judged = draws.map(async |(mutation, cases)| {
         let mut is_reached = false;
-        for case in cases {
-            let (outcome, seen) = attempt(runner, suite, case, Some(mutation.clone())).await;
-            is_reached |= seen.contains(&mutation.site);
+        for (case, observer) in cases {
+            let mutator = observer.with(mutation.clone());
+            let outcome = attempt(runner, case, &mutator).await;
+            is_reached |= mutator.sites().contains(&mutation.site);
             if outcome.verdict > Verdict::Skipped && is_reached {
                 return None;
             }
@@ -68,20 +75,10 @@ pub async fn run(runner: &Runner, suite: &Suite, count: usize, min_score: usize)
     .exit_code()
 }
 
-/// Runs a test, and returns its outcome and the sites that it has reached.
-async fn attempt(
-    runner: &Runner,
-    suite: &Suite,
-    case: &Case,
-    mutation: Option<Mutation>,
-) -> (Outcome, Vec<Site>) {
-    let mutator = Mutator::new(suite.configurators(), mutation);
+async fn attempt(runner: &Runner, case: &Case, mutator: &Arc<Mutator>) -> Outcome {
     let attempt = Attempt {
         mutator: Some(mutator.clone()),
         ..Attempt::with_seed(runner.seed)
     };
-    (
-        runner.run(case, attempt).await,
-        Vec::from_iter(mutator.sites()),
-    )
+    runner.run(case, attempt).await
 }

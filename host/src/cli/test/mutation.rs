@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::fmt;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
 use configurator_core::backoff::mix;
@@ -14,6 +15,9 @@ use serde_json::{Value, json};
 
 use crate::mutex::lock;
 use crate::objects::text;
+
+/// A mutated run is in a loop if it makes this many times more calls at one instant than the whole run without the mutation.
+const LOOP_FACTOR: usize = 3;
 
 /// A request, a read or an entry of a set. Byte-identical ones of one handler are the same site.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -32,10 +36,14 @@ pub struct Mutation {
 }
 
 /// Notes the sites of one run, and applies a mutation each time its site is returned.
+#[derive(Default)]
 pub struct Mutator {
     configurators: Vec<String>,
     mutation: Option<Mutation>,
     sites: Mutex<BTreeSet<Site>>,
+    calls: AtomicUsize,
+    /// The calls of the run without the mutation.
+    normal_calls: Option<usize>,
 }
 
 impl Mutation {
@@ -79,13 +87,27 @@ impl fmt::Display for Mutation {
 }
 
 impl Mutator {
-    /// Creates a mutator for the handlers of these Configurators.
-    pub fn new(configurators: Vec<String>, mutation: Option<Mutation>) -> Arc<Self> {
+    /// Creates a mutator that only observes the handlers of these Configurators.
+    pub fn new(configurators: Vec<String>) -> Arc<Self> {
         Arc::new(Self {
             configurators,
-            mutation,
-            sites: Mutex::default(),
+            ..Self::default()
         })
+    }
+
+    /// Returns a mutator for another run of the test that this one has observed.
+    pub fn with(&self, mutation: Mutation) -> Arc<Self> {
+        Arc::new(Self {
+            configurators: self.configurators.clone(),
+            mutation: Some(mutation),
+            normal_calls: Some(self.calls.load(Ordering::Relaxed)),
+            ..Self::default()
+        })
+    }
+
+    /// Returns the most calls at one instant of a mutated run. A handler that asks again for a dropped request would never stop.
+    pub fn max_calls_per_instant(&self) -> Option<usize> {
+        self.normal_calls.map(|calls| calls * LOOP_FACTOR)
     }
 
     /// Returns the sites so far.
@@ -94,6 +116,7 @@ impl Mutator {
     }
 
     pub fn visit(&self, configurator: &str, handler: &str, output: &mut HandlerOutput) {
+        self.calls.fetch_add(1, Ordering::Relaxed);
         if self.configurators.iter().any(|name| name == configurator) {
             let site = |json| Site {
                 configurator: configurator.to_owned(),

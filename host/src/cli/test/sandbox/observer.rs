@@ -1,7 +1,7 @@
 //! Finds loops and Configurators that cannot run, and lets a mutator change requests.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use anyhow::bail;
 use configurator_core::handler::{CallFault, HandlerOutput};
@@ -9,6 +9,7 @@ use configurator_core::request::ObjectRef;
 use configurator_core::run::{Call, Run};
 
 use crate::cli::test::mutation::Mutator;
+use crate::mutex::lock;
 use crate::observer::{Notice, RunObserver};
 use crate::simulator::loops::LoopDetector;
 
@@ -24,8 +25,11 @@ pub struct SandboxObserver {
 
 impl SandboxObserver {
     pub fn new(mutator: Option<Arc<Mutator>>) -> Arc<Self> {
+        let max_calls = mutator
+            .as_ref()
+            .and_then(|mutator| mutator.max_calls_per_instant());
         Arc::new(Self {
-            loops: LoopDetector::new(MAX_CALLS_PER_INSTANT),
+            loops: LoopDetector::new(max_calls.unwrap_or(MAX_CALLS_PER_INSTANT)),
             mutator,
             refusals: Mutex::default(),
         })
@@ -33,7 +37,7 @@ impl SandboxObserver {
 
     /// Fails if a Configurator cannot run. A test without its subject would wait for its timeouts, or pass for the wrong reason.
     pub fn check_refusals(&self) -> anyhow::Result<()> {
-        let refusals = self.refusals.lock().unwrap_or_else(PoisonError::into_inner);
+        let refusals = lock(&self.refusals);
         match refusals.first_key_value() {
             Some((key, message)) => bail!("the Configurator {key} cannot run: {message}"),
             None => Ok(()),
@@ -57,7 +61,7 @@ impl RunObserver for Arc<SandboxObserver> {
     }
 
     fn noticed(&self, configurator: &ObjectRef, notice: &Notice) {
-        let mut refusals = self.refusals.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut refusals = lock(&self.refusals);
         match notice {
             // The test may apply the definition itself.
             Notice::Refused { reason, .. } if reason == "WatchedKindMissing" => {}
