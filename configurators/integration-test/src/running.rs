@@ -48,11 +48,11 @@ impl Phase for Running {
                 .get_or_insert_with(|| start(number, spec, context));
             let failure = ready!(round.advance(spec, context));
             self.record(spec, failure, context);
-            if self.is_over(spec, context.clock().now()) {
-                return Poll::Ready(context.report_end(&self.conclusion()));
-            }
             let delay = spec.repeat.as_ref().map_or(0, |r| r.delay_between_rounds);
             self.next_round = context.clock().now() + seconds(delay).max(MIN_DELAY);
+            if self.is_over(spec) {
+                return Poll::Ready(context.report_end(&self.conclusion()));
+            }
         }
     }
 }
@@ -108,14 +108,14 @@ impl Running {
         }
     }
 
-    fn is_over(&self, spec: &Spec, now: Millis) -> bool {
+    fn is_over(&self, spec: &Spec) -> bool {
         let passes = self.stats.total_rounds / spec.combinations().max(1);
         let is_invalid = (self.failure.as_ref()).is_some_and(|f| f.reason == "InvalidSpec");
         is_invalid
             || spec.repeat.as_ref().map_or(passes >= 1, |repeat| {
                 (repeat.count > 0 && passes >= repeat.count as usize)
                     || (repeat.max_duration_seconds > 0
-                        && now >= seconds(repeat.max_duration_seconds))
+                        && self.next_round >= seconds(repeat.max_duration_seconds))
                     || (repeat.until_failure && self.failure.is_some())
             })
     }

@@ -25,6 +25,7 @@ pub struct CheckSpec {
 pub struct Checks {
     status: Status,
     next: Millis,
+    last_failure: Option<Conclusion>,
 }
 
 #[derive(Default, Serialize, Deserialize)]
@@ -90,6 +91,7 @@ impl Checks {
     }
 
     fn record(&mut self, failure: Option<&Conclusion>, context: &mut Context<'_>) {
+        self.last_failure = failure.cloned();
         let status = &mut self.status;
         // A long test publishes an Event for a passed check only when that is news.
         if failure.is_some() || status.check_count == 0 || status.consecutive_failures > 0 {
@@ -111,8 +113,12 @@ impl Checks {
             ..
         } = self.status;
         let message = format!("{pass_count} of {check_count} checks passed");
-        match pass_count {
-            0 => Conclusion::new(Verdict::Inconclusive, "NoData", message),
+        match (pass_count, &self.last_failure) {
+            (0, Some(failure)) => {
+                let message = format!("{message}: {}", failure.message);
+                Conclusion::new(failure.verdict, "ExpectationsFailed", message)
+            }
+            (0, None) => Conclusion::new(Verdict::Inconclusive, "NoData", message),
             _ => Conclusion::new(Verdict::Passed, "Succeeded", message),
         }
     }

@@ -1,5 +1,6 @@
 //! The measurements of a load. Their size does not grow with its duration.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
@@ -152,7 +153,9 @@ impl Statistics {
             sum(|_| true),
             sum(|class| matches!(class.status, 0 | 409 | 429 | 500..)),
         );
-        let classes = requests.iter().flatten().take(MAX_CLASSES).map(|(class, count)| {
+        let mut classes = Vec::from_iter(requests.iter().flatten());
+        classes.sort_by_key(|(_, count)| Reverse(**count));
+        let classes = classes.into_iter().take(MAX_CLASSES).map(|(class, count)| {
             let RequestClass { target, verb, resource, status } = class;
             json!({"target": target, "verb": verb, "resource": resource, "status": status, "count": count, "perObject": per_object(*count)})
         });

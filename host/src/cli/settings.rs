@@ -74,7 +74,7 @@ pub struct Settings {
     pub record: Option<PathBuf>,
     /// The size of the folder of recordings. New ones displace the oldest.
     pub max_recordings_size: ByteSize,
-    /// Seconds after which a recording is removed.
+    /// Seconds after which a recording is removed, when the next one is written.
     pub max_recording_age_seconds: u64,
     /// Let tests inject faults into the requests of Configurators. Implies `allow_measurements`.
     pub allow_faults: bool,

@@ -86,6 +86,12 @@ impl IndexEntry {
 }
 
 impl Index {
+    /// Returns whether a folder has an index, and so holds recordings.
+    #[must_use]
+    pub fn is_in(folder: &Path) -> bool {
+        folder.join(FILE).is_file()
+    }
+
     /// Reads the index of a folder. The files decide: an entry without a file is left out, and a recording without an entry is read.
     ///
     /// # Errors

@@ -4,8 +4,9 @@ use std::time::Duration;
 
 use anyhow::Result;
 use configurator_core::document::Document;
+use configurator_host::objects;
 use configurator_host::sinks::secretstore::{EmbeddedSecretStore, SealingKey, SecretStore as _};
-use configurator_host::testplane::{INTEGRATION_TEST, LOAD_TEST};
+use configurator_host::testplane::{API_VERSION, INTEGRATION_TEST, LOAD_TEST};
 use configurator_tests::controlplane::ControlPlane;
 use configurator_tests::program::{Program, Running, SECRET_KEY};
 use configurator_tests::{cloud, guests, workloads};
@@ -112,13 +113,7 @@ async fn the_same_files_pass_in_all_three_places_and_the_proxy_injects_faults() 
         );
     }
     for kind in [INTEGRATION_TEST, LOAD_TEST] {
-        let api = configurator_host::objects::api(
-            &cluster.client,
-            configurator_host::testplane::API_VERSION,
-            kind.kind,
-            "",
-        )
-        .await?;
+        let api = objects::api(&cluster.client, API_VERSION, kind.kind, "").await?;
         assert!(api.list(&Default::default()).await?.items.is_empty());
     }
 
@@ -130,7 +125,14 @@ async fn the_same_files_pass_in_all_three_places_and_the_proxy_injects_faults() 
         )
     };
     let mut specs = String::from_iter(
-        [("conflict", 409), ("lost-answer", 0), ("throttle", 429)].map(|(effect, status)| {
+        [
+            ("conflict", 409),
+            ("error", 500),
+            ("lost-answer", 0),
+            ("throttle", 429),
+            ("timeout", 504),
+        ]
+        .map(|(effect, status)| {
             format!(
                 "{effect}: {}\n",
                 spec(
@@ -150,15 +152,25 @@ async fn the_same_files_pass_in_all_three_places_and_the_proxy_injects_faults() 
         cluster.runs(folder.test(". --allow-faults")),
         expect![[r#"
             ✓ conflict TIME
+            ✓ error TIME
             ✓ lost-answer TIME
             ! restart TIME
               Error: inject: restart-host needs a host that `configurator test` has started; run the test with --on virtual or --on embedded
             ✓ throttle TIME
+            ✓ timeout TIME
             ✓ watch-cut TIME
-            4 passed, 1 error
+            6 passed, 1 error
             exit status: 3
         "#]],
     );
+
+    let folder = Folder::new().with_tests(
+        "IntegrationTest",
+        "kept: {steps: [{name: a, resource: {manifest: {$Map, metadata: {name: kept}}}}]}",
+    );
+    cluster.runs(folder.test("suite.yaml --keep")).succeeds()?;
+    let tests = objects::api(&cluster.client, API_VERSION, INTEGRATION_TEST.kind, "shop").await?;
+    assert_eq!(tests.list(&Default::default()).await?.items.len(), 1);
 
     let token = &cluster.plane.about().kubernetes.token;
     for (path, token, status) in [

@@ -248,13 +248,40 @@ copies:
             survived: subject root put: doubled
             survived: subject root secret: altered at /operation/secret/name
             survived: subject root secret: doubled
-            survived: subject root read: doubled
             survived: subject root secret: doubled
             survived: subject root secret: altered at /operation/secret/name
             survived: subject root put: altered at /operation/config/operations/0/basic/value
             survived: subject root secret: doubled
-            4 of 12 mutations of 4 requests were noticed: 33 % (seed 1)
+            5 of 12 mutations of 4 requests were noticed: 41 % (seed 1)
             exit status: 4
         "#]],
     );
+}
+
+#[test]
+fn a_signal_cancels_the_test_under_way_and_starts_no_other() -> anyhow::Result<()> {
+    let specs = r#"
+a: {steps: [{name: a, resource: {manifest: {$Map, metadata: {name: a}}}}]}
+b: {steps: [{name: wait, waitSeconds: 500}], finally: [{name: last, resource: {manifest: {$Map, metadata: {name: a}}}}]}
+c: {steps: [{name: wait, waitSeconds: 500}]}
+"#;
+    let folder = Folder::new().with_tests("IntegrationTest", specs);
+    let mut program = folder
+        .test("suite.yaml --on embedded --no-workloads --record runs --json report.json")
+        .start()?;
+    program.until_printed("✓ a")?;
+    program.signal("INT")?;
+    assert_eq!(program.ended()?.code(), Some(4));
+    // The signal may arrive before the second test starts.
+    for test in folder
+        .json("report.json")
+        .as_array()
+        .unwrap()
+        .iter()
+        .skip(1)
+    {
+        assert_eq!(test["name"], "b");
+        assert_eq!(test["status"]["finally"][0]["state"], "Succeeded");
+    }
+    Ok(())
 }

@@ -147,6 +147,31 @@ fn a_stale_read_repeats_the_answer_before() {
 }
 
 #[test]
+fn a_creation_is_matched_by_the_name_in_its_body_and_by_its_namespace() {
+    let mut subject = parse(SUBJECT);
+    subject["spec"]["parameters"]["root"]["requests"][3] = parse(
+        "{name: copy, ask: {verb: create, plural: configmaps, kind: ConfigMap, namespace: shop, name: w, body: {$Map, metadata: {name: w}}}}",
+    );
+    let specs = ["shop", "other"].map(|namespace| {
+        let fault = format!("match: {{verb: create, namespace: {namespace}, name: w}}, do: error");
+        format!("{namespace}: {}\n", spec(&fault, ""))
+    });
+    let folder = Folder::with_subject(&subject).with_tests("IntegrationTest", &specs.concat());
+    check(
+        folder.test("subject.yaml suite.yaml --no-workloads --allow-faults --record runs"),
+        expect![[r#"
+            ? other TIME
+              Inconclusive: inject: the fault has hit no request; check its configurators, match and after
+              repeat it with --seed 1
+              replay it with: configurator replay runs/shop_other
+            ✓ shop TIME
+            1 passed, 1 inconclusive
+            exit status: 4
+        "#]],
+    );
+}
+
+#[test]
 fn faults_hit_the_requests_of_an_http_endpoint() {
     let url = endpoint::plain(|_| {
         Some(b"HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: 0\r\n\r\n".to_vec())
@@ -156,7 +181,14 @@ fn faults_hit_the_requests_of_an_http_endpoint() {
     subject["spec"]["parameters"]["root"]["requests"][0] =
         json!({"name": "call", "http": {"method": "PUT", "url": url}});
     subject["spec"]["capabilities"]["http"] = json!([{"hosts": [host], "methods": ["PUT"]}]);
-    let specs = [("error", 500), ("lost-answer", 0), ("throttle", 429)].map(|(effect, status)| {
+    let specs = [
+        ("conflict", 409),
+        ("error", 500),
+        ("lost-answer", 0),
+        ("throttle", 429),
+        ("timeout", 0),
+    ]
+    .map(|(effect, status)| {
         format!(
             "{effect}: {}\n",
             spec(
@@ -172,10 +204,12 @@ fn faults_hit_the_requests_of_an_http_endpoint() {
             .arg("--inner-host")
             .arg(host),
         expect![[r#"
+            ✓ conflict TIME
             ✓ error TIME
             ✓ lost-answer TIME
             ✓ throttle TIME
-            3 passed
+            ✓ timeout TIME
+            5 passed
             exit status: 0
         "#]],
     );
@@ -280,6 +314,29 @@ async fn a_fault_lasts_while_its_test_runs_and_ends_by_its_lease_after_a_cancell
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_fault_ends_while_its_test_is_paused_and_returns_at_once_when_it_resumes() {
+    let spec = "steps: [{name: inject, fault: {configurators: [subject], match: {verb: apply}, do: conflict, times: 0}, waitSeconds: 500}]";
+    let scene = scene(FaultMode::Embedded).await.start(spec).await;
+    let signal = |name| {
+        scene
+            .tests
+            .command("t", "Signal", json!({"signal": {"name": name}}))
+    };
+    scene.at(1).await;
+    signal("pause").await.unwrap();
+    scene.at(100).await;
+    scene.apply("{$Widget, metadata: {name: before}}").await;
+    scene.at(101).await;
+    signal("resume").await.unwrap();
+    scene.at(103).await;
+    scene.apply("{$Widget, metadata: {name: after}}").await;
+    scene.at(104).await;
+    let maps = scene.list("{$Map}").await;
+    let names = Vec::from_iter(maps.iter().map(|map| text(map, "/metadata/name")));
+    assert_eq!(names, ["before", "source"]);
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_fault_that_the_place_cannot_inject_is_an_error() {
     let mut lines = String::new();
     for (mode, effect) in [
@@ -370,7 +427,7 @@ copies:
         ✗ copies fails in 3 of 3 replays with these faults, and passes without any one of them
             conflict at request 1 of subject: configstore update
           Failed: create: ResourceExists: ConfigMap w does not exist
-          reproduce it with: configurator test subject.yaml suite.yaml ./copies.faults.yaml --selector explored=true --allow-faults --seed 1
+          reproduce it with: configurator test subject.yaml suite.yaml ./copies.faults.yaml --selector explored=true --allow-faults --seed 1 --no-workloads
         exit status: 1
     "#]]
     .assert_eq(&printed);
@@ -380,7 +437,7 @@ copies:
         .unwrap()
         .1;
     check(
-        folder.program(command).args("--no-workloads"),
+        folder.program(command),
         expect![[r#"
         ✗ copies TIME
           Failed: create: ResourceExists: ConfigMap w does not exist

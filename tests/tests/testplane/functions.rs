@@ -26,6 +26,27 @@ async fn check(scene: Scene, manifest: &str, functions: &str, expected: Expect) 
 }
 
 #[tokio::test(start_paused = true)]
+async fn functions_of_phases_pass_without_a_transition() {
+    let manifest = "[{$Widget, metadata: {name: c}, status: {phase: active}}, {$Widget, metadata: {name: i}, status: {phase: running}}]";
+    let functions = r#"
+[{function: ClusterReady, resource: {$Widget, name: c}},
+ {function: InstanceReady, resource: &instance {$Widget, name: i}},
+ {function: InstancePhaseEquals, params: {phase: running}, resource: *instance}]
+"#;
+    check(
+        Scene::integration().await,
+        manifest,
+        functions,
+        expect![[r#"
+        true ClusterReady: Widget c: the phase is "active", expected "active"
+        true InstanceReady: Widget i: the phase is "running", expected "running"
+        true InstancePhaseEquals: Widget i: the phase is "running", expected "running"
+    "#]],
+    )
+    .await;
+}
+
+#[tokio::test(start_paused = true)]
 async fn functions_of_any_object() {
     let manifest = r#"
 {$Widget, metadata: {name: w, labels: {app: web}, finalizers: [example.org/a]}, spec: {size: 3, image: "web:1.2"},

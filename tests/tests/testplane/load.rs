@@ -1,8 +1,11 @@
 //! The phases and checks of a LoadTest.
 
 use expect_test::expect;
+use serde_json::json;
 
 use crate::scene::{Scene, conditions};
+
+const TARGET: &str = "target: {resource: {manifest: {$Widget, metadata: {name: w}}}}";
 
 #[tokio::test(start_paused = true)]
 async fn a_load_test_is_pending_then_initializing_then_running_then_ends() {
@@ -227,4 +230,70 @@ cleanup: {policy: Always}
     "#]]).await;
     expect!["LoadTestStarted TargetApplied TargetReady WorkloadApplyFailed LoadTestFailed"]
         .assert_eq(&scene.events().await);
+}
+
+#[tokio::test(start_paused = true)]
+async fn failed_checks_fail_the_test_at_the_threshold_or_when_none_has_passed() {
+    for (more, expected) in [
+        (
+            "intervalSeconds: 2, failureThreshold: 2",
+            expect![[r#"
+            Failed Failed ExpectationsFailed after 2 s: 2 checks failed in a row: FieldExists: Widget w: status is absent, expected a value
+            apply widgets.example.org default/w
+        "#]],
+        ),
+        (
+            "failureThreshold: 100",
+            expect![[r#"
+            Failed Failed ExpectationsFailed after 15 s: 0 of 2 checks passed: FieldExists: Widget w: status is absent, expected a value
+            apply widgets.example.org default/w
+        "#]],
+        ),
+    ] {
+        let spec = format!(
+            "{{{TARGET}, durationSeconds: 15, expectations: {{{more}, allOf: [{{function: FieldExists, params: {{path: status}}}}]}}}}"
+        );
+        let scene = Scene::load().await.start(&spec).await;
+        assert!(conditions(&scene.check(expected).await).contains("ExpectationsMet=False"));
+        assert!(scene.events().await.contains("ExpectationFailed"));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_cancelled_load_test_cleans_up() {
+    let spec = format!("{{{TARGET}, cleanup: {{policy: Always}}}}");
+    let scene = Scene::load().await.start(&spec).await;
+    scene.at(25).await;
+    scene.tests.command("t", "Cancel", json!({})).await.unwrap();
+    scene
+        .check(expect![[r#"
+        Aborted Inconclusive Aborted after 25 s: aborted
+        apply widgets.example.org default/w
+        delete widgets.example.org default/w
+    "#]])
+        .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_load_test_outlasts_an_outage_of_an_hour_in_each_phase() {
+    let spec = r#"
+target:
+  resource: {manifest: {$Widget, metadata: {name: w}}}
+  readyCondition: {allOf: [{function: FieldExists, params: {path: status.ready}}]}
+durationSeconds: 60
+finally: [{name: last, waitSeconds: 20, resource: {manifest: {$Map, metadata: {name: last}}}}]
+cleanup: {policy: Always}
+"#;
+    let scene = Scene::load().await.start(spec).await;
+    scene.until("/phase", "Initializing").await;
+    scene.outage().await;
+    scene
+        .patch("{$Widget, metadata: {name: w}, status: {ready: true}}")
+        .await;
+    for (pointer, value) in [("/phase", "Running"), ("/finally/0/state", "Running")] {
+        scene.until(pointer, value).await;
+        scene.outage().await;
+    }
+    scene.until("/verdict", "Passed").await;
+    assert!(scene.list("{$Widget}").await.is_empty());
 }

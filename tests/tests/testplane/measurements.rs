@@ -109,6 +109,7 @@ never-ready: {readyWhen: has(object.status.other), stages: [{qps: 1, seconds: 3}
 no-ready-object: {readyWhen: object.status.ready, stages: [{qps: 5, seconds: 1}], objects: 2}
 no-window: {stages: [{qps: 1, seconds: 1}], minSamples: 1, thresholds: [{metric: throughput.p50, min: 1}]}
 too-fast: {stages: [{qps: 80, seconds: 1}], maxLagMillis: 5}
+too-little: {stages: [{qps: 1, seconds: 10}], minSamples: 1, thresholds: [{metric: throughput.p50, min: 100}]}
 too-slow: {readyWhen: object.status.ready, stages: [{qps: 1, seconds: 1}], minSamples: 1, thresholds: [{metric: latencyMillis.max, max: 1000}]}
 "#;
     let folder = folder(SLOW, loads);
@@ -148,12 +149,17 @@ too-slow: {readyWhen: object.status.ready, stages: [{qps: 1, seconds: 1}], minSa
               repeat it with --seed 1
               replay it with: configurator replay runs/shop_too-fast
               80 samples, latency p50 0 ms, p99 0 ms, max 0 ms
+            ✗ too-little TIME
+              Failed: throughput.p50 is 1, expected at least 100
+              repeat it with --seed 1
+              replay it with: configurator replay runs/shop_too-little
+              10 samples, latency p50 0 ms, p99 0 ms, max 0 ms
             ✗ too-slow TIME
               Failed: latencyMillis.max is 2000, expected at most 1000
               repeat it with --seed 1
               replay it with: configurator replay runs/shop_too-slow
               1 samples, latency p50 2000 ms, p99 2000 ms, max 2000 ms
-            0 passed, 5 inconclusive, 1 error, 2 failed
+            0 passed, 5 inconclusive, 1 error, 3 failed
             exit status: 1
         "#]],
     );

@@ -1,11 +1,12 @@
 //! The optional fields of a test.
 
+use configurator_core::fault::FaultKind;
 use configurator_host::objects::text;
 use configurator_tests::machine::definition;
 use expect_test::expect;
 use serde_json::json;
 
-use crate::scene::{Scene, check};
+use crate::scene::{Scene, check, conditions};
 
 #[tokio::test(start_paused = true)]
 async fn create_patch_and_scale_are_actions() {
@@ -248,11 +249,14 @@ cleanup: {policy: Always}
     scene.check(expect![[r#"
         Aborted Inconclusive Aborted after 5 s: aborted; broken: patch configmaps default/absent: configmaps "absent" not found (NotFound)
         steps: a=Skipped
+        catch: on-failure=Succeeded
         finally: broken=Failed last=Succeeded
         apply configmaps default/a
+        apply configmaps default/caught
         patch configmaps default/absent
         apply configmaps default/last
         delete configmaps default/last
+        delete configmaps default/caught
         delete configmaps default/a
     "#]]).await;
     assert!(scene.list("{$Map}").await.is_empty());
@@ -450,4 +454,140 @@ cleanup: {policy: Always}
         !text.contains("hunter22") && !text.contains("aHVudGVy") && !text.contains("managedFields"),
         "{text}"
     );
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_refused_deletion_is_a_leak() {
+    let spec = "{steps: [{name: a, resource: {manifest: {$Map, metadata: {name: a}}}}, {name: wait, waitSeconds: 10}], cleanup: {policy: Always}}";
+    let scene = Scene::integration().await.start(spec).await;
+    scene.at(5).await;
+    scene.traffic().fault = Some((FaultKind::ResourcePermission, 0));
+    let status = scene
+        .check(expect![[r#"
+        Failed Error CleanupFailed after 130 s: cleanup: refused by the test
+        steps: a=Succeeded wait=Succeeded
+        apply configmaps default/a
+    "#]])
+        .await;
+    assert_eq!(status["leaks"], json!(["ConfigMap a"]));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_second_create_is_refused_and_on_success_keeps_the_objects_of_a_failure() {
+    let spec = r#"
+steps:
+  - {name: first, resource: &create {action: Create, manifest: {$Map, metadata: {name: a}}}}
+  - {name: second, resource: *create, expectError: {code: 409}}
+  - {name: never, expectations: {allOf: [{function: ResourceExists, resource: {$Map, name: go}}]}, timeoutSeconds: 10, retries: 1}
+cleanup: {policy: OnSuccess}
+"#;
+    check(
+        spec,
+        expect![[r#"
+        Failed Failed Timeout after 20 s: never: ResourceExists: ConfigMap go does not exist
+        steps: first=Succeeded second=Succeeded never=Failed
+        create configmaps default/a (2 times)
+    "#]],
+    )
+    .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_http_step_sends_its_body_and_fails_without_a_status_of_success() {
+    let spec = "steps: [{name: a, http: {method: POST, url: 'https://example.org/', headers: {a: b}, body: text}}]";
+    let scene = Scene::integration().await.with_answers(&[(500, "")]);
+    scene
+        .start(spec)
+        .await
+        .check(expect![[r#"
+        Failed Failed HttpFailed after 0 s: a: the endpoint answered with the status 500
+        steps: a=Failed
+        POST https://example.org/ text
+    "#]])
+        .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn no_round_starts_after_the_longest_duration() {
+    let spec = "{steps: [{name: a, resource: {manifest: {$Map, metadata: {name: a}}}}], repeat: {maxDurationSeconds: 25, delayBetweenRounds: 20}}";
+    check(
+        spec,
+        expect![[r#"
+        Succeeded Passed Succeeded after 20 s: all steps passed
+        steps: a=Succeeded
+        apply configmaps default/a (2 times)
+    "#]],
+    )
+    .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn expectations_must_hold_within_the_timeout() {
+    let spec = "steps: [{name: a, timeoutSeconds: 30, expectations: {holdsSeconds: 20, allOf: [{function: ResourceExists, resource: {$Map, name: go}}]}}]";
+    let scene = Scene::integration().await.start(spec).await;
+    scene.at(15).await;
+    scene.apply("{$Map, metadata: {name: go}}").await;
+    scene
+        .check(expect![[r#"
+        Failed Failed Timeout after 30 s: a: the expectations have not yet held for 20 s
+        steps: a=Failed
+    "#]])
+        .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn mistakes_in_a_step_are_found_before_the_first_write() {
+    let mut messages = String::new();
+    for step in [
+        "waitSeconds: 100, timeoutSeconds: 10",
+        "expectations: {allOf: [{function: Redy, params: {path: '${test.name}'}}]}",
+        "resource: {selector: {$Map, name: a, labelSelector: {a: b}}}, waitSeconds: 1",
+    ] {
+        let spec = format!(
+            "steps: [{{name: a, resource: {{manifest: {{$Map, metadata: {{name: a}}}}}}}}, {{name: b, {step}}}]"
+        );
+        let scene = Scene::integration().await.start(&spec).await;
+        messages += &format!("{}\n", text(&scene.end().await, "/message"));
+        assert!(scene.traffic().log.is_empty());
+    }
+    expect![[r#"
+        b: the step waits for 100 s, but its timeout is 10 s; raise timeoutSeconds
+        b: unknown function "Redy"; docs/testing.md lists the functions
+        b: a selector needs exactly one of name, labelSelector and annotationSelector
+    "#]]
+    .assert_eq(&messages);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_test_whose_output_the_host_refuses_is_an_error() {
+    let scene = Scene::integration().await;
+    scene
+        .use_namespaced_controller(|configurator| {
+            configurator["spec"]["limits"]["requests"] = json!(1)
+        })
+        .await;
+    let spec = "steps: [{name: a, resource: {manifest: [{$Map, metadata: {name: a}}, {$Map, metadata: {name: b}}]}}]";
+    scene.start(spec).await.check(expect![[r#"
+        Aborted Error Aborted after 0 s: ResourceGeneric: step "run": the output is invalid: 2 requests; limits.requests allows 1
+    "#]]).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_end_of_a_test_has_its_events_and_conditions() {
+    let mut lines = String::new();
+    for function in ["ResourceNotExists", "ResourceExists"] {
+        let spec = format!(
+            "expectations: {{timeoutSeconds: 5, allOf: [{{function: {function}, resource: {{$Map, name: a}}}}]}}"
+        );
+        let scene = Scene::integration().await.start(&spec).await;
+        lines += &format!(
+            "{}: {}\n",
+            conditions(&scene.end().await),
+            scene.events().await
+        );
+    }
+    expect![[r#"
+        Progressing=False ExpectationsMet=True Complete=True Ready=True: IntegrationTestStarted ExpectationPassed IntegrationTestSucceeded
+        Progressing=False ExpectationsMet=False Complete=True Ready=False: IntegrationTestStarted ExpectationFailed IntegrationTestTimeout
+    "#]].assert_eq(&lines);
 }

@@ -67,7 +67,7 @@ fn the_index_is_listed_and_a_new_module_is_compared_with_the_recorded_load() {
         folder.program("record list runs/shop_t --filter subject --filter shop/w"),
         expect![[r#"
             TIME                      CONFIGURATOR  OBJECTS  OUTCOME    FILE
-            2026-01-01T00:00:00.200Z  subject       shop/w   succeeded  runs/shop_t/subject/2026-01-01T000000.200Z-000002-0cc70699b9e65999496fdc921f05f948.json
+            2026-01-01T00:00:00.200Z  subject       shop/w   succeeded  runs/shop_t/subject/2026-01-01T000000.200Z-000003-0cc70699b9e65999496fdc921f05f948.json
             1 of 14 recordings; 0 were dropped
             exit status: 0
         "#]],
@@ -120,4 +120,18 @@ fn the_index_is_listed_and_a_new_module_is_compared_with_the_recorded_load() {
             .map(compare)
             .join("\n"),
     );
+}
+
+#[test]
+fn each_test_has_a_folder_with_only_its_last_run() {
+    let spec = "t: {steps: [{name: a, waitSeconds: 1}]}";
+    let folder = Folder::new().with_tests("IntegrationTest", spec);
+    folder.write("copy.yaml", &folder.read("suite.yaml"));
+    let recordings = |seed: u32| {
+        let line = format!("test suite.yaml copy.yaml --no-workloads --record runs --seed {seed}");
+        folder.program(&line).succeeds().unwrap();
+        let index = |name| Index::read(&folder.path().join("runs").join(name)).unwrap();
+        ["shop_t", "shop_t_2"].map(|name| index(name).entries.len())
+    };
+    assert_eq!([recordings(1), recordings(2)], [[3, 3]; 2]);
 }

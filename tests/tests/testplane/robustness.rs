@@ -159,6 +159,31 @@ cleanup: {policy: Always, timeoutSeconds: 60}
     assert_eq!(scene.status().await["message"], "all steps passed");
 }
 
+#[tokio::test(start_paused = true)]
+async fn an_outage_of_an_hour_after_the_steps_uses_up_no_deadline() {
+    let spec = r#"
+steps: [{name: a, resource: {manifest: {$Widget, metadata: {name: w, finalizers: [example.org/a]}}}}]
+expectations: {allOf: [{function: FieldExists, params: {path: status.done}}]}
+finally: [{name: last, expectations: {allOf: [{function: ResourceExists, resource: {$Map, name: go}}]}}]
+cleanup: {policy: Always}
+"#;
+    let scene = Scene::integration().await.start(spec).await;
+    scene.until("/finalExpectations/state", "Running").await;
+    scene.outage().await;
+    scene
+        .patch("{$Widget, metadata: {name: w}, status: {done: true}}")
+        .await;
+    scene.until("/finally/0/state", "Running").await;
+    scene.outage().await;
+    scene.apply("{$Map, metadata: {name: go}}").await;
+    scene.until("/finally/0/state", "Succeeded").await;
+    scene.outage().await;
+    scene
+        .patch("{$Widget, metadata: {name: w, finalizers: null}}")
+        .await;
+    scene.until("/verdict", "Passed").await;
+}
+
 /// A clock that a test can set forward and back.
 #[derive(Clone)]
 struct JumpingClock {
@@ -255,7 +280,7 @@ fn a_webhook_that_hangs_or_answers_html_or_ten_megabytes_is_an_error() {
 
 #[test]
 fn a_test_can_have_a_thousand_steps_and_a_matrix_has_a_limit() {
-    let step = |number: usize| match number % 25 {
+    let step = |number: usize| match number % 2 {
         0 => format!(
             "{{name: s{number}, resource: {{manifest: {{$Map, metadata: {{name: a}}, data: {{n: '{number}'}}}}}}}}"
         ),

@@ -268,6 +268,30 @@ impl Scene {
         self.tests.get("t").await.unwrap()["status"].take()
     }
 
+    /// Waits until a field of the status has a value.
+    pub async fn until(&self, pointer: &str, value: &str) {
+        let since = Instant::now();
+        while text(&self.status().await, pointer) != value {
+            assert!(
+                since.elapsed().as_secs() < 600,
+                "{pointer} is not {value}: {:#}",
+                self.status().await
+            );
+            sleep(Duration::from_millis(500)).await;
+        }
+    }
+
+    /// Makes Kubernetes unavailable to the test for an hour, and checks that the test notices it.
+    pub async fn outage(&self) {
+        self.traffic().fault = Some((FaultKind::ApiServerUnavailable, 0));
+        sleep(Duration::from_secs(3_600)).await;
+        assert_ne!(
+            self.traffic().fault.take().unwrap().1,
+            0,
+            "no request met the outage"
+        );
+    }
+
     /// Returns the reasons of the Events that the handlers have published, in order.
     pub async fn events(&self) -> String {
         sleep(Duration::from_secs(5)).await;

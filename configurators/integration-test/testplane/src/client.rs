@@ -15,6 +15,7 @@ use serde_json::Value;
 
 use crate::answer::{Answer, Problem};
 use crate::conclusion::{Conclusion, Stall, Verdict};
+use crate::kind::Kind;
 use crate::selector::Selector;
 use crate::store_entry;
 
@@ -34,14 +35,6 @@ pub(crate) struct ClientState {
     pub(crate) baselines: BTreeMap<String, Value>,
     /// The rounds of reads in the current entry.
     rounds: u32,
-}
-
-/// A kind, as discovery describes it.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) struct Kind {
-    #[serde(rename = "name")]
-    plural: String,
-    pub(crate) namespaced: bool,
 }
 
 /// Reads objects, and sends writes and HTTP requests. Reads always go to the server.
@@ -78,6 +71,9 @@ impl<'a> Client<'a> {
 
     /// Looks up the plural and the scope of a kind.
     pub(crate) fn kind(&mut self, selector: &Selector) -> Result<Kind, Stall> {
+        if let Some(kind) = Kind::built_in(selector) {
+            return Ok(kind);
+        }
         let name = format!("{} {}", selector.api_version, selector.kind);
         if let Some(kind) = self.state.kinds.get(&name) {
             return Ok(kind.clone());
@@ -234,14 +230,19 @@ impl<'a> Client<'a> {
         baselines.retain(|name, _| !name.starts_with(&prefix));
     }
 
+    /// Returns whether this call ends with reads, so that another one follows in the same entry.
+    pub(crate) const fn reads_again(&self) -> bool {
+        self.lacks_read && self.state.rounds < MAX_ROUNDS
+    }
+
     /// Returns an output with the missing reads or, if there are none, with the other requests. `None`: the test needs nothing.
     pub(crate) fn take_output(&mut self) -> Option<Output> {
-        let rounds = std::mem::take(&mut self.state.rounds);
-        if self.lacks_read && rounds < MAX_ROUNDS {
-            self.state.rounds = rounds + 1;
+        if self.reads_again() {
+            self.state.rounds += 1;
             let reads = std::mem::take(&mut self.reads).into_values();
             return Some(reads.fold(Output::new(), Output::read));
         }
+        self.state.rounds = 0;
         let requests = std::mem::take(&mut self.requests);
         let awaited = requests.iter().map(|request| {
             let is_extension = matches!(request.operation, Operation::Extension(_));
@@ -260,8 +261,7 @@ impl<'a> Client<'a> {
 
 /// Returns a request without a plural and a name. As a `get`, it looks up the kind.
 fn request(selector: &Selector, verb: KubernetesVerb) -> KubernetesResourceRequest {
-    let api_version = selector.api_version.as_str();
-    let (group, version) = api_version.split_once('/').unwrap_or(("", api_version));
+    let (group, version) = selector.group_version();
     KubernetesResourceRequest {
         group: group.to_owned(),
         version: version.to_owned(),

@@ -14,10 +14,10 @@ pub enum Verdict {
     Skipped,
     /// There was too little data to judge, or the test was cancelled.
     Inconclusive,
-    /// The system under test did not behave as expected.
-    Failed,
     /// The test could not be carried out.
     Error,
+    /// The system under test did not behave as expected.
+    Failed,
 }
 
 /// A verdict with its explanation.

@@ -159,7 +159,11 @@ impl Expectation {
             return Ok(());
         }
         match &self.params {
-            Some(params) if has_reference(&params.to_string()) => Ok(()),
+            Some(params)
+                if has_reference(&params.to_string()) && Function::exists(&self.function) =>
+            {
+                Ok(())
+            }
             params => Function::parse(&self.function, params.as_ref()).map(drop),
         }
     }

@@ -34,6 +34,13 @@ pub(crate) struct Faults {
     are_cleared: bool,
 }
 
+impl Faults {
+    /// Makes the renewal due. The leases run on while a test is paused.
+    pub(crate) const fn renew_at_once(&mut self) {
+        self.next_renewal = 0;
+    }
+}
+
 /// A fault for one Configurator.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 struct Injected {

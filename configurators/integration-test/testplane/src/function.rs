@@ -24,6 +24,8 @@ use crate::context::Context;
 use crate::field_path::text;
 use crate::selector::Selector;
 
+const UNKNOWN: &str = "unknown function";
+
 /// A function with its parameters.
 pub(crate) enum Function {
     Set(SetFunction),
@@ -124,9 +126,14 @@ impl Function {
         match attempts.find(|found| !found.as_ref().is_err_and(|e| e.starts_with(&unknown))) {
             Some(found) => found.map_err(|error| format!("invalid params of {name}: {error}")),
             None => Err(format!(
-                "unknown function {name:?}; docs/testing.md lists the functions"
+                "{UNKNOWN} {name:?}; docs/testing.md lists the functions"
             )),
         }
+    }
+
+    /// Returns whether a built-in function has this name.
+    pub(crate) fn exists(name: &str) -> bool {
+        !Self::parse(name, None).is_err_and(|error| error.starts_with(UNKNOWN))
     }
 
     /// Returns the Configurator whose requests the function counts.

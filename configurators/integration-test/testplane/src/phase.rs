@@ -15,6 +15,7 @@ use crate::conclusion::Conclusion;
 use crate::context::{Context, Shared};
 use crate::field_path::text;
 use crate::test::Test;
+use crate::variables::has_reference;
 
 /// The signal that stops a test and its clock.
 const PAUSE: &str = "pause";
@@ -44,6 +45,8 @@ struct Notes<P> {
     is_paused: bool,
     /// The digest of the status that was written last.
     status: u64,
+    /// The status fields of the calls so far in this entry. Its last call returns them.
+    unwritten: Map<String, Value>,
 }
 
 /// The state that outlives a phase.
@@ -85,6 +88,7 @@ pub fn enter<P: Phase>(input: &Input) -> Result<Output, HandlerError> {
         client: ClientState::default(),
         is_paused: false,
         status: 0,
+        unwritten: Map::new(),
     });
     let Execution {
         mut spec,
@@ -99,7 +103,7 @@ pub fn enter<P: Phase>(input: &Input) -> Result<Output, HandlerError> {
         test: &test,
         shared,
         client: Client::new(input, namespace, notes.client),
-        status: Map::new(),
+        status: std::mem::take(&mut notes.unwritten),
         events: Vec::new(),
     };
     if spec.get() != test.spec.get() {
@@ -107,32 +111,24 @@ pub fn enter<P: Phase>(input: &Input) -> Result<Output, HandlerError> {
     }
     if let Cause::Signal(signal) = &input.context.cause {
         notes.is_paused = signal.name == PAUSE;
+        context.shared.faults.renew_at_once();
         let reason = if notes.is_paused { "Paused" } else { "Running" };
         context.set_condition("Progressing", !notes.is_paused, reason, "");
     }
+    context.variables().set_unused(!has_reference(spec.get()));
     let next = match read::<P::Spec>(&spec) {
         _ if notes.is_paused => Poll::Pending,
         Ok(spec) => notes.phase.advance(&spec, &mut context),
         Err(error) => Poll::Ready(context.report_end(&Conclusion::invalid(error.to_string()))),
     };
-    // The check of the spec has nothing to report, and saves a write.
-    if !context.shared.conditions.is_empty() {
-        context.set_status(
-            "conditions",
-            serde_json::to_value(&context.shared.conditions)?,
-        );
-        context.set_status(
-            "createdObjects",
-            serde_json::to_value(&context.shared.created)?,
-        );
-    }
+    let is_last_call = next.is_ready() || !context.client.reads_again();
     let mut output = match next {
         Poll::Ready(phase) => Output::new().next_phase(phase),
         Poll::Pending => wait(&mut context, notes.is_paused),
     };
-    let status = Json::of(&context.status)?;
-    let written = std::mem::replace(&mut notes.status, digest(&status.as_str()));
-    if written != notes.status && !context.status.is_empty() {
+    if !is_last_call {
+        notes.unwritten = std::mem::take(&mut context.status);
+    } else if let Some(status) = changed_status(&mut context, &mut notes.status)? {
         output = output.status(status);
     }
     for (kind, reason, message) in context.events {
@@ -145,6 +141,27 @@ pub fn enter<P: Phase>(input: &Input) -> Result<Output, HandlerError> {
         Poll::Ready(_) => output.data(Value::Null).pass(EXECUTION, &notes.execution),
         Poll::Pending => Ok(output.data(Json::of(&notes)?)),
     }
+}
+
+/// Completes the status, and returns it unless it is empty or has the digest that was `written` last.
+fn changed_status(
+    context: &mut Context<'_>,
+    written: &mut u64,
+) -> Result<Option<Json>, HandlerError> {
+    // A test has no conditions before it starts.
+    if !context.shared.conditions.is_empty() {
+        context.set_status(
+            "conditions",
+            serde_json::to_value(&context.shared.conditions)?,
+        );
+        context.set_status(
+            "createdObjects",
+            serde_json::to_value(&context.shared.created)?,
+        );
+    }
+    let status = Json::of(&context.status)?;
+    let before = std::mem::replace(written, digest(&status.as_str()));
+    Ok((before != *written && !context.status.is_empty()).then_some(status))
 }
 
 /// Reads a spec. An error has no line and column, because the text is not the author's.

@@ -26,6 +26,12 @@ pub struct Selector {
 }
 
 impl Selector {
+    /// Returns the API group and the version.
+    pub(crate) fn group_version(&self) -> (&str, &str) {
+        let api_version = self.api_version.as_str();
+        api_version.split_once('/').unwrap_or(("", api_version))
+    }
+
     /// Returns the selector of one object.
     #[must_use]
     pub fn of(object: &Value) -> Self {

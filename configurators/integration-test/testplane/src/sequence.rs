@@ -104,8 +104,10 @@ impl Sequence {
         let passed = self.runs.iter().take_while(|run| has_passed(run)).count();
         self.current = first + passed.min(steps.len().saturating_sub(1));
         self.is_flaky |= self.runs.iter().any(StepRun::is_flaky);
-        self.report(field, steps, context);
         let is_over = self.runs.iter().all(|run| run.verdict().is_some());
+        if is_over || !context.client.reads_again() {
+            self.report(field, steps, context);
+        }
         let begun = self.runs.iter().rposition(StepRun::has_started);
         self.runs.truncate(begun.map_or(0, |last| last + 1));
         self.dropped += self.runs.drain(..passed.saturating_sub(MAX_PASSED)).count();

@@ -11,6 +11,9 @@ use crate::resource::Resource;
 use crate::selector::Selector;
 use crate::signal::Signal;
 
+/// In seconds.
+const DEFAULT_TIMEOUT: u32 = 600;
+
 /// One step: it acts, waits for its objects to converge, and then checks `readyCondition` and `expectations`.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
@@ -64,6 +67,11 @@ pub struct ExpectedError {
 }
 
 impl Step {
+    /// Returns the time for one attempt, in seconds.
+    pub(crate) fn timeout(&self) -> u32 {
+        self.timeout_seconds.unwrap_or(DEFAULT_TIMEOUT)
+    }
+
     /// Returns the objects that its expectations look at by default.
     pub(crate) fn default_subjects(&self) -> Vec<Selector> {
         match &self.resource {
@@ -94,6 +102,16 @@ impl Step {
         let is_idle = self.wait_seconds == 0 && self.outputs.is_empty();
         if !acts && is_idle && self.ready_condition.is_empty() && self.expectations.is_empty() {
             return Err("the step neither does nor checks anything".to_owned());
+        }
+        let holds = [&self.ready_condition, &self.expectations].map(|one| one.holds_seconds);
+        let waits = holds
+            .into_iter()
+            .fold(self.wait_seconds, u32::saturating_add);
+        if waits > self.timeout() {
+            return Err(format!(
+                "the step waits for {waits} s, but its timeout is {} s; raise timeoutSeconds",
+                self.timeout()
+            ));
         }
         self.resource.iter().try_for_each(Resource::check)?;
         self.signal.iter().try_for_each(Signal::check)?;

@@ -16,7 +16,6 @@ use crate::resource::Action;
 use crate::selector::Selector;
 use crate::step::Step;
 
-const DEFAULT_TIMEOUT: u32 = 600;
 /// The shortest wait between two checks. The wait grows with the time that the stage has taken.
 const MIN_POLL: Millis = 100;
 const MAX_POLL: Millis = 5_000;
@@ -152,7 +151,7 @@ impl StepRun {
 
     /// Begins an attempt.
     fn begin(&mut self, step: &Step, now: Millis) {
-        self.deadline = now + seconds(step.timeout_seconds.unwrap_or(DEFAULT_TIMEOUT));
+        self.deadline = now + seconds(step.timeout());
         (self.written, self.is_applied) = (0, false);
         self.enter(Stage::Act, now);
     }
@@ -288,6 +287,12 @@ impl StepRun {
         let end = *self.holds_since.get_or_insert(now) + seconds(expectations.holds_seconds);
         if now >= end {
             return Ok(());
+        }
+        if now >= self.deadline {
+            let seconds = expectations.holds_seconds;
+            return Err(Stall::unmet(format!(
+                "the expectations have not yet held for {seconds} s"
+            )));
         }
         self.next_poll = end.min(now + MAX_WATCH_POLL);
         context.clock().has_reached(self.next_poll);

@@ -3,7 +3,7 @@
 use std::task::{Poll, ready};
 
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::json;
 
 use crate::conclusion::{Conclusion, Verdict};
 use crate::context::Context;
@@ -78,40 +78,63 @@ impl Teardown {
             ..Step::default()
         };
         let leak = ready!(self.cleanup.advance("cleanup", &step, context));
-        let leaks = leak.as_ref().map(|_| self.cleanup.remaining());
+        let leaks = leak.as_ref().map(|_| match self.cleanup.remaining() {
+            // A deletion was refused, so the cleanup has confirmed none.
+            [] => Vec::from_iter(context.shared.created.iter().map(ToString::to_string)),
+            remaining => remaining.to_vec(),
+        });
         context.set_status("leaks", leaks);
         let leak = leak.map(|leak| Conclusion::new(leak.verdict, "CleanupFailed", leak.message));
         Poll::Ready(failure.or(leak.map(|leak| Failure::new("cleanup", leak))))
     }
 }
 
-/// The phase after a cancellation, or after the host has refused the requests of a test.
+/// The fields of a spec that describe what follows a cancellation.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+pub struct AbortSpec {
+    catch: Vec<Step>,
+    #[serde(flatten)]
+    teardown: TeardownSpec,
+}
+
+/// The phase after a cancellation, or after the host has refused the output of a test.
 #[derive(Debug, Default, Serialize, Deserialize)]
-pub struct Aborting(Option<Teardown>);
+pub struct Aborting {
+    has_begun: bool,
+    catch: Sequence,
+    teardown: Teardown,
+}
 
 impl Phase for Aborting {
-    type Spec = TeardownSpec;
+    type Spec = AbortSpec;
 
-    fn advance(&mut self, spec: &TeardownSpec, context: &mut Context<'_>) -> Poll<&'static str> {
-        let teardown = self.0.get_or_insert_with(|| take_over(context));
-        let failure = ready!(teardown.advance(spec, false, context));
+    fn advance(&mut self, spec: &AbortSpec, context: &mut Context<'_>) -> Poll<&'static str> {
+        if !std::mem::replace(&mut self.has_begun, true) {
+            take_over(context);
+        }
+        ready!(
+            self.catch
+                .advance("catch", &spec.catch, Order::Regardless, context)
+        );
+        let failure = ready!(self.teardown.advance(&spec.teardown, false, context));
         let status = context.test.status();
-        let phases = status["state"].as_object().into_iter();
-        let mut errors = phases.flatten().filter_map(|(_, phase)| phase.get("error"));
-        let mut message = errors
-            .find_map(Value::as_str)
-            .unwrap_or("aborted")
-            .to_owned();
+        let mut phases = status["state"].as_object().into_iter().flatten();
+        let error = phases.find_map(|(_, phase)| phase["error"].as_str());
+        let (verdict, mut message) = match error {
+            Some(error) => (Verdict::Error, error.to_owned()),
+            None => (Verdict::Inconclusive, "aborted".to_owned()),
+        };
         if let Some(Failure { conclusion, .. }) = failure {
             message = format!("{message}; {}", conclusion.message);
         }
-        context.report_end(&Conclusion::new(Verdict::Inconclusive, "Aborted", message));
+        context.report_end(&Conclusion::new(verdict, "Aborted", message));
         Poll::Ready("Aborted")
     }
 }
 
 /// Continues from the status, because an interrupted phase passes nothing on. Its unfinished steps become skipped.
-fn take_over(context: &mut Context<'_>) -> Teardown {
+fn take_over(context: &mut Context<'_>) {
     let status = context.test.status();
     context.shared.conditions = Vec::deserialize(&status["conditions"]).unwrap_or_default();
     context.shared.created = Vec::deserialize(&status["createdObjects"]).unwrap_or_default();
@@ -122,5 +145,4 @@ fn take_over(context: &mut Context<'_>) -> Teardown {
         }
         context.set_status("steps", steps);
     }
-    Teardown::default()
 }

@@ -13,23 +13,39 @@ const SCOPES: [&str; 5] = ["${bindings.", "${load.", "${matrix.", "${steps.", "$
 
 /// Values by their full names, such as `test.namespace`.
 #[derive(Debug, Default, Serialize, Deserialize)]
-pub struct Variables(BTreeMap<String, Value>);
+#[serde(transparent)]
+pub struct Variables {
+    values: BTreeMap<String, Value>,
+    /// True if the spec has no reference, so that rendering is a copy.
+    #[serde(skip)]
+    is_unused: bool,
+}
 
 impl Variables {
     /// Sets the variable `scope.name`.
     pub fn set(&mut self, scope: &str, name: &str, value: impl Into<Value>) {
-        self.0.insert(format!("{scope}.{name}"), value.into());
+        self.values.insert(format!("{scope}.{name}"), value.into());
+    }
+
+    pub(crate) const fn set_unused(&mut self, is_unused: bool) {
+        self.is_unused = is_unused;
     }
 
     pub(crate) fn get(&self, name: &str) -> Option<&Value> {
-        self.0.get(name)
+        self.values.get(name)
     }
 
     /// Replaces all references. A string that is exactly one reference takes the type of the variable.
     ///
     /// # Errors
     /// Names a variable that is not set, or a value of the wrong type.
-    pub fn render<T: Serialize + DeserializeOwned>(&self, template: &T) -> Result<T, String> {
+    pub fn render<T: Clone + Serialize + DeserializeOwned>(
+        &self,
+        template: &T,
+    ) -> Result<T, String> {
+        if self.is_unused {
+            return Ok(template.clone());
+        }
         let mut value = serde_json::to_value(template).map_err(|error| error.to_string())?;
         self.replace(&mut value)?;
         serde_json::from_value(value).map_err(|error| error.to_string())
@@ -54,8 +70,8 @@ impl Variables {
             let (before, reference) = rest.split_at(start);
             let (name, after) = (reference.trim_start_matches("${").split_once('}'))
                 .ok_or_else(|| format!("the reference in {template:?} lacks its closing brace"))?;
-            let value = self.0.get(name).ok_or_else(|| {
-                let known = Vec::from_iter(self.0.keys().map(String::as_str)).join(", ");
+            let value = self.values.get(name).ok_or_else(|| {
+                let known = Vec::from_iter(self.values.keys().map(String::as_str)).join(", ");
                 format!("the variable {name} is not set; these are: {known}")
             })?;
             if before.is_empty() && after.is_empty() && rest == template {

@@ -191,8 +191,9 @@ impl Search<'_> {
                 .map(|path| path.display().to_string()),
         );
         let command = format!(
-            "configurator test {} --selector explored=true --allow-faults --seed {seed}",
-            paths.join(" ")
+            "configurator test {} --selector explored=true --allow-faults --seed {seed}{}",
+            paths.join(" "),
+            args.options.sandbox_arguments()
         );
         std::fs::create_dir_all(&args.output)
             .and_then(|()| {

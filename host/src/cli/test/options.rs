@@ -8,6 +8,9 @@ use clap::{Args, ValueEnum};
 
 use crate::network::InnerHost;
 
+/// The number of Nodes that the simulated workloads come with.
+pub const DEFAULT_NODES: u16 = 3;
+
 #[derive(Args)]
 pub struct Options {
     /// Where the tests run.
@@ -64,7 +67,7 @@ pub struct Options {
     #[arg(
         long,
         value_name = "N",
-        default_value_t = 3,
+        default_value_t = DEFAULT_NODES,
         conflicts_with = "no_workloads"
     )]
     pub nodes: u16,
@@ -96,6 +99,21 @@ pub enum Place {
 }
 
 impl Options {
+    /// Returns the arguments that set up the same sandbox in another command. Each begins with a space.
+    pub fn sandbox_arguments(&self) -> String {
+        let workloads = self.no_workloads.then(|| " --no-workloads".to_owned());
+        let nodes = (self.nodes != DEFAULT_NODES).then(|| format!(" --nodes {}", self.nodes));
+        let secrets = (self.secret.iter()).map(|(name, file)| format!(" --secret {name}={file}"));
+        let hosts = (self.inner_host.iter()).map(|host| format!(" --inner-host {host}"));
+        String::from_iter(
+            workloads
+                .into_iter()
+                .chain(nodes)
+                .chain(secrets)
+                .chain(hosts),
+        )
+    }
+
     /// Refuses options that need a host of this command, if the tests run on a cluster.
     pub fn check(&self) -> anyhow::Result<()> {
         ensure!(

@@ -1,5 +1,6 @@
 //! Runs tests in one place, and shows their progress.
 
+use std::collections::HashMap;
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -130,11 +131,13 @@ impl Runner {
             None if options.until_failure => u64::MAX,
             repeat => repeat.map_or(1, |repeat| repeat.get() as u64),
         };
+        let mut names = HashMap::new();
         let turns = (0..repeat).flat_map(|round| cases.iter().map(move |case| (round, case)));
+        let turns = turns.map(|(round, case)| (round, case, folder_name(case, &mut names)));
         let outcomes = stream::iter(turns.take_while(|_| !no_more.is_cancelled())).map(
-            async |(round, case)| {
+            async |(round, case, name)| {
                 let attempt = Attempt {
-                    recordings: recordings(case, round, options.record.clone()),
+                    recordings: recordings(&name, options.record.clone()),
                     ..Attempt::with_seed(self.seed.wrapping_add(round))
                 };
                 let outcome = self.run(case, attempt).await;
@@ -168,17 +171,24 @@ impl Runner {
     }
 }
 
-/// Returns where a run is recorded: below the given folder, or after a failure in the cache.
-fn recordings(case: &Case, round: u64, given: Option<PathBuf>) -> Recordings {
+/// Returns a name for the recording of a run. Repetitions and tests of the same name are numbered. `used` counts the runs of each name.
+fn folder_name(case: &Case, used: &mut HashMap<String, u64>) -> String {
     let names = [case.namespace(), case.manifest.name()]
         .into_iter()
         .filter(|name| !name.is_empty());
-    let mut name = Vec::from_iter(names)
+    let name = Vec::from_iter(names)
         .join("_")
         .replace(|c: char| !c.is_ascii_alphanumeric() && c != '-', "_");
-    if round > 0 || name.is_empty() {
-        name = format!("{name}_{}", round + 1);
+    let runs = used.entry(name.clone()).or_default();
+    *runs += 1;
+    match *runs == 1 && !name.is_empty() {
+        true => name,
+        false => format!("{name}_{runs}"),
     }
+}
+
+/// Returns where a run is recorded: below the given folder, or after a failure in the cache.
+fn recordings(name: &str, given: Option<PathBuf>) -> Recordings {
     match (given, user_folder("XDG_CACHE_HOME", ".cache")) {
         (Some(folder), _) => Recordings::Always(folder.join(name)),
         (None, Some(cache)) => Recordings::OnFailure(cache.join("recordings").join(name)),

@@ -35,7 +35,7 @@ use crate::cli::settings::user_folder;
 use crate::clock::{Clock as _, SystemClock};
 use crate::module_source::ModuleDirectory;
 use crate::objects::text;
-use crate::recording::{Backlog, DEFAULT_RECORDINGS, Recorder};
+use crate::recording::{Backlog, DEFAULT_RECORDINGS, Index, Recorder};
 use crate::simulator::play::seeded;
 use crate::sinks::http::{HttpOptions, HttpSink};
 use crate::testplane::RequestClass;
@@ -70,10 +70,9 @@ pub struct Attempt {
     pub mutator: Option<Arc<Mutator>>,
 }
 
-/// When a run is recorded, and in which folder.
+/// When a run is recorded, and in which folder. It replaces the recordings in that folder.
 pub enum Recordings {
     Never,
-    /// The run first removes the folder.
     OnFailure(PathBuf),
     Always(PathBuf),
 }
@@ -215,9 +214,12 @@ impl Sandbox {
                     .start_paused(is_paused)
                     .build()
             };
-            if let Recordings::OnFailure(folder) = &attempt.recordings {
-                // There is none unless the test failed the last time.
-                let _ = std::fs::remove_dir_all(folder);
+            if let Recordings::OnFailure(folder) | Recordings::Always(folder) = &attempt.recordings
+                && Index::is_in(folder)
+            {
+                std::fs::remove_dir_all(folder).with_context(|| {
+                    format!("cannot remove the earlier recording {}", folder.display())
+                })?;
             }
             let backlog = Arc::new(Backlog::default());
             let recorder = || match &attempt.recordings {

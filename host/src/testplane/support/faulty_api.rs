@@ -16,6 +16,7 @@ use tower::BoxError;
 use super::fault_table::{Effect, FaultTable, RETRY_AFTER, TIMEOUT};
 use super::request::RequestInfo;
 use crate::mutex::lock;
+use crate::objects::text;
 
 /// The path that takes orders. No request of a handler can have it.
 pub(super) const CONTROL_PATH: &str = "/faults";
@@ -54,13 +55,20 @@ pub(super) fn wrap(api: Client, table: FaultTable) -> Client {
 }
 
 impl FaultyApi {
-    async fn send(self: Arc<Self>, request: Request<Body>) -> Result<Answer, BoxError> {
+    async fn send(self: Arc<Self>, mut request: Request<Body>) -> Result<Answer, BoxError> {
         if request.uri().path() == CONTROL_PATH {
             return self.control(request).await;
         }
-        let Some(info) = RequestInfo::of_http(&request) else {
+        let Some(mut info) = RequestInfo::of_http(&request) else {
             return self.forward(request).await;
         };
+        if info.verb == "create" && info.name.is_empty() {
+            let body = std::mem::replace(request.body_mut(), Body::empty());
+            let body = body.collect_bytes().await?;
+            let object = serde_json::from_slice(&body).unwrap_or_default();
+            info.name = text(&object, "/metadata/name").to_owned();
+            *request.body_mut() = body.into();
+        }
         let is_read = matches!(&*info.verb, "get" | "list");
         let key = (info.configurator.clone(), request.uri().to_string());
         let earlier = is_read

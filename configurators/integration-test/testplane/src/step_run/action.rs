@@ -43,7 +43,13 @@ pub(super) fn perform(
     // The objects before the first stall go out together. A definition among them may end the stall.
     let mut is_sending = false;
     for (index, object) in objects.iter().enumerate().skip(*written) {
-        match write(&name(index), object, action, context) {
+        match write(
+            &name(index),
+            object,
+            action,
+            step.expect_error.is_some(),
+            context,
+        ) {
             Ok(()) => is_sending = true,
             Err(Stall::Pending) => {
                 let later = Vec::from_iter(objects.iter().skip(index).map(|o| Selector::of(o)));
@@ -62,6 +68,7 @@ fn write(
     name: &str,
     object: &Value,
     action: Action,
+    expects_error: bool,
     context: &mut Context<'_>,
 ) -> Result<(), Stall> {
     let selector = Selector::of(object).relative_to(&context.client.namespace);
@@ -77,8 +84,10 @@ fn write(
                 Action::Apply => {
                     (request.verb, request.force) = (KubernetesVerb::Apply, Some(true))
                 }
+                // A repeated call finds its own object, and that is a success.
                 _ => {
-                    (request.verb, request.precheck_exist) = (KubernetesVerb::Create, Some(is_own))
+                    request.verb = KubernetesVerb::Create;
+                    request.precheck_exist = Some(is_own && !expects_error);
                 }
             }
         }

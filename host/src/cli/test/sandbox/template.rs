@@ -8,15 +8,13 @@ use kube::api::{DeleteParams, Patch, PatchParams};
 use kube::{Api, Client};
 use serde_json::{Value, json};
 
+use crate::cli::test::options::DEFAULT_NODES;
 use crate::cli::test::suite::Suite;
 use crate::cli::{embedded, manifests};
 use crate::objects::{self, ObjectError};
 use crate::resource::ClusterConfigurator;
 use crate::testplane::TestKind;
 use crate::{resource, workloads};
-
-/// The number of Nodes that the simulated workloads come with.
-const DEFAULT_NODES: u16 = 3;
 
 /// An API on which no host runs.
 #[derive(Clone)]
