@@ -172,7 +172,7 @@ mod tests {
             ],
         );
         let none = check(
-            &json!({"spec": {"versions": [{"name": "v1"}]}}),
+            &serde_json::from_str(r#"{"spec": {"versions": [{"name": "v1"}]}}"#).unwrap(),
             "v1",
             &StatePlace::ConfigStore,
         );
