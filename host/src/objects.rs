@@ -133,7 +133,7 @@ pub fn of(client: Client, resource: &ApiResource, namespace: &str) -> Api<Dynami
     }
 }
 
-/// Reads an object as any type. Even a [`Value`] costs half as much as a [`DynamicObject`]. `None`: it does not exist.
+/// Reads an object as any type. Returns `None` if it does not exist.
 pub(crate) async fn get_json<T: DeserializeOwned>(
     api: &Api<DynamicObject>,
     name: &str,
