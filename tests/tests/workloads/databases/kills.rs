@@ -38,7 +38,9 @@ impl Kills {
 #[derive(Clone)]
 pub struct Life {
     kills: Arc<Kills>,
-    pub ended: CancellationToken,
+    killed: CancellationToken,
+    /// Held during a write to the API, so that no write escapes its kill by overlapping with another.
+    turn: Arc<tokio::sync::Mutex<()>>,
     /// The current write to the config store.
     writing: Arc<Mutex<String>>,
 }
@@ -47,35 +49,44 @@ impl Life {
     pub fn new(kills: Arc<Kills>) -> Self {
         Self {
             kills,
-            ended: CancellationToken::new(),
+            killed: CancellationToken::new(),
+            turn: Arc::default(),
             writing: Arc::default(),
         }
     }
 
+    /// Waits until the host is killed and its last write to the API is in the log. A write to a store can kill it during that write.
+    pub async fn ended(&self) {
+        self.killed.cancelled().await;
+        drop(self.turn.lock().await);
+    }
+
     /// Blocks forever once the host is dead.
     async fn proceed(&self) {
-        if self.ended.is_cancelled() {
+        if self.killed.is_cancelled() {
             pending().await
         }
     }
 
-    async fn wrote(&self, point: String) {
+    fn kill_if_new(&self, point: String) {
         if self.kills.is_on
-            && !self.ended.is_cancelled()
+            && !self.killed.is_cancelled()
             && self.kills.points.lock().unwrap().insert(point)
         {
-            self.ended.cancel();
+            self.killed.cancel();
         }
+    }
+
+    async fn wrote(&self, point: String) {
+        self.kill_if_new(point);
         self.proceed().await;
     }
 
     /// Returns a client that shows the host only the Configurators of its scene.
     pub fn client(&self, client: &Client, namespace: &str) -> Client {
         let (life, client, namespace) = (self.clone(), client.clone(), namespace.to_owned());
-        // With one write at a time, no write escapes its kill by overlapping with another.
-        let turn = Arc::new(tokio::sync::Mutex::new(()));
         let send = tower::service_fn(move |request: Request<Body>| {
-            let (life, client, turn) = (life.clone(), client.clone(), turn.clone());
+            let (life, client) = (life.clone(), client.clone());
             let (parts, body) = selecting(request, &format!("{SCENE}%3D{namespace}")).into_parts();
             let path = parts
                 .uri
@@ -90,11 +101,14 @@ impl Life {
                 };
                 let body = body.collect_bytes().await?;
                 let write = format!("{} {path} {}", parts.method, String::from_utf8_lossy(&body));
-                let _turn = match life.kills.is_on {
-                    true => Some(turn.lock().await),
+                let turn = match life.kills.is_on {
+                    true => Some(life.turn.lock().await),
                     false => None,
                 };
-                life.proceed().await;
+                if life.killed.is_cancelled() {
+                    drop(turn);
+                    return pending().await;
+                }
                 let response = client.send(Request::from_parts(parts, body.into())).await?;
                 if response.status().is_success() {
                     life.kills
@@ -102,8 +116,10 @@ impl Life {
                         .lock()
                         .unwrap()
                         .push(format!("{} {write}", response.status().as_u16()));
-                    life.wrote(write).await;
+                    life.kill_if_new(write);
                 }
+                drop(turn);
+                life.proceed().await;
                 Ok(response)
             }
         });

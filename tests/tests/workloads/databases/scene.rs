@@ -147,7 +147,7 @@ impl Scene {
         let clock = VirtualClock::starting_at("2026-01-01T00:00:00Z".parse()?);
         loop {
             let life = Life::new(self.kills.clone());
-            let ended = life.ended.clone();
+            let killer = life.clone();
             let builder = Host::builder()
                 .client(life.client(&self.client, &self.name))
                 .config_store(Intercepted::new(
@@ -156,7 +156,7 @@ impl Scene {
                 ))
                 .secret_store(self.secrets.clone())
                 .decorate_sinks(|sinks| Sinks {
-                    secretstore: Arc::new(KillingSink(sinks.secretstore, life)),
+                    secretstore: Arc::new(KillingSink(sinks.secretstore, killer)),
                     ..sinks
                 })
                 .modules(LoadedModules)
@@ -168,7 +168,7 @@ impl Scene {
             };
             let tasks = AbortOnDrop(host.tasks());
             host.run(async {
-                ended.cancelled().await;
+                life.ended().await;
                 drop(tasks);
             })
             .await;
