@@ -417,15 +417,23 @@ pub fn guest() -> Result<GuestRuntime> {
     if let Some(runtime) = shared.as_ref() {
         return Ok(runtime.clone());
     }
+    let runtime = own_guest()?;
+    *shared = Some(runtime.clone());
+    Ok(runtime)
+}
+
+/// Starts an engine that shares only the cache on disk with that of [`guest`].
+///
+/// # Errors
+/// When the engine does not start.
+pub fn own_guest() -> Result<GuestRuntime> {
     let module_cache = crate::guests::folder()?
         .parent()
         .map(|cache| cache.join("modules"));
-    let runtime = GuestRuntime::new(GuestOptions {
+    Ok(GuestRuntime::new(GuestOptions {
         module_cache,
         ..GuestOptions::default()
-    })?;
-    *shared = Some(runtime.clone());
-    Ok(runtime)
+    })?)
 }
 
 fn params() -> PatchParams {

@@ -37,7 +37,7 @@ use configurator_host::sinks::{Scope, Sink};
 use configurator_store::testing::Disk;
 use configurator_store::{Store, StoreOptions};
 use configurator_tests::shelf::Shelf;
-use configurator_tests::world::{Servers, World};
+use configurator_tests::world::{Servers, World, own_guest};
 use configurator_tests::{configurator, guests};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use http::{Request, Response};
@@ -205,6 +205,22 @@ fn client(server: ApiServer, days: watch::Receiver<usize>, lists: Arc<AtomicU64>
     Client::new(service, "default")
 }
 
+/// Appends a custom section with the day as its name. The result is the same program with another digest.
+fn module_of_day(module: &[u8], day: usize) -> Vec<u8> {
+    [module, &[0, 2, 1, b'A' + u8::try_from(day).unwrap()]].concat()
+}
+
+/// Puts all modules of the month into the cache on disk. An engine keeps about 50 MB of buffers once it has compiled, so the first
+/// module that an earlier run has not left in the cache would look like a leak.
+fn precompile(module: &[u8]) -> Result<()> {
+    let engine = own_guest()?;
+    let days = (0..DAYS).map(|day| module_of_day(module, day));
+    for bytes in days.chain([module.to_vec()]) {
+        engine.load_blocking(bytes.into(), "scripted.wasm")?;
+    }
+    Ok(())
+}
+
 /// What could grow.
 #[derive(Debug, Clone, Copy)]
 struct Size {
@@ -260,6 +276,7 @@ impl Month {
         };
         let runs = Runs::default();
         let module = std::fs::read(guests::folder()?.join("scripted.wasm"))?;
+        precompile(&module)?;
         let shelf = Shelf::with(module.clone());
         let (of_host, observer, modules) = (clock.clone(), runs.clone(), shelf.clone());
         let world = World::start_on(servers, |builder| {
@@ -350,12 +367,10 @@ impl Month {
         self.world.settled(&["month"]).await
     }
 
-    /// Replaces the module. Returns when every object has had a run of the new one: a resync alone may be over before it is compiled.
+    /// Replaces the module. Returns when every object has had a run of the new one: a resync alone may be over before it is loaded.
     async fn swap(&self, day: usize) -> Result<()> {
-        // A custom section with the day as its name: the same program, and another module.
-        let section = [0, 2, 1, b'A' + u8::try_from(day)?];
         let known = self.runs.by_module().clone();
-        self.shelf.put(Ok([&self.module[..], &section].concat()));
+        self.shelf.put(Ok(module_of_day(&self.module, day)));
         self.clock.advance(HALF_A_DAY);
         self.world
             .until("a run of each object with the new module", || async {
