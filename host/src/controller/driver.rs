@@ -609,12 +609,14 @@ impl Drive {
             let Some(subject) = self.subject(event.of.as_ref()) else {
                 continue;
             };
+            let message = self.redactor.redact(&event.message);
             self.context.publisher.publish(HostEvent {
                 subject,
                 is_warning: event.event_type == EventType::Warning,
                 reason: self.redactor.redact(&event.reason),
-                action: CONFIGURE.to_owned(),
-                message: self.redactor.redact(&event.message),
+                // A series keeps only its first message, so another message must begin another series.
+                action: format!("{CONFIGURE}: {message}"),
+                message,
             });
         }
     }

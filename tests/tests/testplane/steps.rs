@@ -588,8 +588,13 @@ steps: [{name: a, resource: {manifest: {$Map, metadata: {name: a}}}}, {name: b, 
     let scene = Scene::integration().await.start(spec).await;
     expect!["Progressing=False Complete=True Ready=False"]
         .assert_eq(&conditions(&scene.end().await));
-    expect!["IntegrationTestStarted StepSucceeded StepStarted StepFailed IntegrationTestTimeout"]
+    expect!["IntegrationTestStarted StepStarted StepSucceeded StepStarted StepFailed IntegrationTestTimeout"]
         .assert_eq(&scene.events().await);
+    let mut events = scene.list("{apiVersion: v1, kind: Event}").await;
+    events.retain(|event| event["reason"] == "StepStarted");
+    let mut steps = Vec::from_iter(events.iter().map(|event| text(event, "/message")));
+    steps.sort_unstable();
+    assert_eq!(steps, ["a", "b"]);
     assert_eq!(
         scene.tests.get("t").await.unwrap()["metadata"]["generation"],
         1
