@@ -1,6 +1,7 @@
 //! Kubernetes Events about watched objects and Configurators.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use k8s_openapi::api::core::v1::ObjectReference;
 use kube::Client;
@@ -15,6 +16,8 @@ use crate::resource::kind_of;
 
 /// Events that may wait to be published; what comes on top is dropped and counted.
 pub const QUEUE: usize = 1024;
+/// So many Events end a delay, so that it cannot fill the queue.
+const MAX_DELAYED: usize = 64;
 /// The longest note that the API accepts, in bytes.
 const MAX_NOTE: usize = 1024;
 /// The API server's limit of an action.
@@ -125,8 +128,8 @@ impl Publisher {
 }
 
 /// Publishes what comes through the queue until every [`Publisher`] is gone. An Event that cannot be published is
-/// logged and forgotten.
-pub async fn publish(client: Client, mut events: mpsc::Receiver<HostEvent>) {
+/// logged and forgotten. An Event waits up to `delay` for further ones.
+pub async fn publish(client: Client, mut events: mpsc::Receiver<HostEvent>, delay: Duration) {
     let recorder = Recorder::new(
         client,
         Reporter {
@@ -134,28 +137,50 @@ pub async fn publish(client: Client, mut events: mpsc::Receiver<HostEvent>) {
             instance: None,
         },
     );
-    while let Some(event) = events.recv().await {
-        let HostEvent {
-            subject,
-            is_warning,
-            reason,
-            action,
-            message,
-        } = event;
-        let published = Event {
-            type_: if is_warning {
-                EventType::Warning
-            } else {
-                EventType::Normal
-            },
-            reason,
-            note: Some(cut(message, MAX_NOTE)),
-            action: cut(action, MAX_ACTION),
-            secondary: None,
-        };
-        if let Err(error) = recorder.publish(&published, &subject.reference()).await {
-            tracing::debug!(%error, object = %subject.key, "an Event could not be published");
+    while let Some(batch) = next_batch(&mut events, delay).await {
+        for event in batch {
+            record(&recorder, event).await;
         }
+    }
+}
+
+/// Returns the next Event, with those that follow it within `delay`.
+async fn next_batch<T>(events: &mut mpsc::Receiver<T>, delay: Duration) -> Option<Vec<T>> {
+    let mut batch = vec![events.recv().await?];
+    if !delay.is_zero() {
+        let fill = async {
+            while batch.len() < MAX_DELAYED
+                && let Some(event) = events.recv().await
+            {
+                batch.push(event);
+            }
+        };
+        let _ = tokio::time::timeout(delay, fill).await;
+    }
+    Some(batch)
+}
+
+async fn record(recorder: &Recorder, event: HostEvent) {
+    let HostEvent {
+        subject,
+        is_warning,
+        reason,
+        action,
+        message,
+    } = event;
+    let published = Event {
+        type_: if is_warning {
+            EventType::Warning
+        } else {
+            EventType::Normal
+        },
+        reason,
+        note: Some(cut(message, MAX_NOTE)),
+        action: cut(action, MAX_ACTION),
+        secondary: None,
+    };
+    if let Err(error) = recorder.publish(&published, &subject.reference()).await {
+        tracing::debug!(%error, object = %subject.key, "an Event could not be published");
     }
 }
 
@@ -174,6 +199,17 @@ fn cut(mut message: String, most: usize) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_full_batch_does_not_wait_for_the_delay() {
+        let (queue, mut events) = mpsc::channel(QUEUE);
+        (0..MAX_DELAYED + 2).for_each(|event| queue.try_send(event).unwrap());
+        let (start, delay) = (tokio::time::Instant::now(), Duration::from_secs(1));
+        for expected in [(MAX_DELAYED, Duration::ZERO), (2, delay)] {
+            let batch = next_batch(&mut events, delay).await.unwrap();
+            assert_eq!((batch.len(), start.elapsed()), expected);
+        }
+    }
 
     #[test]
     fn a_long_note_is_cut_between_characters() {

@@ -141,6 +141,7 @@ pub struct Host {
     reports: watch::Sender<HostReport>,
     prober: Prober,
     events: mpsc::Receiver<events::HostEvent>,
+    event_delay: Duration,
     grace: Duration,
 }
 
@@ -194,6 +195,7 @@ pub struct HostBuilder {
     recorder: Option<Recorder>,
     identifies_requests: bool,
     unreviewed: Option<ObjectRef>,
+    event_delay: Duration,
     grace: Option<Duration>,
     max_retry_after: Option<Duration>,
     max_status_size: Option<u64>,
@@ -262,6 +264,14 @@ impl HostBuilder {
     #[must_use]
     pub fn skip_rights_review(mut self, configurator: ObjectRef) -> Self {
         self.unreviewed = Some(configurator);
+        self
+    }
+
+    /// Holds Events back for up to this time, or until 64 wait. The runs of that moment then go first. A host that stops publishes
+    /// them at once; a crash loses them. Default: no delay.
+    #[must_use]
+    pub const fn event_delay(mut self, delay: Duration) -> Self {
+        self.event_delay = delay;
         self
     }
 
@@ -595,6 +605,7 @@ impl HostBuilder {
             reports,
             prober,
             events,
+            event_delay: self.event_delay,
             grace: self.grace.unwrap_or(Duration::from_secs(30)),
         })
     }
@@ -652,12 +663,13 @@ impl Host {
             reports,
             prober,
             events,
+            event_delay,
             grace,
         } = self;
         let clock = shared.clock.clone();
         tasks.spawn(
             TaskKind::Publisher,
-            events::publish(shared.client.clone(), events),
+            events::publish(shared.client.clone(), events, event_delay),
         );
         tasks.spawn(TaskKind::Worker, prober.run(tasks.clone()));
         if let Some(shards) = &shared.shards {

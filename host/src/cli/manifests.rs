@@ -1,8 +1,10 @@
 //! Manifests: YAML files with objects.
 
 use std::io::{ErrorKind, Write as _};
+use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
+use std::thread;
 
 use anyhow::{Context as _, bail};
 use configurator_schema::Schema;
@@ -17,6 +19,8 @@ use crate::resource::flow;
 
 /// The field manager of what is applied from files.
 const MANAGER: &str = "configurator-run";
+/// Fewer files than this are not worth another thread.
+const MIN_FILES_PER_THREAD: usize = 32;
 
 /// One object of a file.
 #[derive(Debug, Clone)]
@@ -57,26 +61,46 @@ impl Manifest {
 /// # Errors
 /// When a file cannot be read, or holds something that is no object.
 pub fn read(paths: &[PathBuf]) -> anyhow::Result<Vec<Manifest>> {
-    let mut manifests = Vec::new();
-    for path in paths {
-        if path.is_dir() {
-            let mut files: Vec<PathBuf> = std::fs::read_dir(path)
-                .with_context(|| format!("cannot read the folder {}", path.display()))?
-                .filter_map(|entry| Some(entry.ok()?.path()))
-                .filter(|file| {
-                    matches!(
-                        file.extension().and_then(|e| e.to_str()),
-                        Some("yaml" | "yml" | "json")
-                    )
-                })
-                .collect();
-            files.sort();
-            for file in files {
-                read_file(&file, &mut manifests)?;
-            }
-        } else {
-            read_file(path, &mut manifests)?;
+    let files = paths.iter().map(|path| files_at(path));
+    let files = files.collect::<anyhow::Result<Vec<_>>>()?.concat();
+    let cores = thread::available_parallelism().map_or(1, NonZeroUsize::get);
+    let share = files.len().div_ceil(cores).max(MIN_FILES_PER_THREAD);
+    let mut shares = files.chunks(share);
+    let own = shares.next().unwrap_or_default();
+    thread::scope(|scope| {
+        let readers = Vec::from_iter(shares.map(|files| scope.spawn(|| read_files(files))));
+        let mut manifests = read_files(own)?;
+        for reader in readers {
+            let read = reader.join();
+            manifests.extend(read.unwrap_or_else(|panic| std::panic::resume_unwind(panic))?);
         }
+        Ok(manifests)
+    })
+}
+
+/// Returns a file itself, or the YAML and JSON files of a folder in the order of their names.
+fn files_at(path: &Path) -> anyhow::Result<Vec<PathBuf>> {
+    if !path.is_dir() {
+        return Ok(vec![path.to_owned()]);
+    }
+    let mut files: Vec<PathBuf> = std::fs::read_dir(path)
+        .with_context(|| format!("cannot read the folder {}", path.display()))?
+        .filter_map(|entry| Some(entry.ok()?.path()))
+        .filter(|file| {
+            matches!(
+                file.extension().and_then(|e| e.to_str()),
+                Some("yaml" | "yml" | "json")
+            )
+        })
+        .collect();
+    files.sort();
+    Ok(files)
+}
+
+fn read_files(files: &[PathBuf]) -> anyhow::Result<Vec<Manifest>> {
+    let mut manifests = Vec::new();
+    for file in files {
+        read_file(file, &mut manifests)?;
     }
     Ok(manifests)
 }

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, bail, ensure};
 use futures::StreamExt as _;
+use futures::stream::BoxStream;
 use indicatif::ProgressBar;
 use kube::api::{Api, DeleteParams, DynamicObject, Patch, PatchParams, PostParams};
 use kube::core::Request;
@@ -76,7 +77,8 @@ impl Case {
         let status = self.until_end(&api, &name, control).await;
         if !keep && api.get_opt(&name).await?.is_some() {
             api.delete(&name, &DeleteParams::foreground()).await?;
-            let gone = timeout(END_PATIENCE, until(&api, &name, |test| test.is_none())).await;
+            let mut watch = TestWatch::new(&api, &name);
+            let gone = timeout(END_PATIENCE, watch.until(|test| test.is_none())).await;
             gone.with_context(|| format!("the objects of the deleted test {name} do not go"))?;
         }
         status
@@ -103,8 +105,9 @@ impl Case {
         name: &str,
         control: &Control,
     ) -> anyhow::Result<Value> {
+        let mut watch = TestWatch::new(api, name);
         let has_started = |test: Option<&Value>| test.is_none_or(|test| !phase(test).is_empty());
-        let started = timeout(START_PATIENCE, until(api, name, has_started)).await;
+        let started = timeout(START_PATIENCE, watch.until(has_started)).await;
         ensure!(
             started.is_ok(),
             "no host has taken up the test within {START_PATIENCE:?}; check the Configurator that runs {}s in its namespace",
@@ -116,18 +119,18 @@ impl Case {
                 .set_message(test.map(activity).unwrap_or_default());
             test.is_none_or(|test| matches!(phase(test), "Succeeded" | "Failed" | "Aborted"))
         };
-        let ended = timeout(control.timeout, until(api, name, has_ended));
-        let test = match control.cancel.run_until_cancelled(ended).await {
-            Some(Ok(test)) => test,
-            Some(Err(_)) | None => {
-                let mark = json!({"metadata": {"annotations": {"cancelled": "true"}}});
-                api.patch(name, &PatchParams::default(), &Patch::Merge(mark))
-                    .await?;
-                let ended = timeout(END_PATIENCE, until(api, name, has_ended)).await;
-                ended.context("the test was cancelled, and has not ended")?
-            }
-        };
-        let status = test.and_then(|mut test| test.get_mut("status").map(Value::take));
+        let ended = timeout(control.timeout, watch.until(has_ended));
+        if !matches!(
+            control.cancel.run_until_cancelled(ended).await,
+            Some(Ok(()))
+        ) {
+            let mark = json!({"metadata": {"annotations": {"cancelled": "true"}}});
+            api.patch(name, &PatchParams::default(), &Patch::Merge(mark))
+                .await?;
+            let ended = timeout(END_PATIENCE, watch.until(has_ended)).await;
+            ended.context("the test was cancelled, and has not ended")?;
+        }
+        let status = (watch.test).and_then(|mut test| test.get_mut("status").map(Value::take));
         let status = status.context("the test was deleted before it ended")?;
         if text(&status, "/verdict").is_empty() {
             let phases = status.get("state").and_then(Value::as_object);
@@ -155,33 +158,39 @@ fn activity(test: &Value) -> String {
     line.replace(char::is_control, " ")
 }
 
-/// Returns the test once a condition holds. `None` stands for a deleted test. Outlasts an outage of the API.
-async fn until(
-    api: &Api<DynamicObject>,
-    name: &str,
-    holds: impl Fn(Option<&Value>) -> bool,
-) -> Option<Value> {
-    let config = watcher::Config::default().fields(&format!("metadata.name={name}"));
-    let mut events = watcher(api.clone(), config).default_backoff().boxed();
-    let mut test = None;
-    while let Some(event) = events.next().await {
-        match event {
-            Ok(watcher::Event::Apply(object)) => test = Some(object.data),
-            Ok(watcher::Event::Delete(_)) => test = None,
-            Ok(watcher::Event::InitDone) => {}
-            Ok(watcher::Event::Init) => {
-                test = None;
-                continue;
-            }
-            Ok(watcher::Event::InitApply(object)) => {
-                test = Some(object.data);
-                continue;
-            }
-            Err(_) => continue,
-        }
-        if holds(test.as_ref()) {
-            break;
+/// Follows one test. It outlasts an outage of the API.
+struct TestWatch {
+    events: BoxStream<'static, watcher::Result<watcher::Event<DynamicObject>>>,
+    /// `None` stands for a deleted test.
+    test: Option<Value>,
+    /// False until a listing is complete.
+    is_known: bool,
+}
+
+impl TestWatch {
+    fn new(api: &Api<DynamicObject>, name: &str) -> Self {
+        let config = watcher::Config::default().fields(&format!("metadata.name={name}"));
+        Self {
+            events: watcher(api.clone(), config).default_backoff().boxed(),
+            test: None,
+            is_known: false,
         }
     }
-    test
+
+    /// Waits until a condition holds. Cancel safe.
+    async fn until(&mut self, holds: impl Fn(Option<&Value>) -> bool) {
+        while !(self.is_known && holds(self.test.as_ref()))
+            && let Some(event) = self.events.next().await
+        {
+            match event {
+                Ok(watcher::Event::Init) => (self.test, self.is_known) = (None, false),
+                Ok(watcher::Event::InitDone) => self.is_known = true,
+                Ok(watcher::Event::InitApply(object) | watcher::Event::Apply(object)) => {
+                    self.test = Some(object.data);
+                }
+                Ok(watcher::Event::Delete(_)) => self.test = None,
+                Err(_) => {}
+            }
+        }
+    }
 }

@@ -1,6 +1,7 @@
 //! The API and the stores of one test. They outlive the restarts of its host.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use anyhow::anyhow;
 use configurator_apiserver::ApiServerOptions;
@@ -25,6 +26,9 @@ use crate::simulator::ties::break_ties;
 use crate::sinks::configstore::EmbeddedConfigStore;
 use crate::sinks::secretstore::{EmbeddedSecretStore, SealingKey, SecretStore as _};
 use crate::testplane::{FaultMode, TestSupport};
+
+/// In virtual time, Events are written once all tasks wait. A test that never waits ends before that, and saves the writes.
+const EVENT_DELAY: Duration = Duration::from_millis(1);
 
 pub struct Stage<'a> {
     sandbox: &'a Sandbox,
@@ -163,6 +167,7 @@ impl<'a> Stage<'a> {
                 .configure(Host::builder(), move |sinks| break_ties(sinks, seed)))
             .clock(clock)
             .call_mode(CallMode::Inline)
+            .event_delay(EVENT_DELAY)
             .state_key(StateKey::new([0; 32]))
             .secret_generator(NamedSecrets)
             .seed(seed),
