@@ -682,6 +682,10 @@ impl Host {
             );
             tasks.spawn(TaskKind::Election, election.run(tasks.clone()));
         }
+        if let Some(recorder) = shared.recorder.clone() {
+            let expiry = recorder.expire_periodically(clock.clone());
+            tasks.spawn_until_drained(TaskKind::Worker, expiry);
+        }
         let watch = TaskKind::Watch;
         tasks.spawn_until_drained(watch, rbac_changes::run(shared.clone()));
         tasks.spawn_until_drained(watch, policies::run(shared.clone()));

@@ -16,12 +16,17 @@ use prometheus_client::metrics::counter::Counter;
 use super::ring::Ring;
 use super::taking::Taking;
 use super::{Backlog, IndexEntry, Recording, VERSION};
+use crate::clock::SharedClock;
+use crate::mutex::lock;
 use crate::resource::segment_of;
 
 /// The default limit of a folder of recordings: 1 GiB.
 pub const DEFAULT_RECORDINGS: u64 = 1 << 30;
 /// The default time for which a recording is kept: seven days.
 pub const DEFAULT_RECORDING_AGE: Duration = Duration::from_hours(7 * 24);
+
+/// The time between two searches for recordings that have passed the age limit.
+const EXPIRY_INTERVAL: Duration = Duration::from_mins(10);
 
 /// Why runs cannot be recorded.
 #[derive(Debug, thiserror::Error)]
@@ -71,7 +76,7 @@ impl Recorder {
         })
     }
 
-    /// Sets the age at which the next recording removes an older one. Default: [`DEFAULT_RECORDING_AGE`].
+    /// Sets the age at which a recording is removed. An idle host does so up to ten minutes late. Default: [`DEFAULT_RECORDING_AGE`].
     #[must_use]
     pub fn max_age(mut self, max_age: Duration) -> Self {
         self.ring
@@ -112,10 +117,20 @@ impl Recorder {
         let this = self.clone();
         let write = async move {
             let add =
-                move || this.change(|ring| ring.add_module(&bytes.digest().to_string(), &bytes));
+                move || this.write(|ring| ring.add_module(&bytes.digest().to_string(), &bytes));
             let _ = tokio::task::spawn_blocking(add).await;
         };
         self.run_or_defer(write.boxed(), Backlog::add_module).await;
+    }
+
+    /// Removes old recordings, also while no new ones are written. Returns only if the recorder is [deferred](Self::deferred).
+    pub(crate) async fn expire_periodically(self: Arc<Self>, clock: SharedClock) {
+        while self.backlog.is_none() {
+            clock.sleep(EXPIRY_INTERVAL).await;
+            let (this, now) = (self.clone(), clock.now());
+            let expire = move || this.counting_drops(|ring| ring.expire(now));
+            let _ = tokio::task::spawn_blocking(expire).await;
+        }
     }
 
     /// Writes a run, now or with the backlog.
@@ -181,15 +196,21 @@ impl Recorder {
         let file = Path::new(&segment_of(configurator)).join(name);
         let text = serde_json::to_vec_pretty(recording);
         let entry = IndexEntry::of(recording, file, text.as_ref().map_or(0, Vec::len) as u64);
-        self.change(|ring| ring.add(entry, &text?));
+        self.write(|ring| ring.add(entry, &text?));
     }
 
     /// Changes the ring, and counts the recordings that it drops.
-    fn change(&self, change: impl FnOnce(&mut Ring) -> io::Result<()>) {
-        let mut ring = self.ring.lock().unwrap_or_else(PoisonError::into_inner);
+    fn counting_drops<T>(&self, change: impl FnOnce(&mut Ring) -> T) -> T {
+        let mut ring = lock(&self.ring);
         let before = ring.dropped;
         let changed = change(&mut ring);
         self.dropped.inc_by(ring.dropped - before);
+        changed
+    }
+
+    /// Writes to the ring, and logs the first of a series of failures.
+    fn write(&self, write: impl FnOnce(&mut Ring) -> io::Result<()>) {
+        let changed = self.counting_drops(write);
         if !self.is_failing.swap(changed.is_err(), Ordering::Relaxed)
             && let Err(error) = changed
         {

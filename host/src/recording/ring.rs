@@ -7,6 +7,8 @@ use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use configurator_core::time::Timestamp;
+
 use super::index::{self, Index, IndexEntry};
 
 /// The folder of the modules, inside that of the recordings. No Configurator can have this name.
@@ -67,13 +69,16 @@ impl Ring {
         Ok(())
     }
 
-    /// Adds a recording, and removes those that are older than it by more than the age limit.
-    pub(super) fn add(&mut self, mut entry: IndexEntry, bytes: &[u8]) -> io::Result<()> {
-        while (self.entries.front())
-            .is_some_and(|oldest| entry.time.since(oldest.time) > self.max_age)
-        {
+    /// Removes the recordings that have passed the age limit.
+    pub(super) fn expire(&mut self, now: Timestamp) {
+        while (self.entries.front()).is_some_and(|oldest| now.since(oldest.time) > self.max_age) {
             self.drop_oldest();
         }
+    }
+
+    /// Adds a recording, and removes those that are older than it by more than the age limit.
+    pub(super) fn add(&mut self, mut entry: IndexEntry, bytes: &[u8]) -> io::Result<()> {
+        self.expire(entry.time);
         let added = self.add_file(&self.folder.join(&entry.file), bytes);
         added.inspect_err(|_| self.dropped += 1)?;
         entry.dropped = self.dropped;
@@ -206,7 +211,6 @@ mod tests {
 
     use configurator_core::handler::CallLimits;
     use configurator_core::request::ObjectRef;
-    use configurator_core::time::Timestamp;
     use expect_test::{Expect, expect};
     use tempfile::TempDir;
 

@@ -1,11 +1,15 @@
 //! The recordings of tests, and their replays.
 
-use configurator_host::recording::Index;
+use std::sync::Arc;
+use std::time::Duration;
+
+use configurator_host::recording::{DEFAULT_RECORDINGS, Index, Recorder};
+use configurator_host::testplane::INTEGRATION_TEST;
 use configurator_tests::guests;
 use expect_test::expect;
 
 use crate::program::{Folder, SUBJECT, check, shown};
-use crate::scene::parse;
+use crate::scene::{Scene, parse};
 
 /// Runs a test that fails after the subject has handled a Widget.
 fn failed(name: &str, arguments: &str) -> Folder {
@@ -134,4 +138,25 @@ fn each_test_has_a_folder_with_only_its_last_run() {
         ["shop_t", "shop_t_2"].map(|name| index(name).entries.len())
     };
     assert_eq!([recordings(1), recordings(2)], [[3, 3]; 2]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_idle_host_removes_recordings_at_the_age_limit() {
+    let folder = Folder::new();
+    let path = folder.path().to_owned();
+    let recording = Scene::customized(
+        INTEGRATION_TEST,
+        Arc::new(move |builder, _| {
+            let recorder = Recorder::new(&path, DEFAULT_RECORDINGS).unwrap();
+            builder.recorder(recorder.max_age(Duration::from_hours(1)))
+        }),
+    );
+    let scene = (recording.await)
+        .start("steps: [{name: a, waitSeconds: 1}]")
+        .await;
+    for (minute, is_kept) in [(55, true), (75, false)] {
+        scene.at(minute * 60).await;
+        let entries = Index::read(folder.path()).unwrap().entries;
+        assert_eq!(!entries.is_empty(), is_kept, "at minute {minute}");
+    }
 }
