@@ -43,7 +43,7 @@ impl Checks {
     /// Makes a check if one is due.
     ///
     /// # Errors
-    /// [`Stall::Pending`] during a check, and [`Stall::Final`] when the test has failed.
+    /// [`Stall::Pending`] during a check, [`Stall::Refused`] without a permission, and [`Stall::Final`] when the test has failed.
     pub fn advance(
         &mut self,
         spec: &CheckSpec,
@@ -61,12 +61,8 @@ impl Checks {
         let results = &mut self.status.last_results;
         let (failure, is_final) = match expectations.evaluate("check", target, results, context) {
             Ok(()) => (None, false),
-            Err(Stall::Pending) => return Err(Stall::Pending),
+            Err(stall @ (Stall::Pending | Stall::Refused(_))) => return Err(stall),
             Err(Stall::Unmet(failure)) => (Some(failure), false),
-            Err(Stall::Refused(why)) => (
-                Some(Conclusion::new(Verdict::Error, "Forbidden", why)),
-                false,
-            ),
             Err(Stall::Final(failure)) => (Some(failure), true),
         };
         self.record(failure.as_ref(), context);

@@ -5,6 +5,7 @@ mod generator;
 mod histogram;
 mod injection;
 mod load_spec;
+mod refusals;
 mod running;
 mod schedule;
 mod spec;

@@ -11,6 +11,7 @@ use testplane::{
 use crate::checks::Checks;
 use crate::generator::Generator;
 use crate::injection::{self, Values};
+use crate::refusals::Refusals;
 use crate::spec::Spec;
 use crate::target::Target;
 
@@ -22,6 +23,7 @@ pub struct Running {
     /// The instant at which the workload was applied.
     since: Option<Millis>,
     checks: Checks,
+    refusals: Refusals,
     generator: Generator,
     conclusion: Option<Conclusion>,
     has_artifacts: bool,
@@ -67,7 +69,11 @@ impl Phase for Running {
 impl Running {
     /// Advances the test. Any other stall than [`Stall::Pending`] ends it.
     fn run(&mut self, spec: &Spec, context: &mut Context<'_>) -> Stall {
-        let is_checking = match self.check(spec, context) {
+        let checked = match self.refusals.allows_attempt(context.clock()) {
+            true => self.check(spec, context),
+            false => Err(Stall::Pending),
+        };
+        let is_checking = match self.refusals.record(checked, context.clock()) {
             Ok(()) => false,
             Err(Stall::Pending) => true,
             Err(stall) => return stall,

@@ -1,5 +1,6 @@
 //! The phases and checks of a LoadTest.
 
+use configurator_core::fault::FaultKind;
 use expect_test::expect;
 use serde_json::json;
 
@@ -296,4 +297,35 @@ cleanup: {policy: Always}
     }
     scene.until("/verdict", "Passed").await;
     assert!(scene.list("{$Widget}").await.is_empty());
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_check_without_a_permission_is_retried_with_backoff_and_not_counted() {
+    for (granted_at, expected) in [
+        (
+            100,
+            expect![[r#"
+        Succeeded Passed Succeeded after 101 s: 2 of 2 checks passed
+        apply widgets.example.org default/w
+    "#]],
+        ),
+        (
+            1_000,
+            expect![[r#"
+        Failed Error Forbidden after 310 s: refused by the test
+        apply widgets.example.org default/w
+    "#]],
+        ),
+    ] {
+        let spec = format!("{{{TARGET}, durationSeconds: 60}}");
+        let scene = Scene::load().await.start(&spec).await;
+        scene.at(5).await;
+        scene.traffic().fault = Some((FaultKind::ResourcePermission, 0));
+        scene.at(30).await;
+        // At 10, 11, 13, 17 and 25 seconds.
+        assert_eq!(scene.traffic().fault.unwrap().1, 5);
+        scene.at(granted_at).await;
+        scene.traffic().fault = None;
+        scene.check(expected).await;
+    }
 }

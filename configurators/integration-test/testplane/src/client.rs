@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::answer::{Answer, Problem};
+use crate::clock::{Millis, seconds};
 use crate::conclusion::{Conclusion, Stall, Verdict};
 use crate::kind::Kind;
 use crate::selector::Selector;
@@ -21,7 +22,8 @@ use crate::store_entry;
 
 /// The most rounds of reads that the host allows in one entry.
 const MAX_ROUNDS: u32 = 16;
-const HTTP_TIMEOUT: Duration = Duration::from_secs(10);
+/// In seconds.
+const HTTP_TIMEOUT: u32 = 10;
 
 /// The state of a [`Client`] between two calls.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -176,7 +178,8 @@ impl<'a> Client<'a> {
     /// Returns the answer of an HTTP endpoint, with any status.
     pub(crate) fn http(&mut self, name: &str, http: Http) -> Result<Answer, Stall> {
         let Some(answer) = self.answer(name) else {
-            let request = Request::new(name, http).timeout(HTTP_TIMEOUT);
+            let request =
+                Request::new(name, http).timeout(Duration::from_secs(HTTP_TIMEOUT.into()));
             self.requests.push(request.catch_error());
             return Err(Stall::Pending);
         };
@@ -187,6 +190,13 @@ impl<'a> Client<'a> {
             Some(Problem::Unavailable) => Err(Stall::Unmet(conclusion())),
             Some(Problem::Unsupported | Problem::Other) => Err(Stall::Final(conclusion())),
         }
+    }
+
+    /// Returns the sum of the timeouts of the HTTP requests of this call.
+    pub(crate) fn http_timeouts(&self) -> Millis {
+        let requests = self.requests.iter();
+        let http = requests.filter(|request| matches!(request.operation, Operation::Http(_)));
+        http.map(|_| seconds(HTTP_TIMEOUT)).sum()
     }
 
     /// Returns the answer of an extension of the host. The answer stays until [`forget`](Self::forget) drops it.

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 /// Milliseconds. As an instant, they count from the start of the test.
 pub type Millis = i64;
 
-/// A call that comes later than this after its due time follows an outage. It exceeds the timeout of an HTTP request.
+/// A call that comes later than this after its due time follows an outage.
 const TOLERANCE: Millis = 15_000;
 /// The time that an outage counts for. Even a test whose calls are all late reaches its deadlines.
 const OUTAGE: Millis = 1_000;
@@ -25,6 +25,8 @@ pub struct Clock {
     elapsed: Millis,
     /// The wait that the last call asked for.
     wait: Millis,
+    /// The time that the HTTP requests of the last call may take.
+    requests: Millis,
     #[serde(skip)]
     wake_at: Option<Millis>,
 }
@@ -38,7 +40,7 @@ impl Clock {
     /// Advances to the time of a call.
     pub(crate) fn advance_to(&mut self, wall: i64) {
         self.elapsed += match wall - self.wall {
-            gap if gap > self.wait + TOLERANCE => self.wait + OUTAGE,
+            gap if gap > self.wait + self.requests + TOLERANCE => self.wait + OUTAGE,
             gap => gap.max(0),
         };
         self.wall = wall;
@@ -56,6 +58,11 @@ impl Clock {
             self.wake_at = Some(self.wake_at.map_or(instant, |other| other.min(instant)));
         }
         instant <= self.elapsed
+    }
+
+    /// Allows the next call to come this much later, because endpoints may be slow.
+    pub(crate) const fn expect_requests(&mut self, timeouts: Millis) {
+        self.requests = timeouts;
     }
 
     /// Returns the wait until the earliest scheduled call, and expects the next call then.
@@ -104,5 +111,13 @@ mod tests {
         check(20_000, 20_000);
         check(3_600_000, 6_000);
         check(-3_600_000, 0);
+    }
+
+    #[test]
+    fn endpoints_that_hang_until_their_timeouts_are_no_outage() {
+        let mut clock = Clock::default();
+        clock.expect_requests(30_000);
+        clock.advance_to(30_000);
+        assert_eq!(clock.now(), 30_000);
     }
 }

@@ -24,8 +24,6 @@ use crate::context::Context;
 use crate::field_path::text;
 use crate::selector::Selector;
 
-const UNKNOWN: &str = "unknown function";
-
 /// A function with its parameters.
 pub(crate) enum Function {
     Set(SetFunction),
@@ -112,6 +110,16 @@ impl Operator {
 impl Function {
     /// Looks up a function, and checks its parameters.
     pub(crate) fn parse(name: &str, params: Option<&Value>) -> Result<Self, String> {
+        match Self::find(name, params) {
+            Some(found) => found.map_err(|error| format!("invalid params of {name}: {error}")),
+            None => Err(format!(
+                "unknown function {name:?}; docs/testing.md lists the functions"
+            )),
+        }
+    }
+
+    /// Returns `None` if no function has this name.
+    fn find(name: &str, params: Option<&Value>) -> Option<Result<Self, String>> {
         let call = json!({name: params.unwrap_or(&json!({}))});
         let attempts = [
             SetFunction::deserialize(&call).map(Self::Set),
@@ -123,17 +131,12 @@ impl Function {
         ];
         let unknown = format!("unknown variant `{name}`");
         let mut attempts = attempts.into_iter().map(|a| a.map_err(|e| e.to_string()));
-        match attempts.find(|found| !found.as_ref().is_err_and(|e| e.starts_with(&unknown))) {
-            Some(found) => found.map_err(|error| format!("invalid params of {name}: {error}")),
-            None => Err(format!(
-                "{UNKNOWN} {name:?}; docs/testing.md lists the functions"
-            )),
-        }
+        attempts.find(|found| !found.as_ref().is_err_and(|e| e.starts_with(&unknown)))
     }
 
     /// Returns whether a built-in function has this name.
     pub(crate) fn exists(name: &str) -> bool {
-        !Self::parse(name, None).is_err_and(|error| error.starts_with(UNKNOWN))
+        Self::find(name, None).is_some()
     }
 
     /// Returns the Configurator whose requests the function counts.

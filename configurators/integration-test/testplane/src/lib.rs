@@ -10,6 +10,7 @@
 
 mod answer;
 mod artifacts;
+mod backoff;
 mod client;
 mod clock;
 mod conclusion;
@@ -33,6 +34,7 @@ mod test;
 mod variables;
 
 pub use answer::Timing;
+pub use backoff::backoff;
 pub use client::digest;
 pub use clock::{Clock, Millis, seconds};
 pub use conclusion::{Conclusion, Stall, Verdict, all};

@@ -195,6 +195,7 @@ fn wait(context: &mut Context<'_>, is_paused: bool) -> Output {
     if !is_paused {
         context.renew_faults();
     }
+    (context.shared.clock).expect_requests(context.client.http_timeouts());
     let requests = context.client.take_output();
     let wait = context.shared.clock.plan_wait(requests.is_none());
     let signals = Wake::new().signal(PAUSE).signal(RESUME);

@@ -7,6 +7,7 @@ use std::task::Poll;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+use crate::backoff::backoff;
 use crate::clock::{Millis, seconds};
 use crate::conclusion::{Conclusion, Stall, Verdict, all, cut};
 use crate::context::Context;
@@ -21,7 +22,6 @@ const MIN_POLL: Millis = 100;
 const MAX_POLL: Millis = 5_000;
 /// The longest wait between two checks of `never` and `holdsSeconds`.
 const MAX_WATCH_POLL: Millis = 1_000;
-const MAX_BACKOFF: Millis = 30_000;
 /// The time that the API gets to serve a kind whose definition was just applied.
 const KIND_PATIENCE: Millis = 10_000;
 
@@ -319,7 +319,7 @@ impl StepRun {
                 (conclusion, Some(wait))
             }
             Stall::Refused(message) => {
-                let wait = MAX_BACKOFF.min(1_000 << self.refusals.min(5));
+                let wait = backoff(self.refusals);
                 self.refusals += 1;
                 (
                     Conclusion::new(Verdict::Error, "Forbidden", message),
