@@ -145,6 +145,17 @@ pub(crate) async fn get_json<T: DeserializeOwned>(
     }
 }
 
+/// Applies `body`, and returns the object as JSON.
+pub(crate) async fn apply_json(
+    api: &Api<DynamicObject>,
+    name: &str,
+    params: &PatchParams,
+    body: &Value,
+) -> Result<Value, kube::Error> {
+    let request = Request::new(api.resource_url()).patch(name, params, &Patch::Apply(body));
+    send_json(api, request).await
+}
+
 /// Applies `body` to the status of an object, and returns the object as JSON.
 pub(crate) async fn apply_status(
     api: &Api<DynamicObject>,

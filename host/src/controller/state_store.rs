@@ -30,8 +30,7 @@ use configurator_core::machine::state::State;
 use configurator_core::machine::tree::Node;
 use configurator_core::request::ObjectRef;
 use kube::Client;
-use kube::api::{Api, ApiResource, DynamicObject, Patch, PatchParams};
-use kube::core::Request;
+use kube::api::{Api, ApiResource, DynamicObject, PatchParams};
 use serde_json::{Map, Value, json};
 use tokio::sync::OnceCell;
 
@@ -622,11 +621,7 @@ impl StateStore {
                     "metadata": metadata,
                     "data": {"phase": phase, "state": nodes.to_string(), "memento": text},
                 });
-                let requests = Request::new(self.config_maps(&held.key).resource_url());
-                let request = requests.patch(&name, &params, &Patch::Apply(&body));
-                self.client
-                    .request(request.map_err(kube::Error::BuildRequest)?)
-                    .await
+                objects::apply_json(&self.config_maps(&held.key), &name, &params, &body).await
             }
         }
     }

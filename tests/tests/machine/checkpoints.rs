@@ -140,3 +140,28 @@ async fn the_state_is_stored_before_requests_that_are_sent_only_once() -> Result
     assert_eq!(status["state"]["Work"]["state"]["first"]["done"], true);
     things.world.kill().await
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_crash_repeats_the_entries_since_the_last_write() -> Result<()> {
+    let folder = tempfile::tempdir()?;
+    let place = Place {
+        folder: Some(folder.path().to_owned()),
+    };
+    let (things, _gate) = held(&place, "1h").await?;
+    assert_eq!(made(&things).await?, "null");
+    things.world.kill().await?;
+    let things = Things::start_at(&place).await?;
+    things.until_phase("Done").await?;
+    assert_eq!(made(&things).await?, r#"{"first":1,"second":2}"#);
+    things.world.stop().await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_command_writes_the_deferred_state() -> Result<()> {
+    let (things, _gate) = held(&Place::default(), "1h").await?;
+    things
+        .command("Signal", json!({"signal": {"name": "any"}}))
+        .await?;
+    assert_eq!(things.phase("one").await?, "Work");
+    things.world.kill().await
+}

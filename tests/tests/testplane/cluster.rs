@@ -2,11 +2,14 @@
 
 use std::time::Duration;
 
-use anyhow::Result;
+use anyhow::{Context as _, Result};
+use configurator_apiserver::{ApiServer, ApiServerOptions, ServeOptions};
 use configurator_core::document::Document;
 use configurator_host::objects;
+use configurator_host::recording::{Index, IndexEntry};
 use configurator_host::sinks::secretstore::{EmbeddedSecretStore, SealingKey, SecretStore as _};
 use configurator_host::testplane::{API_VERSION, INTEGRATION_TEST, LOAD_TEST};
+use configurator_store::Store;
 use configurator_tests::controlplane::ControlPlane;
 use configurator_tests::program::{Program, Running, SECRET_KEY};
 use configurator_tests::{cloud, guests, workloads};
@@ -51,7 +54,7 @@ impl Cluster {
             &format!("http_inner_hosts = {inner_hosts:?}"),
         );
         let host = folder
-            .program("run --kubeconfig proxied --allow-faults --data-dir . --config settings.toml");
+            .program("run --kubeconfig proxied --allow-faults --data-dir . --config settings.toml --record runs");
         let host = host.env("CONFIGURATOR_SECRET_KEY", SECRET_KEY).start()?;
         // The first start compiles the modules.
         let has_started =
@@ -71,6 +74,24 @@ impl Cluster {
         program
             .args("--on cluster --kubeconfig")
             .arg(&self.plane.about().kubernetes.kubeconfig)
+    }
+
+    /// Replays the first run that the host has recorded of a test, and the first of the subject.
+    fn check_recordings_of(&self, test: &str) -> Result<()> {
+        let runs = self.folder.path().join("runs");
+        let entries = Index::read(&runs)?.entries;
+        for object in [test, "shop/w"] {
+            let is_wanted = |entry: &&IndexEntry| entry.objects[0].starts_with(object);
+            let entry = entries.iter().find(is_wanted).context("no recording")?;
+            let printed = Program::new("replay")
+                .arg(runs.join(&entry.file))
+                .succeeds()?;
+            assert!(
+                printed.contains(" 0 of them with a difference"),
+                "{printed}"
+            );
+        }
+        Ok(())
     }
 
     /// Returns the status with which the proxy answers a request that has this token.
@@ -142,6 +163,10 @@ async fn the_same_files_pass_in_all_three_places_and_the_proxy_injects_faults() 
             )
         }),
     );
+    for (target, verb) in [("configstore", "update"), ("secretstore", "create")] {
+        let fault = format!("target: {target}, match: {{verb: {verb}}}, do: conflict");
+        specs += &format!("{target}: {}\n", spec(&fault, &answered(409, 1)));
+    }
     specs += &format!(
         "restart: {}\nwatch-cut: {}",
         spec("do: restart-host", ""),
@@ -151,18 +176,21 @@ async fn the_same_files_pass_in_all_three_places_and_the_proxy_injects_faults() 
     check(
         cluster.runs(folder.test(". --allow-faults")),
         expect![[r#"
+            ✓ configstore TIME
             ✓ conflict TIME
             ✓ error TIME
             ✓ lost-answer TIME
             ! restart TIME
               Error: inject: restart-host needs a host that `configurator test` has started; run the test with --on virtual or --on embedded
+            ✓ secretstore TIME
             ✓ throttle TIME
             ✓ timeout TIME
             ✓ watch-cut TIME
-            6 passed, 1 error
+            8 passed, 1 error
             exit status: 3
         "#]],
     );
+    cluster.check_recordings_of("shop/restart-")?;
 
     let folder = Folder::new().with_tests(
         "IntegrationTest",
@@ -223,4 +251,42 @@ fn the_proxy_refuses_an_unverified_server_and_a_public_address() {
         error: 0.0.0.0:0 is no loopback address. The embedded API is only for this machine: use 127.0.0.1 or [::1]
         error: --output would replace the kubeconfig of the cluster: name another file
     "#]].assert_eq(&lines);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_proxy_forwards_nothing_to_a_server_with_a_foreign_certificate() -> Result<()> {
+    let [own, foreign] = [served().await?, served().await?];
+    let mut crossed = own.clone();
+    crossed.clusters[0]
+        .cluster
+        .as_mut()
+        .unwrap()
+        .certificate_authority_data = foreign.clusters[0]
+        .cluster
+        .clone()
+        .unwrap()
+        .certificate_authority_data;
+    for (kubeconfig, is_forwarded) in [(own, true), (crossed, false)] {
+        let folder = Folder::new();
+        folder.write("in", &serde_json::to_string(&kubeconfig)?);
+        let proxy = folder
+            .program("proxy --kubeconfig in --output out")
+            .start()?;
+        proxy.until_printed("the proxy listens")?;
+        let client = Client::try_from(Kubeconfig::from_yaml(&folder.read("out"))?)?;
+        assert_eq!(client.apiserver_version().await.is_ok(), is_forwarded);
+    }
+    Ok(())
+}
+
+/// Serves an embedded API with a certificate of its own.
+async fn served() -> Result<Kubeconfig> {
+    let api = ApiServer::open(Store::memory(), ApiServerOptions::new(jiff::Timestamp::now)).await?;
+    let options = ServeOptions {
+        addr: "127.0.0.1:0".parse()?,
+        token: None,
+    };
+    let (served, serving) = api.serve(options, std::future::pending()).await?;
+    tokio::spawn(serving);
+    Ok(Kubeconfig::from_yaml(&served.kubeconfig())?)
 }

@@ -203,6 +203,31 @@ fault: {steps: [{name: a, fault: {configurators: [c], target: http, do: watch-cu
 }
 
 #[test]
+fn validate_finds_mistakes_in_a_load_test() {
+    let specs = r#"
+fine: {TARGET, durationSeconds: 1}
+field: {TARGET, durationSecnods: 1}
+extractor: {TARGET, workload: {envInjection: [{name: HOST, extract: {function: FeldPath, params: {path: spec.host}}}]}}
+metric: {TARGET, load: {manifest: {$Map, metadata: {name: m}}, stages: [{qps: 1, seconds: 1}], thresholds: [{metric: latency, max: 1}]}}
+"#;
+    let target = "target: {resource: {manifest: {$Map, metadata: {name: a}}}}";
+    let folder = Folder::new().with_tests("LoadTest", &specs.replace("TARGET", target));
+    check(
+        folder.program("validate suite.yaml"),
+        expect![[r#"
+        ✗ suite.yaml extractor
+          unknown variant `FeldPath`, expected `FieldPath`
+        ✗ suite.yaml field
+          spec.durationSecnods: unknown field
+        ✓ suite.yaml fine
+        ✗ suite.yaml metric
+          load: unknown metric "latency"; docs/load-testing.md lists the metrics
+        exit status: 1
+    "#]],
+    );
+}
+
+#[test]
 fn a_terminal_shows_the_step_under_way() {
     let specs = "slow: {steps: [{name: the-long-wait, waitSeconds: 1}]}";
     let folder = Folder::new().with_tests("IntegrationTest", specs);

@@ -393,6 +393,37 @@ async fn the_tests_of_a_namespace_need_a_rule_and_stay_in_their_namespace() {
     "#]].assert_eq(&lines);
 }
 
+#[tokio::test(start_paused = true)]
+async fn a_fault_needs_a_right_in_the_policy_of_its_namespace() {
+    let mut lines = String::new();
+    let all = json!([{"extensions": ["faults"], "targets": ["*"], "verbs": ["*"]}]);
+    for granted in [json!([]), all.clone()] {
+        let scene = scene(FaultMode::Embedded).await;
+        let kubernetes = json!([{"apiGroups": ["*"], "resources": ["*"], "verbs": ["get", "list", "watch", "create", "apply", "replace", "patch", "delete"]}]);
+        let policy = json!({
+            "apiVersion": "configurator.dev/v1alpha1", "kind": "ConfiguratorPolicy", "metadata": {"name": "all"},
+            "spec": {"namespaceSelector": {}, "capabilities": {"kubernetes": kubernetes, "extension": granted}},
+        });
+        scene.world.apply(&policy).await.unwrap();
+        scene
+            .use_namespaced_controller(|configurator| {
+                configurator["spec"]["capabilities"]["extension"] = all.clone();
+            })
+            .await;
+        let spec = "steps: [{name: inject, fault: {configurators: [default/own], do: error}}]";
+        let status = scene.start(spec).await.end().await;
+        lines += &format!(
+            "{} {}\n",
+            text(&status, "/verdict"),
+            text(&status, "/message")
+        );
+    }
+    expect![[r#"
+        Error inject: the ConfiguratorPolicy all has no rule that allows extension: {extensions: ["faults"], targets: ["default/own"], verbs: ["inject"]}
+        Inconclusive inject: the fault has hit no request; check its configurators, match and after
+    "#]].assert_eq(&lines);
+}
+
 #[test]
 fn the_search_finds_the_one_fault_that_a_handler_does_not_survive() {
     let specs = r#"

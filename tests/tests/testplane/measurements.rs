@@ -1,10 +1,14 @@
 //! Loads that are measured. In virtual time their numbers are exact.
 
+use std::sync::Arc;
+
+use configurator_host::clock::VirtualClock;
+use configurator_host::testplane::{FaultMode, LOAD_TEST, TestSupport};
 use expect_test::expect;
 use serde_json::{Value, json};
 
 use crate::program::{Folder, SUBJECT, check};
-use crate::scene::parse;
+use crate::scene::{Scene, parse};
 
 /// Marks each Widget as ready two seconds after it appears.
 const SLOW: &str = r#"
@@ -200,5 +204,68 @@ poisson-ramp: {stages: [{qps: 0, toQps: 10, seconds: 10}], arrivals: Poisson, ob
             .last()
             .unwrap()
             .starts_with("10 of ")
+    );
+}
+
+#[test]
+fn a_queue_and_conflicts_of_the_controller_are_measured() {
+    // Each run creates a ConfigMap that exists, and the policy allows fewer runs than the load needs.
+    let subject = r#"
+apiVersion: configurator.dev/v1alpha1
+kind: Configurator
+metadata: {name: subject, namespace: shop}
+spec:
+  watch: {$Widget}
+  module: {file: scripted.wasm}
+  chain: {phases: [{name: root}]}
+  parameters:
+    root:
+      requests: [{name: again, ask: {verb: create, plural: configmaps, kind: ConfigMap, namespace: shop, name: source, body: {$Map, metadata: {name: source}}}}]
+  capabilities: {kubernetes: [{apiGroups: [""], resources: [configmaps], verbs: [create]}]}
+"#;
+    let policy = r#"
+apiVersion: configurator.dev/v1alpha1
+kind: ConfiguratorPolicy
+metadata: {name: slow}
+spec:
+  namespaceSelector: {}
+  capabilities: {kubernetes: [{apiGroups: ["*"], resources: ["*"], verbs: [watch, create]}]}
+  quotas: {runsPerSecond: 2}
+"#;
+    let load = "busy: {stages: [{qps: 10, seconds: 3}], configurators: [shop/subject]}";
+    let folder = folder(subject, load);
+    folder.write_objects("policy.yaml", [parse(policy)]);
+    folder
+        .test(ARGUMENTS)
+        .arg("policy.yaml")
+        .succeeds()
+        .unwrap();
+    let measurements = &folder.json("report.json")[0]["status"]["measurements"];
+    expect!["100.0 % errors, 21 queued"].assert_eq(&format!(
+        "{} % errors, {} queued",
+        measurements["errorPercent"], measurements["queueDepth"]
+    ));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_load_is_void_after_a_restart_of_the_host() {
+    let clock = Arc::new(VirtualClock::starting_at(Default::default()));
+    let scene = Scene::customized(
+        LOAD_TEST,
+        Arc::new(move |builder, client| {
+            TestSupport::new(client, clock.clone(), FaultMode::Forbidden)
+                .configure(builder, |sinks| sinks)
+        }),
+    );
+    let spec = r#"
+target: {resource: {manifest: {$Map, metadata: {name: target}}}}
+load: {manifest: {$Map, metadata: {name: m}}, stages: [{qps: 2, seconds: 20}]}
+"#;
+    let scene = scene.await.start(spec).await;
+    scene.at(5).await;
+    let status = scene.restart(1).await.end().await;
+    assert_eq!(
+        [&status["verdict"], &status["reason"]],
+        ["Inconclusive", "EventsLost"]
     );
 }

@@ -2,6 +2,7 @@
 
 use configurator_core::fault::FaultKind;
 use configurator_host::objects::text;
+use configurator_host::testplane::API_VERSION;
 use configurator_tests::machine::definition;
 use expect_test::expect;
 use serde_json::json;
@@ -590,4 +591,43 @@ async fn the_end_of_a_test_has_its_events_and_conditions() {
         Progressing=False ExpectationsMet=True Complete=True Ready=True: IntegrationTestStarted ExpectationPassed IntegrationTestSucceeded
         Progressing=False ExpectationsMet=False Complete=True Ready=False: IntegrationTestStarted ExpectationFailed IntegrationTestTimeout
     "#]].assert_eq(&lines);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_failed_round_outweighs_a_round_with_an_error_in_either_order() {
+    let mut lines = String::new();
+    for kinds in ["[ConfigMap, Nonsense]", "[Nonsense, ConfigMap]"] {
+        let spec = format!(
+            "{{matrix: {{kind: {kinds}}}, steps: [{{name: a, timeoutSeconds: 1,
+              expectations: {{allOf: [{{function: ResourceExists, resource: {{apiVersion: v1, kind: '${{matrix.kind}}', name: absent}}}}]}}}}]}}"
+        );
+        let status = Scene::integration().await.start(&spec).await.end().await;
+        assert_eq!(status["aggregateStats"]["failedRounds"], 2);
+        lines += &format!("{} {}\n", status["verdict"], status["message"]);
+    }
+    expect![[r#"
+        "Failed" "round 1: a: ResourceExists: ConfigMap absent does not exist"
+        "Failed" "round 2: a: ResourceExists: ConfigMap absent does not exist"
+    "#]]
+    .assert_eq(&lines);
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_kinds_have_short_names() {
+    for (scene, name) in [
+        (Scene::integration().await, "it"),
+        (Scene::load().await, "lt"),
+    ] {
+        let served = scene
+            .world
+            .client
+            .list_api_group_resources(API_VERSION)
+            .await
+            .unwrap();
+        let names = served
+            .resources
+            .into_iter()
+            .filter_map(|one| one.short_names);
+        assert_eq!(Vec::from_iter(names.flatten()), [name]);
+    }
 }

@@ -304,3 +304,34 @@ async fn the_status_of_a_long_test_shows_only_the_steps_that_fit() {
         steps: s51=Succeeded s52=Succeeded s53=Succeeded s54=Succeeded s55=Succeeded s56=Succeeded s57=Succeeded s58=Succeeded s59=Succeeded
     "#]]).await;
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_workload_that_cannot_get_ready_any_more_fails_the_step_at_once() {
+    let pod = |annotation: &str| {
+        format!(
+            "{{$Pod, metadata: {{name: p, annotations: {{workloads.configurator.dev/{annotation}}}}}, spec: {{restartPolicy: Never, containers: [{{name: c, image: job}}]}}}}"
+        )
+    };
+    let stuck = "{$Deployment, metadata: {name: d}, spec: {progressDeadlineSeconds: 5, selector: {matchLabels: {app: web}}, template: {
+        metadata: {labels: {app: web}, annotations: {workloads.configurator.dev/behavior: hang}}, spec: {containers: [{name: c, image: web}]}}}}";
+    let mut lines = String::new();
+    for (manifest, function) in [
+        (pod("behavior: succeed"), "PodReady"),
+        (pod("restarts: '2'"), "NoRestarts"),
+        (stuck.replace('\n', " "), "DeploymentReady"),
+    ] {
+        let spec = format!(
+            "steps: [{{name: a, resource: {{manifest: {manifest}}}, waitSeconds: 10, expectations: {{allOf: [{{function: {function}}}]}}}}]"
+        );
+        let scene = Scene::integration().await.with_workloads().await;
+        let scene = scene.start(&spec).await;
+        scene.at(30).await;
+        let status = scene.status().await;
+        lines += &format!("{} {}\n", status["reason"], status["message"]);
+    }
+    expect![[r#"
+        "ExpectationsFailed" "a: PodReady: Pod p: the phase is \"Succeeded\""
+        "ExpectationsFailed" "a: NoRestarts: Pod p: its containers restarted 2 times"
+        "ExpectationsFailed" "a: DeploymentReady: Deployment d: replicas=1 updatedReplicas=1 availableReplicas=0, expected 1"
+    "#]].assert_eq(&lines);
+}
