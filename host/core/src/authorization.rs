@@ -1,7 +1,7 @@
-//! Decides whether an operation may be sent, and what of its answer may be seen.
+//! Decides whether an operation may be sent, and which parts of its answer the handler may see.
 //!
-//! [`authorize`] turns what a handler asks for into what is sent, checks that against the rules, and returns an
-//! [`AuthorizedOperation`]. Sinks execute nothing else, and nothing else makes one.
+//! [`authorize`] converts a handler's request into the operation to send, checks it against the rules, and returns an
+//! [`AuthorizedOperation`]. Sinks execute only this type, and only this module can create it.
 
 mod answer;
 
@@ -18,16 +18,16 @@ use crate::request::{
     ConfigVerb, KubernetesRequest, KubernetesVerb, Operation, PatchType, SecretVerb, SinkName,
 };
 
-/// On whose behalf an operation is authorized.
+/// The caller on whose behalf an operation is authorized.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Caller<'a> {
     /// The field manager of its requests: see [`field_manager`](crate::field_manager).
     pub field_manager: &'a str,
-    /// The namespace of the object being handled, for keys of the config store that name none.
+    /// The namespace of the object being handled. Config store keys without a namespace use it.
     pub namespace: &'a str,
-    /// The namespace whose partition of the stores is the Configurator's own; empty: its own belongs to no namespace.
+    /// The namespace of the Configurator's own store partition. Empty if that partition belongs to no namespace.
     pub partition: &'a str,
-    /// Identifies what is to be done, the same for each attempt. Generated names are made of it.
+    /// The ID of the intended effect, which is the same for each attempt. Generated names derive from it.
     pub effect: &'a str,
 }
 
@@ -40,23 +40,23 @@ pub struct AuthorizedOperation {
     readable: Readable,
 }
 
-/// What of an answer the rules for `get` let a handler see.
+/// The parts of an answer that the `get` rules let a handler see.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Readable {
-    /// Everything, or what the verb itself reads.
+    /// The whole answer, including the result of a verb that is itself a read.
     All,
-    /// Identity and version.
+    /// Only the identity and the version.
     Identity,
-    /// For each operation of a transaction, whether its value may be seen.
+    /// One flag per operation of a transaction. True if the handler may see that operation's value.
     Each(Vec<bool>),
 }
 
-/// Why an operation may not be sent.
+/// The reason why an operation may not be sent.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Denied {
-    /// It cannot be sent as it is, whatever the rules say. The handler is at fault.
+    /// The operation is malformed, regardless of the rules. The handler is at fault.
     Invalid(String),
-    /// A rule is missing.
+    /// No rule allows the operation.
     Forbidden(Fault),
 }
 
@@ -67,7 +67,7 @@ impl From<Fault> for Denied {
 }
 
 impl Denied {
-    /// The fault of a request that is not sent.
+    /// Converts the denial into the fault of the unsent request.
     #[must_use]
     pub fn into_fault(self) -> Fault {
         match self {
@@ -77,10 +77,10 @@ impl Denied {
     }
 }
 
-/// Authorizes an operation: `capabilities` are those of the Configurator, `ceiling` is what others allow.
+/// Authorizes an operation against the Configurator's `capabilities` and the `ceiling` that policies set.
 ///
 /// # Errors
-/// When it cannot be sent as it is, or one of them has no rule for it.
+/// Fails if the operation is malformed, or if the capabilities or the ceiling have no rule for it.
 pub fn authorize(
     operation: &Operation,
     caller: Caller<'_>,
@@ -90,11 +90,11 @@ pub fn authorize(
     authorize_as(operation, None, caller, capabilities, ceiling)
 }
 
-/// Authorizes the patch of an object that changes nothing but which manager owns which field. `target` names the object, and says as which it
-/// must be found. This needs the verb `apply`: it is a part of taking fields over.
+/// Authorizes a patch that changes only which manager owns which field of an object. `target` names the object and carries the preconditions
+/// that it must meet. The patch needs the verb `apply`, because it is part of taking over fields.
 ///
 /// # Errors
-/// As [`authorize`].
+/// Fails like [`authorize`].
 pub fn authorize_handover(
     target: &KubernetesRequest,
     managed_fields: &Value,
@@ -116,7 +116,7 @@ pub fn authorize_handover(
     authorize_as(&operation, verb, caller, capabilities, ceiling)
 }
 
-/// Authorizes an operation. `verb` is the one that a request to Kubernetes needs, if it is not its own.
+/// Authorizes an operation. If `verb` is set, a Kubernetes request needs that verb instead of its own.
 fn authorize_as(
     operation: &Operation,
     verb: Option<KubernetesVerb>,
@@ -179,7 +179,7 @@ fn authorize_as(
     })
 }
 
-/// A request that names the Configurator's own partition is like one that names none.
+/// Clears `partition` if it names the Configurator's own partition, which is the default.
 fn leave_out_own(partition: &mut Option<String>, caller: Caller<'_>) {
     let own = caller.partition;
     partition.take_if(|named| !own.is_empty() && named == own);
@@ -192,10 +192,10 @@ fn all_or_identity(is_all: bool) -> Readable {
     }
 }
 
-/// Checks against the capabilities, and then against the ceiling, and says whose rules lack one.
+/// Runs `check` against the capabilities and then against the ceiling. The fault names the rules that deny.
 ///
 /// # Errors
-/// As `check` has them.
+/// Fails if `check` fails.
 pub fn held_by(
     capabilities: &Capabilities,
     ceiling: &Ceiling,
@@ -206,40 +206,41 @@ pub fn held_by(
 }
 
 impl AuthorizedOperation {
-    /// The operation. To the Kubernetes API goes [`kubernetes`](Self::kubernetes), to all other servers this.
+    /// Returns the operation. The Kubernetes API receives [`kubernetes`](Self::kubernetes) instead. All other servers receive this value.
     #[must_use]
     pub fn operation(&self) -> &Operation {
         &self.operation
     }
 
-    /// What is sent to the Kubernetes API; `None` for an operation on another server.
+    /// Returns the call to send to the Kubernetes API, or `None` for an operation on another server.
     #[must_use]
     pub fn kubernetes(&self) -> Option<&KubernetesCall> {
         self.kubernetes.as_deref()
     }
 
-    /// The namespace of keys of the config store that name none.
+    /// Returns the default namespace for config store keys.
     #[must_use]
     pub fn namespace(&self) -> &str {
         &self.namespace
     }
 
-    /// The sink that executes it.
+    /// Returns the sink that executes the operation.
     #[must_use]
     pub const fn sink(&self) -> SinkName {
         self.operation.sink()
     }
 
-    /// Whether it may change something at its server.
+    /// Returns whether the operation may change data on its server.
     #[must_use]
     pub fn is_mutating(&self) -> bool {
         self.operation.is_mutating()
     }
 
-    /// Checks that a ceiling still allows it, and what of its answer the handler was to see: the ceiling may have been lowered since.
+    /// Checks that a ceiling still allows the operation and the visible parts of its answer. The ceiling may have been lowered since the
+    /// authorization.
     ///
     /// # Errors
-    /// [`FaultKind::ResourcePermission`]; the message says whose rules lack one.
+    /// Fails with [`FaultKind::ResourcePermission`]. The message names the rules that deny.
     pub fn check(&self, ceiling: &Ceiling) -> Result<(), Fault> {
         let reads_all = self.readable == Readable::All;
         match &self.operation {
@@ -287,14 +288,14 @@ impl AuthorizedOperation {
         Ok(())
     }
 
-    /// Whether the handler may see what the object holds. Without that it sees which object it is, and its version.
+    /// Returns whether the handler may see the object's content. Otherwise it sees only the object's identity and version.
     #[must_use]
     pub fn may_read(&self) -> bool {
         self.readable == Readable::All
     }
 }
 
-/// In a line, as [`Operation`] says it.
+/// Formats the operation on one line, like [`Operation`].
 impl fmt::Display for AuthorizedOperation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.operation.fmt(f)

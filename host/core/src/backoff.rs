@@ -1,20 +1,20 @@
-//! How long to wait before trying again.
+//! Backoff delays between attempts.
 
 use std::time::Duration;
 
 /// The longest `Retry-After` that is honored by default.
 pub const DEFAULT_MAX_RETRY_AFTER: Duration = Duration::from_secs(3600);
 
-/// How failures are retried.
+/// The policy for retrying failures.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RetryPolicy {
-    /// Attempts of one run in all; at least 1.
+    /// The maximum number of attempts per run, including the first. At least 1.
     pub max_attempts: u32,
     /// The wait after the first failure.
     pub initial_delay: Duration,
     /// The longest wait.
     pub max_delay: Duration,
-    /// The longest `Retry-After` of a server that is honored. Not the object's own: the host sets it.
+    /// The longest `Retry-After` from a server that is honored. The host sets it, not the resource.
     pub max_retry_after: Duration,
 }
 
@@ -30,8 +30,8 @@ impl Default for RetryPolicy {
 }
 
 impl RetryPolicy {
-    /// The wait after `failures` failures: doubles from `initial_delay` up to `max_delay`, of which a share
-    /// between one half and the whole is taken, chosen by `seed`. Without failures there is none.
+    /// Returns the delay after `failures` failures, or zero if there were no failures. The delay doubles from `initial_delay` up to
+    /// `max_delay`. Jitter based on `seed` then scales it to between 50% and 100%.
     #[must_use]
     pub fn delay(&self, failures: u32, seed: u64) -> Duration {
         if failures == 0 {
@@ -42,14 +42,14 @@ impl RetryPolicy {
     }
 }
 
-/// `first`, doubled so many times; at most `longest`.
+/// Returns `first` doubled `times` times, capped at `longest`.
 #[must_use]
 pub fn doubled(first: Duration, times: u32, longest: Duration) -> Duration {
     let factor = 1u32.checked_shl(times).unwrap_or(u32::MAX);
     first.saturating_mul(factor).min(longest)
 }
 
-/// Between one half of `whole` and the whole of it, chosen by `seed`.
+/// Returns a duration between half of `whole` and `whole`, chosen by `seed`.
 #[must_use]
 pub fn jittered(whole: Duration, seed: u64) -> Duration {
     let nanos = u64::try_from(whole.as_nanos()).unwrap_or(u64::MAX);
@@ -57,14 +57,14 @@ pub fn jittered(whole: Duration, seed: u64) -> Duration {
     Duration::from_nanos(nanos - scale(mix(seed), half))
 }
 
-/// A point between zero and `whole`, chosen by `seed`.
+/// Returns a duration between zero and `whole`, chosen by `seed`.
 #[must_use]
 pub fn spread(whole: Duration, seed: u64) -> Duration {
     let nanos = u64::try_from(whole.as_nanos()).unwrap_or(u64::MAX);
     Duration::from_nanos(scale(mix(seed), nanos))
 }
 
-/// SplitMix64: neighbouring seeds give unrelated numbers.
+/// Applies SplitMix64, so that adjacent seeds give unrelated numbers.
 #[must_use]
 pub const fn mix(seed: u64) -> u64 {
     let mut z = seed.wrapping_add(0x9e37_79b9_7f4a_7c15);

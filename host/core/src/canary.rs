@@ -10,7 +10,7 @@ use crate::queue::CanaryObjects;
 use crate::run::{Departed, Finish};
 use crate::time::Timestamp;
 
-/// A fraction of the objects, chosen by their uids. It has the same objects each time and on every host.
+/// A fraction of the objects, chosen by their uids. It contains the same objects every time and on every host.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Fraction {
     percent: u8,
@@ -25,13 +25,13 @@ impl Fraction {
         }
     }
 
-    /// Returns the percentage of objects that are in it.
+    /// Returns the percentage of objects in the fraction.
     #[must_use]
     pub const fn percent(self) -> u8 {
         self.percent
     }
 
-    /// Returns the larger of the two. It has all objects of the smaller one.
+    /// Returns the larger of the two fractions. It contains all objects of the smaller one.
     #[must_use]
     pub const fn larger(self, other: Self) -> Self {
         if self.percent < other.percent {
@@ -53,14 +53,14 @@ impl Fraction {
     }
 }
 
-/// When a canary is promoted, and when it is rolled back.
+/// The criteria for promoting or rolling back a canary.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct CanaryPolicy {
     /// The objects that the canary handles.
     pub fraction: Fraction,
     /// The shortest time before a promotion.
     pub duration: Duration,
-    /// The least number of finished runs before a promotion. If there are fewer objects in the fraction, one run of each is enough.
+    /// The minimum number of finished runs before a promotion. If the fraction has fewer objects, one run per object is enough.
     pub min_runs: u32,
     /// The highest percentage of faulty runs.
     pub max_faults: u8,
@@ -71,7 +71,7 @@ pub struct CanaryPolicy {
 pub struct RunCounts {
     /// Finished runs. In a machine, finished entries of handlers.
     pub runs: u32,
-    /// How many of them were faulty.
+    /// The number of faulty runs.
     pub faults: u32,
 }
 
@@ -87,11 +87,11 @@ pub struct CanaryProgress {
 /// The decision about a canary.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum CanaryDecision {
-    /// It goes on.
+    /// The canary continues.
     Wait,
-    /// It becomes the module of all objects.
+    /// The canary becomes the module for all objects.
     Promote,
-    /// It handles no object any longer.
+    /// The canary stops handling objects.
     RollBack,
 }
 
@@ -139,7 +139,7 @@ impl CanaryProgress {
 }
 
 impl CanaryPolicy {
-    /// Decides about a canary that started at `since`.
+    /// Decides whether to promote or roll back a canary that started at `since`.
     ///
     /// If the fraction has fewer objects than `min_runs`, one run of each is enough. An empty fraction needs none.
     /// A canary is rolled back early if it exceeds `max_faults` even if all remaining runs up to `min_runs` succeed.

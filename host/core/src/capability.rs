@@ -1,4 +1,4 @@
-//! What requests may do. Nothing is allowed that is not listed.
+//! Capabilities: the rules that allow requests. Anything not listed is denied.
 
 mod lacking;
 pub mod protected;
@@ -13,7 +13,7 @@ use crate::request::{
     ObjectRef, SecretRequest, SecretVerb,
 };
 
-/// How names of secrets begin that no rule reaches: those of the host itself, and those of the partitions of namespaces.
+/// The prefixes of secret names that no rule can grant: the host's own secrets and the partitions of namespaces.
 pub const RESERVED_SECRETS: [&str; 2] = ["configurator.dev/", partition::NAMESPACES];
 
 /// The rules of one Configurator, or the ceiling that the operator of the host has set.
@@ -21,41 +21,41 @@ pub const RESERVED_SECRETS: [&str; 2] = ["configurator.dev/", partition::NAMESPA
 /// Empty means that nothing is allowed.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Capabilities {
-    /// For the Kubernetes API.
+    /// The rules for the Kubernetes API.
     pub kubernetes: Vec<KubernetesRule>,
-    /// For the config store.
+    /// The rules for the config store.
     pub configstore: Vec<ConfigstoreRule>,
-    /// For the secret store.
+    /// The rules for the secret store.
     pub secretstore: Vec<SecretstoreRule>,
-    /// For HTTP endpoints.
+    /// The rules for HTTP endpoints.
     pub http: Vec<HttpRule>,
-    /// For extensions of the host.
+    /// The rules for extensions of the host.
     pub extension: Vec<ExtensionRule>,
 }
 
-/// Allows verbs on Kubernetes resources. In each list, `*` stands for any number of characters, and an empty list matches nothing. The API groups of
-/// rights, of the definitions of kinds and of this project are matched only by their names, and subresources such as `pods/exec` and
-/// `serviceaccounts/token` only by the names of both.
+/// Allows verbs on Kubernetes resources. In each list, `*` matches any number of characters, and an empty list matches nothing. Wildcards do
+/// not match the API groups for permissions, for API definitions or for this project. Subresources such as `pods/exec` and
+/// `serviceaccounts/token` match only if the rule names both the resource and the subresource.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct KubernetesRule {
     /// API groups; `""` is the core group.
     pub api_groups: Vec<String>,
     /// Plural names.
     pub resources: Vec<String>,
-    /// Subresources. If there are any, the rule does not match the resource itself.
+    /// Subresources. If the list is not empty, the rule does not match the resource itself.
     pub subresources: Vec<String>,
-    /// Namespaces. Only `*` matches a cluster-scoped resource, and a list in all namespaces.
+    /// Namespaces. Only `*` matches a cluster-scoped resource or a list across all namespaces.
     pub namespaces: Vec<String>,
-    /// Names of objects. Only `*` matches a request without a name, and an object whose name the host generates.
+    /// Object names. Only `*` matches a request without a name or an object whose name the host generates.
     pub names: Vec<String>,
     /// The verbs.
     pub verbs: Vec<KubernetesVerb>,
-    /// Whether a handler may wait for a change of these.
+    /// True if a handler may wait for changes of the matching objects.
     pub watch: bool,
 }
 
 impl KubernetesRule {
-    /// A rule for every object of its resources. It has no groups, resources and verbs yet.
+    /// Creates a rule that matches every namespace and name. Its groups, resources and verbs are still empty.
     #[must_use]
     pub fn of_any_object() -> Self {
         Self {
@@ -89,10 +89,10 @@ impl KubernetesRule {
 /// Allows verbs on keys of the config store.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ConfigstoreRule {
-    /// Namespaces whose partitions the rule is for; `*` stands for any run of characters. If there are none, it is for the Configurator's own
-    /// partition.
+    /// The namespaces whose partitions the rule covers. `*` matches any number of characters. If the list is empty, the rule covers the
+    /// Configurator's own partition.
     pub namespaces: Vec<String>,
-    /// Beginnings of keys, as in the key layout: `resources/pod/`.
+    /// Key prefixes in the key layout, such as `resources/pod/`.
     pub prefixes: Vec<String>,
     /// The verbs.
     pub verbs: Vec<ConfigVerb>,
@@ -101,10 +101,10 @@ pub struct ConfigstoreRule {
 /// Allows verbs on secrets.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct SecretstoreRule {
-    /// Namespaces whose partitions the rule is for; `*` stands for any run of characters. If there are none, it is for the Configurator's own
-    /// partition.
+    /// The namespaces whose partitions the rule covers. `*` matches any number of characters. If the list is empty, the rule covers the
+    /// Configurator's own partition.
     pub namespaces: Vec<String>,
-    /// Names; `*` stands for any run of characters.
+    /// Secret names. `*` matches any number of characters.
     pub names: Vec<String>,
     /// The verbs.
     pub verbs: Vec<SecretVerb>,
@@ -113,13 +113,13 @@ pub struct SecretstoreRule {
 /// Allows methods on HTTP hosts.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct HttpRule {
-    /// Host names, with `:port` where it is not the scheme's own; `*` stands for any run of characters.
+    /// Host names, with `:port` unless it is the scheme's default port. `*` matches any number of characters.
     pub hosts: Vec<String>,
     /// Methods, upper case.
     pub methods: Vec<String>,
 }
 
-/// Allows verbs on targets of extensions. In each list, `*` stands for any run of characters, and an empty list matches nothing.
+/// Allows verbs on targets of extensions. In each list, `*` matches any number of characters, and an empty list matches nothing.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ExtensionRule {
     /// Names of extensions.
@@ -135,7 +135,7 @@ impl ExtensionRule {
         any(&self.extensions, extension) && any(&self.targets, target) && any(&self.verbs, verb)
     }
 
-    /// Returns the rule that covers this alone, as it is written.
+    /// Returns the text of a rule that covers exactly this extension, target and verb.
     fn text(extension: &str, target: &str, verb: &str) -> String {
         format!(
             "extension: {{extensions: [{extension:?}], targets: [{target:?}], verbs: [{verb:?}]}}"
@@ -144,7 +144,7 @@ impl ExtensionRule {
 }
 
 impl Capabilities {
-    /// Rules that allow everything: a ceiling for a host whose operator trusts the authors of its Configurators.
+    /// Returns rules that allow everything. They serve as the ceiling of a host whose operator trusts the authors of its Configurators.
     #[must_use]
     pub fn everything() -> Self {
         let any = || vec!["*".to_owned()];
@@ -213,7 +213,7 @@ impl Capabilities {
     /// Checks whether a handler may wait for a change of this object.
     ///
     /// # Errors
-    /// As [`check_watch`](Self::check_watch).
+    /// Fails like [`check_watch`](Self::check_watch).
     pub fn check_wait(&self, key: &ObjectKey) -> Result<(), Fault> {
         let allowed = self.kubernetes.iter().any(|rule| {
             rule.watch && rule.covers(&key.group, &key.plural, None, &key.namespace, &key.name)
@@ -234,7 +234,7 @@ impl Capabilities {
     /// resource. Only a rule whose names include `*` allows a watch.
     ///
     /// # Errors
-    /// [`FaultKind::ResourcePermission`], with the first namespace that no rule covers.
+    /// Fails with [`FaultKind::ResourcePermission`] and names the first namespace that no rule covers.
     pub fn check_watch(
         &self,
         group: &str,
@@ -263,7 +263,7 @@ impl Capabilities {
     /// Checks that a rule allows reading an object of the core group that a Configurator refers to, such as a pull secret.
     ///
     /// # Errors
-    /// As [`check_watch`](Self::check_watch).
+    /// Fails like [`check_watch`](Self::check_watch).
     pub fn check_reference(&self, plural: &str, object: &ObjectRef) -> Result<(), Fault> {
         let allowed = self.kubernetes.iter().any(|rule| {
             rule.verbs.contains(&KubernetesVerb::Get)
@@ -278,10 +278,10 @@ impl Capabilities {
         )))
     }
 
-    /// Whether a rule allows this verb on the object of a call.
+    /// Checks that a rule allows this verb on the object of a call.
     ///
     /// # Errors
-    /// [`FaultKind::ResourcePermission`]; the message reads `no rule that allows …`.
+    /// Fails with [`FaultKind::ResourcePermission`]. The message reads `no rule that allows …`.
     pub(crate) fn check_kubernetes(
         &self,
         call: &KubernetesCall,
@@ -300,7 +300,7 @@ impl Capabilities {
         self.check_verb(&request.group, resource, &request.namespace, name, verb)
     }
 
-    /// Checks that some rule is for an API group, which allows looking up its kinds.
+    /// Checks that at least one rule covers an API group. Any such rule allows discovery of the group's kinds.
     fn check_group(&self, group: &str) -> Result<(), Fault> {
         match self
             .kubernetes
@@ -317,7 +317,7 @@ impl Capabilities {
     /// Checks that a rule allows this verb on an object.
     ///
     /// # Errors
-    /// As [`check_kubernetes`](Self::check_kubernetes).
+    /// Fails like [`check_kubernetes`](Self::check_kubernetes).
     pub(crate) fn check_object(&self, key: &ObjectKey, verb: KubernetesVerb) -> Result<(), Fault> {
         let resource = (&*key.plural, None);
         self.check_verb(&key.group, resource, &key.namespace, &key.name, verb)
@@ -352,11 +352,11 @@ impl Capabilities {
         )))
     }
 
-    /// Whether a rule allows this verb on the entry of an operation, in the partition of a namespace or in the Configurator's own. `namespace` is
-    /// that of the object being handled.
+    /// Checks that a rule allows this verb on an operation's entry, in a namespace's partition or in the Configurator's own. `namespace` is
+    /// the namespace of the object being handled.
     ///
     /// # Errors
-    /// As [`check_kubernetes`](Self::check_kubernetes), and when the operation names no key.
+    /// Fails like [`check_kubernetes`](Self::check_kubernetes), and also if the operation names no key.
     pub(crate) fn check_config(
         &self,
         operation: &ConfigOperation,
@@ -384,10 +384,10 @@ impl Capabilities {
         )))
     }
 
-    /// Whether a rule allows this verb on the secret of a request.
+    /// Checks that a rule allows this verb on the secret of a request.
     ///
     /// # Errors
-    /// As [`check_kubernetes`](Self::check_kubernetes).
+    /// Fails like [`check_kubernetes`](Self::check_kubernetes).
     pub(crate) fn check_secret(
         &self,
         request: &SecretRequest,
@@ -421,10 +421,10 @@ impl Capabilities {
         !self.http.is_empty()
     }
 
-    /// Whether a rule allows the method at the host of a URL.
+    /// Checks that a rule allows the request's method on the host of its URL.
     ///
     /// # Errors
-    /// As [`check_kubernetes`](Self::check_kubernetes), and when the URL has no host.
+    /// Fails like [`check_kubernetes`](Self::check_kubernetes), and also if the URL has no host.
     pub(crate) fn check_http(&self, request: &HttpRequest) -> Result<(), Fault> {
         let host = host_of(&request.url).ok_or_else(|| {
             Fault::new(
@@ -451,7 +451,7 @@ impl Capabilities {
     /// Checks whether a rule allows the verb on the target of an extension.
     ///
     /// # Errors
-    /// As [`check_kubernetes`](Self::check_kubernetes).
+    /// Fails like [`check_kubernetes`](Self::check_kubernetes).
     pub(crate) fn check_extension(&self, request: &ExtensionRequest) -> Result<(), Fault> {
         let ExtensionRequest {
             extension,
@@ -467,8 +467,8 @@ impl Capabilities {
     }
 }
 
-/// Host of an `http` or `https` URL, lower case, with the port where it is not the scheme's own.
-/// `None` for anything else, and for a URL with credentials in it.
+/// Returns the lowercase host of an `http` or `https` URL, with the port unless it is the scheme's default. Returns `None` for any other URL
+/// and for a URL that contains credentials.
 #[must_use]
 pub fn host_of(url: &str) -> Option<String> {
     let (rest, default_port) = match url.split_once("://") {
@@ -490,13 +490,13 @@ fn any(patterns: &[String], text: &str) -> bool {
     patterns.iter().any(|pattern| glob::matches(pattern, text))
 }
 
-/// As [`any`], but an empty pattern does not match an empty text: only `*` does.
+/// Matches like [`any`], except that an empty pattern does not match empty text. Only `*` does.
 fn any_named(patterns: &[String], text: &str) -> bool {
     let mut patterns = patterns.iter().filter(|pattern| !pattern.is_empty());
     patterns.any(|pattern| glob::matches(pattern, text))
 }
 
-/// Returns whether a rule for the partitions of these namespaces is for that of a namespace, or for the Configurator's own.
+/// Returns whether a rule with these `namespaces` covers `partition`. `None` means the Configurator's own partition.
 fn is_for(namespaces: &[String], partition: Option<&str>) -> bool {
     match partition {
         None => namespaces.is_empty(),
@@ -504,14 +504,14 @@ fn is_for(namespaces: &[String], partition: Option<&str>) -> bool {
     }
 }
 
-/// A partition as a rule names it.
+/// Formats a partition as it appears in a rule.
 fn namespaces_of(partition: Option<&str>) -> String {
     partition
         .map(|namespace| format!("namespaces: [{namespace}], "))
         .unwrap_or_default()
 }
 
-/// A namespace as a rule names it. Only `*` matches no namespace.
+/// Formats a namespace as it appears in a rule. An empty namespace becomes `*`, the only pattern that matches it.
 fn or_all(namespace: &str) -> &str {
     match namespace {
         "" => "\"*\"",

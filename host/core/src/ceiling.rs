@@ -13,7 +13,7 @@ pub struct Ceiling {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Layer {
-    /// Whose rules they are, as in `the policy of this host`.
+    /// The name of the rules in messages, such as `the policy of this host`.
     whose: String,
     rules: Arc<Capabilities>,
 }
@@ -45,7 +45,7 @@ impl Ceiling {
     /// Runs a check against all rules. The message of a fault names the rules that deny.
     ///
     /// # Errors
-    /// As `check` has them.
+    /// Fails if `check` fails for any layer.
     pub fn check(&self, check: impl Fn(&Capabilities) -> Result<(), Fault>) -> Result<(), Fault> {
         let mut layers = self.layers.iter();
         layers.try_for_each(|layer| check(&layer.rules).map_err(|fault| of(&layer.whose, fault)))
@@ -61,7 +61,7 @@ impl Ceiling {
     }
 }
 
-/// Adds the name of the rules that deny to the message of a fault.
+/// Adds the name of the denying rules to a fault's message.
 pub(crate) fn of(whose: &str, fault: Fault) -> Fault {
     let message = match fault.kind {
         FaultKind::ResourcePermission => format!("{whose} has {}", fault.message),

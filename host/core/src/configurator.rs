@@ -1,4 +1,4 @@
-//! A Configurator whose declaration has been checked: what the decisions of this crate are made from.
+//! A validated Configurator declaration, which is the input to the decisions of this crate.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,84 +20,84 @@ use crate::request::ObjectRef;
 use crate::service_account::ServiceAccount;
 use crate::time::Timestamp;
 
-/// A checked declaration. Cannot be invalid: phases are not empty and no two share a name.
+/// A validated declaration. Its phases are not empty and have unique names.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Configurator {
     /// Its namespace and name. A ClusterConfigurator has no namespace.
     pub key: ObjectRef,
-    /// The part of the stores that it reaches.
+    /// The partition of the stores that it can access.
     pub partition: Partition,
-    /// As whom it reads and writes objects. `None`: as the host.
+    /// The service account that it reads and writes objects as. `None`: the host's own identity.
     pub service_account: Option<ServiceAccount>,
     /// `metadata.uid`.
     pub uid: String,
     /// `metadata.generation`.
     pub generation: i64,
-    /// Whether no new runs begin.
+    /// True if no new runs may start.
     pub suspend: bool,
-    /// Whether its runs are kept; `None`: as the host does.
+    /// True if its runs are recorded. `None`: the host's setting applies.
     pub record: Option<bool>,
-    /// What is watched.
+    /// The objects to watch.
     pub watch: Watch,
-    /// Whether handlers get a list; `None`: one object.
+    /// The batch options, if handlers receive a list of objects. `None`: handlers receive one object.
     pub batch: Option<BatchOptions>,
-    /// Handed to every call.
+    /// The parameters that every call receives.
     pub parameters: Document,
-    /// Those of the parameters that are secret, in the form in which the secret store answers.
+    /// The secret parameters, in the format of secret store answers.
     pub secrets: Vec<Document>,
-    /// The chain of phases; the first is the root phase. Empty if it has a machine, and only then.
+    /// The chain of phases, starting with the root phase. Empty if and only if the Configurator has a machine.
     pub phases: Vec<Phase>,
     /// The modules of `spec.modules`. Empty until the host has loaded them.
     pub modules: BTreeMap<String, RunModule>,
     /// The machine. `None` if it has a chain.
     pub machine: Option<MachineMode>,
-    /// What happens when an object goes.
+    /// The handling of deleted objects.
     pub deletion: Deletion,
     /// The limits of desired sets. `None`: its handlers may not return one.
     pub sets: Option<Box<SetOptions>>,
-    /// What its requests may do.
+    /// The rules that allow its requests.
     pub capabilities: Capabilities,
     /// Limits of one call.
     pub limits: CallLimits,
-    /// The most requests of one output.
+    /// The maximum number of requests in one output.
     pub max_requests: usize,
-    /// The most runs at one time, and the most requests of one run side by side.
+    /// The maximum number of concurrent runs, and of concurrent requests within one run.
     pub concurrency: usize,
-    /// How failures are retried.
+    /// The policy for retrying failures.
     pub retry: RetryPolicy,
 }
 
-/// What a Configurator watches.
+/// The selection of objects that a Configurator watches.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Watch {
-    /// Empty for the core group.
+    /// The API group. Empty for the core group.
     pub group: String,
     /// The version.
     pub version: String,
     /// The kind.
     pub kind: String,
-    /// Empty for all.
+    /// The namespaces to watch. Empty for all namespaces.
     pub namespaces: Vec<String>,
-    /// Namespaces whose objects are not selected; `*` stands for any number of characters.
+    /// The namespaces to exclude. `*` matches any number of characters.
     pub exclude_namespaces: Vec<String>,
     /// Selects namespaces by their labels, as in `kubectl -l`. Empty for all.
     pub namespace_selector: String,
-    /// As in `kubectl -l`.
+    /// The label selector, as in `kubectl -l`.
     pub label_selector: String,
-    /// As in `kubectl --field-selector`.
+    /// The field selector, as in `kubectl --field-selector`.
     pub field_selector: String,
-    /// Which events start runs.
+    /// The events that start runs.
     pub events: Vec<WatchEvent>,
-    /// How long an object may be left alone; `None`: for ever.
+    /// The resync interval. `None` disables resyncs.
     pub resync_period: Option<Duration>,
-    /// Which parts of each object are kept.
+    /// The parts of each object to keep.
     pub fields: Projection,
     /// Other kinds whose changes start runs.
     pub related: Vec<RelatedKind>,
 }
 
 impl Watch {
-    /// Whether objects of this namespace are not selected.
+    /// Returns whether this namespace is excluded.
     #[must_use]
     pub fn excludes(&self, namespace: &str) -> bool {
         self.exclude_namespaces
@@ -105,19 +105,19 @@ impl Watch {
             .any(|pattern| glob::matches(pattern, namespace))
     }
 
-    /// Whether this event starts a run. A resync always does; a deletion never does by itself, see [`Deletion`].
+    /// Returns whether this event starts a run. A resync always does. A deletion alone never does (see [`Deletion`]).
     #[must_use]
     pub fn starts_run(&self, event: WatchEvent) -> bool {
         event == WatchEvent::Resync || self.events.contains(&event)
     }
 }
 
-/// How batches are collected.
+/// The options for collecting batches.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct BatchOptions {
-    /// The most objects of one batch.
+    /// The maximum number of objects in one batch.
     pub max_size: usize,
-    /// The longest that an object waits for others.
+    /// The maximum time that an object waits for others to join its batch.
     pub max_delay: Duration,
 }
 
@@ -126,13 +126,13 @@ pub struct BatchOptions {
 pub struct SetOptions {
     /// The largest share of the members, in percent, that one change of a set may prune.
     pub max_prune_percent: u8,
-    /// Fewer members than this may always be pruned.
+    /// The number of pruned members from which the percentage limit applies. Pruning fewer is always allowed.
     pub prune_from: usize,
-    /// The most entries of a set.
+    /// The maximum number of entries in a set.
     pub max_entries: usize,
     /// The time between two reads of members that no watch reports.
     pub poll_interval: Duration,
-    /// The most watches of members.
+    /// The maximum number of watches on members.
     pub max_watches: usize,
     /// The time without events after which the host keeps only a summary of a complete set in memory.
     pub idle_after: Duration,
@@ -142,61 +142,61 @@ pub struct SetOptions {
     pub rerun_on_member_change: bool,
     /// The limits of the history of each set. `None`: the host keeps no history.
     pub undo: Option<UndoOptions>,
-    /// `Some`: the Configurator is being deleted, and its sets end although their owners stay.
+    /// Set while the Configurator is being deleted. Its sets then end, although their owners remain.
     pub ending: Option<Ending>,
 }
 
-/// How the sets end of a Configurator that is being deleted.
+/// The termination of the sets of a Configurator that is being deleted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Ending {
-    /// When its deletion began.
+    /// The time when the Configurator's deletion started.
     pub since: Timestamp,
-    /// Whether the members stay, and lose the marks of their sets. Otherwise they are deleted.
+    /// True if the members remain and only lose the marks of their sets. Otherwise they are deleted.
     pub keeps_members: bool,
 }
 
 /// One stage of the chain.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Phase {
-    /// Unique among the phases of its chain.
+    /// The name, which is unique within the chain.
     pub name: String,
     /// The handler or the pipeline.
     pub handler: HandlerRef,
 }
 
-/// A machine, and how its objects are kept.
+/// A machine and the settings for storing its objects' state.
 #[derive(Debug, Clone, PartialEq)]
 pub struct MachineMode {
-    /// The phases, and which follows which.
+    /// The phases and their transitions.
     pub machine: Arc<Machine>,
-    /// Where the state of an object is kept.
+    /// The storage location of an object's state.
     pub place: StatePlace,
-    /// Whether the entries of a phase stay on the module that it began with, whatever is swapped meanwhile.
+    /// True if the entries of a phase keep using the module that the phase started with, even after a module swap.
     pub pins_modules: bool,
-    /// The longest time for which the state is not stored while entries follow one another. Zero: it is stored after each entry.
+    /// The maximum time between stores of the state while entries run back to back. Zero: the state is stored after each entry.
     pub checkpoint_interval: Duration,
 }
 
-/// Where the state of an object is kept.
+/// The storage location of an object's state.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum StatePlace {
     /// In the object's status.
     Status {
-        /// Names of the fields that lead to the phase, from the object: `status`, `phase`.
+        /// The field path from the object's root to the phase, such as `status`, `phase`.
         phase: Vec<String>,
-        /// To what the nodes have come to.
+        /// The field path to the state of the nodes.
         state: Vec<String>,
-        /// To what only the engine reads.
+        /// The field path to the memento, which only the engine reads.
         memento: Vec<String>,
     },
-    /// In a ConfigMap beside the object, which goes with it.
+    /// In a ConfigMap next to the object. The ConfigMap is deleted with the object.
     ConfigMap,
     /// In the config store.
     ConfigStore,
 }
 
 impl Configurator {
-    /// Returns every handler that the Configurator names, each with its place for messages.
+    /// Returns every handler that the Configurator names, each with its location for use in messages.
     pub fn handlers(&self) -> impl Iterator<Item = (String, HandlerName<'_>)> {
         let phases = self.phases.iter().chain(&self.deletion.phases);
         let phases = phases.flat_map(|phase| {
@@ -206,7 +206,7 @@ impl Configurator {
         phases.chain(self.machine.iter().flat_map(|mode| mode.machine.handlers()))
     }
 
-    /// Whether the deletion of an object starts a run: for the phases of `deletion`, or for the object's set.
+    /// Returns whether deleting an object starts a run, either for the `deletion` phases or for the object's set.
     #[must_use]
     pub fn handles_deletion(&self) -> bool {
         self.deletion.is_handled() || self.sets.is_some()
@@ -226,35 +226,35 @@ impl Configurator {
         self.sets.as_ref()?.undo
     }
 
-    /// How the sets end, because the Configurator is being deleted. `None`: they do not.
+    /// Returns how the sets end if the Configurator is being deleted, or `None` if they do not end.
     #[must_use]
     pub fn ending(&self) -> Option<Ending> {
         self.sets.as_ref()?.ending
     }
 }
 
-/// What happens when an object goes.
+/// The handling of deleted objects.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Deletion {
-    /// How a deletion is noticed.
+    /// The mechanism that detects a deletion.
     pub by: DeletionBy,
-    /// The chain that is run; empty: nothing is done.
+    /// The chain to run. If it is empty, nothing runs.
     pub phases: Vec<Phase>,
-    /// How long a finalizer may hold an object.
+    /// The maximum time that a finalizer may hold an object.
     pub timeout: Duration,
 }
 
-/// How a deletion is noticed.
+/// The mechanism that detects a deletion.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DeletionBy {
-    /// The objects handled are recorded in the config store; what is missing is found at start and at a new listing.
+    /// The host records handled objects in the config store. It detects missing objects at startup and on each relist.
     Ledger,
     /// A finalizer holds the object until the phases are done.
     Finalizer,
 }
 
 impl Deletion {
-    /// Whether there are phases.
+    /// Returns whether there are deletion phases.
     #[must_use]
     pub fn is_handled(&self) -> bool {
         !self.phases.is_empty()

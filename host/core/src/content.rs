@@ -1,4 +1,4 @@
-//! Whether an object has changed in a way that matters to its Configurator.
+//! Detects changes of an object that matter to its Configurator.
 
 use serde_json::{Map, Value};
 use sha2::{Digest, Sha256};
@@ -6,16 +6,15 @@ use sha2::{Digest, Sha256};
 use crate::field_manager;
 use crate::request::ObjectRef;
 
-/// Digest of an object's content without managedFields, resourceVersion, generation and what the Configurator's
-/// own managers wrote. Equal digests start no run.
+/// The digest of an object's content. It excludes `managedFields`, `resourceVersion`, `generation` and the fields that the Configurator's
+/// own managers wrote. An unchanged digest starts no run.
 ///
-/// The generation is left out because the server raises it with every change of the spec, also with the
-/// Configurator's own.
+/// The generation is excluded because the server increments it on every change of the spec, including the Configurator's own changes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct ContentDigest([u8; 16]);
 
 impl ContentDigest {
-    /// Of an object, projected. `managed_fields` are those that the server sent with it.
+    /// Computes the digest of a projected object. `managed_fields` are the managed fields that the server sent with it.
     #[must_use]
     pub fn of(object: &Value, managed_fields: Option<&Value>, configurator: &ObjectRef) -> Self {
         let manager = field_manager::of_requests(configurator);
@@ -31,7 +30,7 @@ impl ContentDigest {
         Self(bytes)
     }
 
-    /// The bytes.
+    /// Returns the bytes of the digest.
     #[must_use]
     pub const fn bytes(self) -> [u8; 16] {
         self.0
@@ -45,7 +44,7 @@ enum Place {
     Below,
 }
 
-/// The `fieldsV1` of the Configurator's own managers.
+/// Returns the `fieldsV1` of the Configurator's own managers.
 fn own_fields<'a>(managed_fields: Option<&'a Value>, own: &str) -> Vec<&'a Map<String, Value>> {
     let entries = managed_fields.and_then(Value::as_array);
     entries
@@ -127,8 +126,8 @@ fn hash_text(hash: &mut Sha256, text: &str) {
     hash.update(text.as_bytes());
 }
 
-/// Whether anything of `value` is left without what `own` covers. A leaf of a field set is an empty object; an
-/// object of which everything is owned counts as absent.
+/// Returns whether any part of `value` remains after removing the fields that `own` covers. A leaf of a field set is an empty object. A
+/// fully owned object counts as absent.
 fn remains(value: &Value, own: &[&Map<String, Value>]) -> bool {
     if own.is_empty() {
         return true;
@@ -155,7 +154,7 @@ fn children<'a>(own: &[&'a Map<String, Value>], name: &str) -> Vec<&'a Map<Strin
         .collect()
 }
 
-/// Items are named by their keys (`k:`), their value (`v:`) or their place (`i:`).
+/// Returns the field sets that apply to a list item. Items are identified by keys (`k:`), value (`v:`) or index (`i:`).
 fn item_children<'a>(
     own: &[&'a Map<String, Value>],
     index: usize,

@@ -1,4 +1,4 @@
-//! Desired sets: the members that owners are to have. The types mirror `wit/desired.wit`.
+//! Desired sets: the members that each owner should have. The types mirror `wit/desired.wit`.
 
 pub mod check;
 pub mod difference;
@@ -17,24 +17,24 @@ use crate::graph::deletion::TerminationPolicy;
 use crate::graph::entry::{OnDelete, OnExisting, OnImmutable, Orders};
 use crate::request::{ConfigOperation, Readiness, Request, Requests};
 
-/// All members that an owner is to have.
+/// All members that an owner should have.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct DesiredSet {
     /// The entries, in any order.
     pub entries: Vec<DesiredEntry>,
-    /// Whether a set without entries deletes all members.
+    /// True if the set may be empty, which deletes all members.
     pub allow_empty: bool,
-    /// The fate of the members when the owner is deleted. `None`: [`TerminationPolicy::Delete`].
+    /// The policy for the members when the owner is deleted. `None`: [`TerminationPolicy::Delete`].
     pub termination_policy: Option<Termination>,
-    /// Orders that differ from the dependencies of entries.
+    /// Orderings that differ from the dependencies between entries.
     pub orders: Option<Orders>,
     /// Requests that are executed before the first member of a deleted owner is deleted.
     pub pre_terminate: Vec<Request>,
 }
 
 impl DesiredSet {
-    /// The values that the handler gives secrets of the secret store.
+    /// Returns the values that the handler supplies for secrets in the secret store.
     pub fn secret_values(&self) -> impl Iterator<Item = &Document> {
         self.entries
             .iter()
@@ -45,36 +45,36 @@ impl DesiredSet {
     }
 }
 
-/// One member that an owner is to have.
+/// One member that an owner should have.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct DesiredEntry {
-    /// Unique among the entries and requests of an output.
+    /// The name, which is unique among the entries and requests of an output.
     pub name: String,
     /// The content of the member.
     pub content: Content,
     /// Names of entries that must be ready first.
     pub depends_on: Vec<String>,
-    /// `None`: [`Readiness::Healthy`] for a Kubernetes object, [`Readiness::Exists`] for all else.
+    /// The readiness condition. `None`: [`Readiness::Healthy`] for a Kubernetes object, [`Readiness::Exists`] for anything else.
     pub ready_when: Option<Readiness>,
     /// A CEL expression over `object` that is true while the entry has failed.
     pub failed_when: Option<String>,
-    /// The longest time until the entry is ready. `None`: no limit.
+    /// The maximum time for the entry to become ready. `None`: no limit.
     pub timeout: Option<Duration>,
-    /// The treatment of a member that exists and belongs to no set.
+    /// The policy for a member that already exists and belongs to no set.
     pub on_existing: OnExisting,
-    /// The treatment of a field that another field manager has.
+    /// The policy for a field that another field manager owns.
     pub on_conflict: OnConflict,
-    /// The treatment of a change that the server rejects because a field is immutable.
+    /// The policy for a change that the server rejects because a field is immutable.
     pub on_immutable: OnImmutable,
     /// JSONPaths of fields that the host does not set or correct once the object exists.
     pub ignored_paths: Vec<String>,
-    /// The fate of the member when its owner is deleted.
+    /// The policy for the member when its owner is deleted.
     pub on_delete: OnDelete,
 }
 
 impl DesiredEntry {
-    /// An entry with the defaults of the protocol.
+    /// Creates an entry with the defaults of the protocol.
     #[must_use]
     pub fn new(name: impl Into<String>, content: Content) -> Self {
         Self {
@@ -111,7 +111,7 @@ pub enum Content {
 pub struct ConfigContent {
     /// The write of the value: an operation with the verb `Update`.
     pub write: ConfigOperation,
-    /// The namespace whose partition is meant. `None`: the Configurator's own partition.
+    /// The namespace of the target partition. `None`: the Configurator's own partition.
     pub partition: Option<String>,
 }
 
@@ -121,13 +121,13 @@ pub struct ConfigContent {
 pub struct SecretContent {
     /// The secret's name.
     pub name: String,
-    /// `None`: the host generates a value once.
+    /// The secret's value. `None`: the host generates a value once.
     pub value: Option<Document>,
-    /// The namespace whose partition is meant. `None`: the Configurator's own partition.
+    /// The namespace of the target partition. `None`: the Configurator's own partition.
     pub partition: Option<String>,
 }
 
-/// The treatment of a field that another field manager has, and that the entry sets to another value.
+/// The policy for a field that another field manager owns and that the entry sets to a different value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum OnConflict {
@@ -138,11 +138,11 @@ pub enum OnConflict {
     Force,
 }
 
-/// The place of the termination policy.
+/// The source of the termination policy.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Termination {
-    /// This policy.
+    /// A fixed policy.
     Policy(TerminationPolicy),
     /// A JSONPath into the owner. The host reads it when the owner is deleted.
     Path(String),
@@ -154,6 +154,6 @@ pub enum Termination {
 pub struct PipelinePlan {
     /// The requests.
     pub requests: Requests,
-    /// The set, where a handler has returned one.
+    /// The set, if a handler has returned one.
     pub desired: Option<DesiredSet>,
 }

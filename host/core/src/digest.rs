@@ -1,9 +1,9 @@
-//! Names made from contents.
+//! Names derived from content.
 
 use sha2::{Digest as _, Sha256};
 
-/// 32 hexadecimal digits of a SHA-256 over these parts, each after its length: other parts give others, also where they
-/// are the same one after another.
+/// Returns 32 hexadecimal digits of a SHA-256 over these parts. Each part is prefixed with its length, so different parts give different
+/// digests even if their concatenations are equal.
 pub fn digest_of<'a>(parts: impl IntoIterator<Item = &'a [u8]>) -> String {
     let mut hash = Sha256::new();
     for part in parts {
@@ -13,7 +13,7 @@ pub fn digest_of<'a>(parts: impl IntoIterator<Item = &'a [u8]>) -> String {
     hex(hash.finalize().get(..16).unwrap_or_default())
 }
 
-/// Lower-case hexadecimal digits.
+/// Encodes bytes as lowercase hexadecimal digits.
 fn hex(bytes: &[u8]) -> String {
     const DIGITS: &[u8; 16] = b"0123456789abcdef";
     let digit = |nibble: u8| char::from(DIGITS.get(usize::from(nibble)).copied().unwrap_or(b'0'));

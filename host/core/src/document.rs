@@ -7,35 +7,35 @@ use serde::de::{DeserializeOwned, IgnoredAny};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
-/// How deep arrays and objects of a document may be nested.
+/// The maximum nesting depth of arrays and objects in a document.
 pub const MAX_DEPTH: usize = 100;
 
 /// A well-formed JSON document of at most [`MAX_DEPTH`] levels.
 ///
-/// The text is kept as it came, so what nobody touches survives byte for byte: numbers beyond 2^53,
-/// the order of keys, unknown fields. Cloning is cheap.
+/// The original text is kept, so unmodified content is preserved byte for byte. This includes numbers beyond 2^53, the order of keys and
+/// unknown fields. Cloning is cheap.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Document(Arc<str>);
 
-/// Why a text is no [`Document`].
+/// The reason why a text is not a valid [`Document`].
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum DocumentError {
     /// The text is not JSON.
     #[error("not well-formed JSON: {0}")]
     Malformed(String),
-    /// The nesting passes [`MAX_DEPTH`].
+    /// The nesting exceeds [`MAX_DEPTH`].
     #[error("nested more than {MAX_DEPTH} levels deep (at byte {at})")]
     TooDeep {
-        /// Offset of the bracket that is one too many.
+        /// The byte offset of the first bracket that exceeds the limit.
         at: usize,
     },
 }
 
 impl Document {
-    /// Checks the text. Time is linear in its length and the stack does not grow with its depth.
+    /// Validates the text. The time is linear in its length, and stack usage does not grow with its depth.
     ///
     /// # Errors
-    /// When the text is not exactly one JSON value, or is nested too deep.
+    /// Fails if the text is not exactly one JSON value, or is nested too deeply.
     pub fn parse(text: impl Into<Arc<str>>) -> Result<Self, DocumentError> {
         let text = text.into();
         check_depth(&text)?;
@@ -44,10 +44,10 @@ impl Document {
         Ok(Self(text))
     }
 
-    /// The document of a value.
+    /// Serializes a value into a document.
     ///
     /// # Errors
-    /// When the value cannot be written as JSON, or is nested too deep.
+    /// Fails if the value cannot be serialized as JSON, or is nested too deeply.
     pub fn of(value: &impl Serialize) -> Result<Self, DocumentError> {
         let text = serde_json::to_string(value)
             .map_err(|error| DocumentError::Malformed(error.to_string()))?;
@@ -55,19 +55,19 @@ impl Document {
         Ok(Self(text.into()))
     }
 
-    /// The document `null`.
+    /// Returns the document `null`.
     #[must_use]
     pub fn null() -> Self {
         Self("null".into())
     }
 
-    /// The empty object `{}`.
+    /// Returns the empty object `{}`.
     #[must_use]
     pub fn empty_object() -> Self {
         Self("{}".into())
     }
 
-    /// The text.
+    /// Returns the text.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
@@ -78,21 +78,21 @@ impl Document {
         self.0.clone()
     }
 
-    /// Length of the text in bytes.
+    /// Returns the length of the text in bytes.
     #[must_use]
     pub fn size(&self) -> usize {
         self.0.len()
     }
 
-    /// Reads the document into a type.
+    /// Deserializes the document into a type.
     ///
     /// # Errors
-    /// When the document does not have the shape of the type.
+    /// Fails if the document does not match the type.
     pub fn read<T: DeserializeOwned>(&self) -> Result<T, serde_json::Error> {
         serde_json::from_str(&self.0)
     }
 
-    /// The document as a value. Integers of 64 bits stay exact; other numbers become `f64`.
+    /// Parses the document into a value. 64-bit integers stay exact. Other numbers become `f64`.
     #[must_use]
     pub fn to_value(&self) -> serde_json::Value {
         serde_json::from_str(&self.0).unwrap_or(serde_json::Value::Null)

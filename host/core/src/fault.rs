@@ -6,11 +6,11 @@ use std::time::Duration;
 
 use crate::request::SinkName;
 
-/// What went wrong, in the words that every sink shares. Each kind has a page in `docs/errors/`.
+/// The category of a fault, shared by all sinks. Each kind has a page in `docs/errors/`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum FaultKind {
-    /// Retried as often as its policy allows, and still failing.
+    /// The operation still fails after all retries that its policy allows.
     RetryExceedLimit,
     /// A failure that fits no other kind.
     ResourceGeneric,
@@ -24,7 +24,7 @@ pub enum FaultKind {
     ResourcePermission,
     /// The sink has no such operation on this resource.
     UnsupportedResourceOperation,
-    /// The Kubernetes API cannot be reached, or asks for patience.
+    /// The Kubernetes API cannot be reached, or asks the client to retry later.
     ApiServerUnavailable,
     /// The config store cannot be reached.
     ConfigstoreUnavailable,
@@ -40,12 +40,12 @@ pub enum FaultKind {
     NotSent,
 }
 
-/// What a run does about a fault that nothing catches.
+/// A run's reaction to an uncaught fault.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Reaction {
     /// Call the same handler again with the same input, after backoff.
     Resend,
-    /// Begin again at the root phase with the newest object, after backoff.
+    /// Restart at the root phase with the newest object, after backoff.
     Restart,
     /// Wait for the sink; no attempt is consumed.
     Park,
@@ -72,7 +72,7 @@ impl FaultKind {
         Self::NotSent,
     ];
 
-    /// Whether trying again can help.
+    /// Returns whether a retry can succeed.
     #[must_use]
     pub const fn is_retryable(self) -> bool {
         match self {
@@ -93,7 +93,7 @@ impl FaultKind {
         }
     }
 
-    /// What a run does about a fault of this kind that nothing catches.
+    /// Returns how a run reacts to an uncaught fault of this kind.
     #[must_use]
     pub const fn reaction(self) -> Reaction {
         match self {
@@ -113,7 +113,7 @@ impl FaultKind {
         }
     }
 
-    /// Whether one of the host's own servers is unavailable. An HTTP endpoint or an extension is none of them.
+    /// Returns whether one of the host's own servers is unavailable. HTTP endpoints and extensions do not count.
     #[must_use]
     pub const fn is_outage(self) -> bool {
         matches!(
@@ -124,7 +124,7 @@ impl FaultKind {
         )
     }
 
-    /// Whether it is the request that is wrong, and not the world that it meets.
+    /// Returns whether the request itself is wrong, as opposed to the state of the server.
     #[must_use]
     pub const fn is_of_request(self) -> bool {
         match self {
@@ -145,7 +145,7 @@ impl FaultKind {
         }
     }
 
-    /// The sink that faults of this kind say is away.
+    /// Returns the sink that this kind reports as unavailable, if any.
     #[must_use]
     pub const fn sink(self) -> Option<SinkName> {
         match self {
@@ -166,7 +166,7 @@ impl FaultKind {
         }
     }
 
-    /// The name in messages, metrics and documentation.
+    /// Returns the name used in messages, metrics and documentation.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -187,7 +187,7 @@ impl FaultKind {
         }
     }
 
-    /// The kind with this [`name`](Self::name).
+    /// Returns the kind with this [`name`](Self::name).
     #[must_use]
     pub fn from_name(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|kind| kind.name() == name)
@@ -200,23 +200,23 @@ impl fmt::Display for FaultKind {
     }
 }
 
-/// A classified failure: its kind, what happened in words, and what the server said.
+/// A classified failure: its kind, a message, and the server's status.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 #[error("{kind}: {message}")]
 pub struct Fault {
-    /// The class.
+    /// The kind of failure.
     pub kind: FaultKind,
-    /// What happened, where, and what to do, for a person. Holds no secret.
+    /// A human-readable description of what happened, where, and what to do. It contains no secrets.
     pub message: String,
-    /// The server's own status where it has one: an HTTP status, or a gRPC code.
+    /// The server's HTTP status or gRPC code, if any.
     pub status: Option<u16>,
-    /// How long the server asked to be left alone (`Retry-After`).
+    /// The delay that the server requested before a retry (`Retry-After`).
     pub retry_after: Option<Duration>,
 }
 
 impl Fault {
-    /// A fault without a status.
+    /// Creates a fault without a status.
     #[must_use]
     pub fn new(kind: FaultKind, message: impl Into<String>) -> Self {
         Self {
@@ -227,21 +227,21 @@ impl Fault {
         }
     }
 
-    /// The same fault with the server's status.
+    /// Sets the server's status.
     #[must_use]
     pub fn with_status(mut self, status: u16) -> Self {
         self.status = Some(status);
         self
     }
 
-    /// The same fault with the server's wish to be left alone.
+    /// Sets the retry delay that the server requested.
     #[must_use]
     pub fn with_retry_after(mut self, retry_after: Option<Duration>) -> Self {
         self.retry_after = retry_after;
         self
     }
 
-    /// Whether trying again can help.
+    /// Returns whether a retry can succeed.
     #[must_use]
     pub const fn is_retryable(&self) -> bool {
         self.kind.is_retryable()

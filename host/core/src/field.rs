@@ -1,10 +1,10 @@
-//! Fields of JSON values, by their path.
+//! Looks up fields of JSON values by path.
 
 use serde_json::Value;
 
-/// The field at a path such as `/metadata/name` or `/items/0`. `None`: there is none.
+/// Returns the field at a path such as `/metadata/name` or `/items/0`, or `None` if it is missing.
 ///
-/// It is [`Value::pointer`] without escapes, so no name may have a `/`. It allocates nothing.
+/// This works like [`Value::pointer`] without escapes, so a name cannot contain `/`. It does not allocate.
 #[must_use]
 pub fn at<'v>(value: &'v Value, path: &str) -> Option<&'v Value> {
     let mut names = path.split('/').skip(1);
@@ -14,7 +14,7 @@ pub fn at<'v>(value: &'v Value, path: &str) -> Option<&'v Value> {
     })
 }
 
-/// The text at a path. Empty: there is none.
+/// Returns the string at a path, or an empty string if the field is missing or not a string.
 #[must_use]
 pub fn text<'v>(value: &'v Value, path: &str) -> &'v str {
     at(value, path).and_then(Value::as_str).unwrap_or_default()

@@ -1,19 +1,19 @@
-//! The field managers of Configurators: under which names the host writes on their behalf.
+//! Field managers: the names under which the host writes on behalf of Configurators.
 //!
-//! The managers of a Configurator begin with `cfgr/NAMESPACE/NAME`, and those of a ClusterConfigurator with `ccfgr/NAME`. No two
-//! Configurators share one: names contain no slash.
+//! A Configurator's managers start with `cfgr/NAMESPACE/NAME`, and a ClusterConfigurator's with `ccfgr/NAME`. Names cannot contain a slash,
+//! so two Configurators never share a manager.
 
 use sha2::{Digest as _, Sha256};
 
 use crate::request::ObjectRef;
 
-/// How the managers of Configurators begin.
+/// The prefix of the managers of Configurators.
 const NAMESPACED: &str = "cfgr/";
-/// How the managers of ClusterConfigurators begin.
+/// The prefix of the managers of ClusterConfigurators.
 const CLUSTER: &str = "ccfgr/";
-/// What the longest suffix leaves of the 128 characters that Kubernetes allows.
+/// The maximum length without a suffix: the Kubernetes limit of 128 characters minus the longest suffix.
 const MAX_LENGTH: usize = 128 - RELEASED.len();
-/// The characters of a name that is too long which remain before its digest.
+/// The number of characters of an overlong name to keep before its digest.
 const SHOWN: usize = 80;
 
 const STATUS: &str = "/status";
@@ -22,7 +22,8 @@ const SET: &str = "/set";
 const MARK: &str = "/mark";
 const RELEASED: &str = "/released";
 
-/// The field manager of the requests of a Configurator. At most 128 bytes: a name that is too long is cut, and ends with its digest.
+/// Returns the field manager for a Configurator's requests. It has at most 128 bytes. An overlong name is truncated and ends with its
+/// digest.
 #[must_use]
 pub fn of_requests(configurator: &ObjectRef) -> String {
     let kind = match configurator.namespace.as_str() {
@@ -40,47 +41,47 @@ pub fn of_requests(configurator: &ObjectRef) -> String {
         .map(|byte| format!("{byte:02x}"))
         .collect();
     let shown: String = manager.chars().take(SHOWN).collect();
-    // No name of a Kubernetes object contains the `~`.
+    // Kubernetes object names never contain `~`.
     format!("{shown}~{digest}")
 }
 
-/// The field manager of the `statuses` of a Configurator.
+/// Returns the field manager for a Configurator's `statuses`.
 #[must_use]
 pub fn of_status(configurator: &ObjectRef) -> String {
     of_requests(configurator) + STATUS
 }
 
-/// The field manager of the states of the objects of a Configurator with a machine.
+/// Returns the field manager for the machine states of a Configurator's objects.
 #[must_use]
 pub fn of_states(configurator: &ObjectRef) -> String {
     of_requests(configurator) + STATE
 }
 
-/// The field manager of the members of the sets of a Configurator.
+/// Returns the field manager for the members of a Configurator's sets.
 #[must_use]
 pub fn of_sets(configurator: &ObjectRef) -> String {
     of_requests(configurator) + SET
 }
 
-/// The field manager of the mark on members that are about to be pruned.
+/// Returns the field manager for the mark on members that are about to be pruned.
 #[must_use]
 pub fn of_marks(configurator: &ObjectRef) -> String {
     of_requests(configurator) + MARK
 }
 
-/// The field manager of the fields of members that the sets of a Configurator have released.
+/// Returns the field manager for the fields of members that a Configurator's sets have released.
 #[must_use]
 pub fn of_released(configurator: &ObjectRef) -> String {
     of_requests(configurator) + RELEASED
 }
 
-/// Whether `manager` writes on behalf of any Configurator.
+/// Returns whether `manager` writes on behalf of any Configurator.
 #[must_use]
 pub fn is_of_any(manager: &str) -> bool {
     manager.starts_with(NAMESPACED) || manager.starts_with(CLUSTER)
 }
 
-/// Whether `manager` is one of the Configurator whose requests have the manager `own`.
+/// Returns whether `manager` belongs to the Configurator whose request manager is `own`.
 #[must_use]
 pub fn is_of(own: &str, manager: &str) -> bool {
     manager

@@ -1,4 +1,4 @@
-//! What the tests of this crate are made from. Every field that a test does not set has a plain default.
+//! Fixtures for the tests of this crate. Every field that a test does not set has a simple default.
 
 use std::time::Duration;
 
@@ -20,12 +20,12 @@ use crate::result::RequestResult;
 use crate::run::Member;
 use crate::time::Timestamp;
 
-/// The key of the Configurator.
+/// Returns the key of the test Configurator.
 pub(crate) fn configurator_key() -> ObjectRef {
     ObjectRef::cluster_scoped("c")
 }
 
-/// A Configurator of Pods with the phases `root` and `write`, and the deletion phase `cleanup`.
+/// Returns a Configurator for Pods with the phases `root` and `write`, and the deletion phase `cleanup`.
 pub(crate) fn configurator() -> Configurator {
     let phase = |name: &str| Phase {
         name: name.into(),
@@ -111,7 +111,7 @@ pub(crate) fn document(text: &str) -> Document {
     Document::parse(text).expect("a test writes well-formed JSON")
 }
 
-/// A request for the ConfigMap `name` in the namespace `ns`, with a body where the verb needs one.
+/// Returns a request for the ConfigMap `name` in the namespace `ns`, with a body if the verb needs one.
 pub(crate) fn kubernetes(verb: KubernetesVerb, name: &str) -> KubernetesRequest {
     let has_body = verb.is_mutating() && verb != KubernetesVerb::Delete;
     KubernetesRequest {
@@ -127,7 +127,7 @@ pub(crate) fn kubernetes(verb: KubernetesVerb, name: &str) -> KubernetesRequest 
     }
 }
 
-/// Reads the ConfigMap of the request's name.
+/// Returns a request named `name` that reads the ConfigMap `name`.
 pub(crate) fn get(name: &str) -> Request {
     Request::new(
         name,
@@ -135,7 +135,7 @@ pub(crate) fn get(name: &str) -> Request {
     )
 }
 
-/// Applies the ConfigMap of the request's name.
+/// Returns a request named `name` that applies the ConfigMap `name`.
 pub(crate) fn apply(name: &str) -> Request {
     Request::new(
         name,
@@ -143,7 +143,7 @@ pub(crate) fn apply(name: &str) -> Request {
     )
 }
 
-/// Puts `value` under the plain key of the request's name.
+/// Returns a request named `name` that puts `value` under the plain key `name`.
 pub(crate) fn put(name: &str, value: &str) -> Request {
     let operation = ConfigOperation::Basic(ConfigBasic {
         verb: ConfigVerb::Update,
@@ -158,7 +158,7 @@ pub(crate) fn put(name: &str, value: &str) -> Request {
     Request::new(name, Operation::Config(config))
 }
 
-/// Does `verb` with the secret of the request's name.
+/// Returns a request named `name` that executes `verb` on the secret `name`.
 pub(crate) fn secret(verb: SecretVerb, name: &str) -> Request {
     Request::new(
         name,
@@ -172,7 +172,7 @@ pub(crate) fn secret(verb: SecretVerb, name: &str) -> Request {
     )
 }
 
-/// Posts to the path of the request's name.
+/// Returns a request named `name` that posts to the path `name`.
 pub(crate) fn post(name: &str) -> Request {
     let http = HttpRequest {
         method: "POST".into(),
@@ -183,7 +183,7 @@ pub(crate) fn post(name: &str) -> Request {
     Request::new(name, Operation::Http(http))
 }
 
-/// An output with these requests.
+/// Returns an output with these requests.
 pub(crate) fn asks(resource_requests: impl Into<Vec<Request>>) -> HandlerOutput {
     HandlerOutput {
         requests: Requests {
@@ -194,7 +194,7 @@ pub(crate) fn asks(resource_requests: impl Into<Vec<Request>>) -> HandlerOutput 
     }
 }
 
-/// What a sink that did the request answered: one document that says so.
+/// Returns a successful result for the request, with one document that names the request.
 pub(crate) fn answered(request: &Request) -> RequestResult {
     RequestResult {
         request_name: request.name.clone(),

@@ -1,9 +1,9 @@
-//! The object graph: the objects that an owner is to have, and the order in which the host creates, updates and deletes them.
+//! The object graph: the objects that an owner should have, and the order in which the host creates, updates and deletes them.
 //!
-//! [`Graph`] holds the entries of a desired set. [`plan::plan`] compares it with the [`Inventory`](member::Inventory) and with what was
-//! observed, and returns the actions that may run now, side by side. [`deletion::delete`] does the same for an owner that goes; it needs no
-//! graph. Both are pure functions: the host executes the actions, observes again and calls them again. Every action is safe to repeat, so a
-//! host that stops between any two of them loses nothing.
+//! [`Graph`] holds the entries of a desired set. [`plan::plan`] compares it with the [`Inventory`](member::Inventory) and the observations,
+//! and returns the actions that may now run concurrently. [`deletion::delete`] does the same for an owner that is being deleted, and needs
+//! no graph. Both functions are pure. The host executes the actions, observes the result and calls the function again. Every action is
+//! idempotent, so a host can stop between any two actions without losing anything.
 
 mod contradiction;
 pub mod deletion;
@@ -31,20 +31,20 @@ use member::{MemberFacts, MemberKey};
 use order::{Node, Order, OrderError};
 use positions::Positions;
 
-/// The most dependencies of one graph, those that orders and the host add included.
+/// The maximum number of dependencies in one graph, including those added by orders and by the host.
 pub const MAX_DEPENDENCIES: usize = 1_000_000;
 
 /// A valid set of entries: names and members are unique, every dependency exists, and no order has a cycle.
 #[derive(Debug, Clone)]
 pub struct Graph {
-    /// Tells this graph, with its clones, from every other one.
+    /// The identity that distinguishes this graph and its clones from all other graphs.
     identity: Arc<()>,
     entries: Vec<Entry>,
-    /// Each entry after those that it depends on.
+    /// The order that puts each entry after its dependencies.
     depends_on: Order,
-    /// Each entry after those that must be ready before it is created, where an order replaces dependencies.
+    /// The order that puts each entry after the entries that must be ready before it is created. Set only if an order replaces dependencies.
     provision: Option<Order>,
-    /// Each entry after those that must be ready before it is updated, where an order replaces dependencies.
+    /// The order that puts each entry after the entries that must be ready before it is updated. Set only if an order replaces dependencies.
     update: Option<Order>,
     /// The wave in which the member of each entry is deleted.
     waves: Vec<u32>,
@@ -52,7 +52,7 @@ pub struct Graph {
     kinds: HashSet<(String, String)>,
 }
 
-/// The reason that entries form no graph.
+/// The reason why entries do not form a valid graph.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum GraphError {
     /// Names or dependencies are wrong.
@@ -84,10 +84,10 @@ pub enum GraphError {
     CycleInOrder {
         /// `provision`, `update` or `terminate`.
         order: &'static str,
-        /// Each comes after the next, and the last after the first.
+        /// The entries of the cycle. Each comes after the next, and the last comes after the first.
         path: Vec<String>,
     },
-    /// There are more than [`MAX_DEPENDENCIES`].
+    /// The number of dependencies exceeds [`MAX_DEPENDENCIES`].
     TooManyDependencies,
 }
 
@@ -128,13 +128,13 @@ impl fmt::Display for GraphError {
 }
 
 impl Graph {
-    /// Checks entries and orders them. The time is linear in entries and dependencies but for a logarithm.
+    /// Validates and orders entries. The time is linear in entries and dependencies, up to a logarithmic factor.
     ///
-    /// Beside the declared dependencies, an object depends on the CustomResourceDefinition of its kind and on its Namespace where they are
-    /// entries too.
+    /// In addition to its declared dependencies, an object depends on its Namespace and on the CustomResourceDefinition of its kind, if they
+    /// are also entries.
     ///
     /// # Errors
-    /// The first error found: names, members, dependencies and their cycles, then orders.
+    /// Fails on the first error. Checks names, members, dependencies and their cycles first, and then orders.
     pub fn new(entries: Vec<Entry>, orders: &Orders) -> Result<Self, GraphError> {
         let declared: usize = entries.iter().map(|entry| entry.depends_on.len()).sum();
         if declared > MAX_DEPENDENCIES {
@@ -208,30 +208,30 @@ impl Graph {
         })
     }
 
-    /// The entries, in the order in which they were given.
+    /// Returns the entries in their original order.
     #[must_use]
     pub fn entries(&self) -> &[Entry] {
         &self.entries
     }
 
-    /// The order in which entries are created.
+    /// Returns the order in which entries are created.
     #[must_use]
     pub fn provision(&self) -> &Order {
         self.provision.as_ref().unwrap_or(&self.depends_on)
     }
 
-    /// The order in which entries are updated.
+    /// Returns the order in which entries are updated.
     #[must_use]
     pub fn update(&self) -> &Order {
         self.update.as_ref().unwrap_or(&self.depends_on)
     }
 
-    /// Whether the orders of creation and of updates can differ.
+    /// Returns whether the creation order and the update order can differ.
     pub(crate) const fn has_orders(&self) -> bool {
         self.provision.is_some() || self.update.is_some()
     }
 
-    /// Returns the facts that the inventory records of an entry.
+    /// Returns the facts that the inventory records for an entry.
     #[must_use]
     pub fn facts(&self, index: usize) -> Option<MemberFacts> {
         let entry = self.entries.get(index)?;
@@ -242,7 +242,7 @@ impl Graph {
         })
     }
 
-    /// Whether these are the facts of an entry.
+    /// Returns whether `facts` match the entry at `index`.
     pub(crate) fn has_facts(&self, index: usize, facts: &MemberFacts) -> bool {
         let wave = self.waves.get(index).copied();
         self.entries.get(index).is_some_and(|entry| {
@@ -250,7 +250,7 @@ impl Graph {
         })
     }
 
-    /// Whether the definition of a member's kind is an entry.
+    /// Returns whether an entry defines the kind of this member.
     pub(crate) fn provides_kind_of(&self, key: &MemberKey) -> bool {
         match key {
             MemberKey::Kubernetes { group, kind, .. } => {
@@ -271,10 +271,10 @@ fn names_of(entries: &[Entry], path: &[usize]) -> Vec<String> {
     path.iter().map(|index| name_of(entries, *index)).collect()
 }
 
-/// The entries that others need before the server accepts them.
+/// The entries that must exist before the server accepts other entries.
 #[derive(Default)]
 struct Providers<'e> {
-    /// By the group and the kind that each defines.
+    /// The index of each CustomResourceDefinition, by the group and kind that it defines.
     definitions: HashMap<(&'e str, &'e str), usize>,
     namespaces: HashMap<&'e str, usize>,
 }
@@ -319,7 +319,7 @@ impl<'e> Providers<'e> {
     }
 }
 
-/// Adds the definitions and Namespaces that entries need to what they depend on.
+/// Returns the dependencies of each entry, extended by the definition and the Namespace that it needs.
 fn with_providers(
     entries: &[Entry],
     providers: &Providers<'_>,
@@ -337,7 +337,7 @@ fn with_providers(
         .collect()
 }
 
-/// Replaces the dependencies between the entries that an order names by those of the order: each group comes after the one before it.
+/// Replaces the dependencies between the entries that an order names. Each group of the order then depends on the previous group.
 fn with_groups(
     mut base: Vec<Vec<usize>>,
     groups: &[Vec<String>],

@@ -1,4 +1,4 @@
-//! What a module is, what its handlers get and what they return. The types mirror `wit/handler.wit`.
+//! Module descriptions, and the inputs and outputs of handlers. The types mirror `wit/handler.wit`.
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::time::Duration;
@@ -12,22 +12,22 @@ use crate::request::{ObjectKey, ObjectRef, Request, Requests};
 use crate::result::ResultEntry;
 use crate::time::Timestamp;
 
-/// Why an object is in the run.
+/// The event that put an object into a run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum WatchEvent {
-    /// It appeared, or the host met it for the first time.
+    /// The object was created, or the host saw it for the first time.
     Added,
-    /// It changed.
+    /// The object changed.
     Modified,
-    /// It is gone.
+    /// The object was deleted.
     Deleted,
-    /// Nothing happened for a while.
+    /// The resync period passed without a change.
     Resync,
 }
 
 impl WatchEvent {
-    /// The name in messages and in `spec.watch.events`.
+    /// Returns the name used in messages and in `spec.watch.events`.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -45,11 +45,11 @@ impl WatchEvent {
 pub struct WatchedObject {
     /// The object, projected.
     pub object: Document,
-    /// Why it is in the run.
+    /// The event that put the object into the run.
     pub event: WatchEvent,
 }
 
-/// The object or objects that a run is about.
+/// The object or objects that a run handles.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum ResourceObject {
@@ -65,12 +65,12 @@ pub enum ResourceObject {
 pub struct Signal {
     /// The signal's name.
     pub name: String,
-    /// What it carries.
+    /// The signal's payload.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub data: Option<Document>,
 }
 
-/// Why the handler is called now.
+/// The reason for the current call of a handler.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Cause {
@@ -80,13 +80,13 @@ pub enum Cause {
     Retry,
     /// The previous call ended with `again`.
     Again,
-    /// The time named in `wait` has come.
+    /// The timer set in `wait` has expired.
     Timer,
-    /// A signal named in `wait` has come.
+    /// A signal named in `wait` has arrived.
     Signal(Signal),
     /// An object named in `wait` has changed.
     Changed(ObjectKey),
-    /// The host restarted or another took over.
+    /// The host restarted, or another host took over.
     Recovered,
 }
 
@@ -98,43 +98,43 @@ pub struct Context {
     pub configurator: String,
     /// The phase's name.
     pub phase: String,
-    /// Path of the handler's node; the phase's name where there is no tree.
+    /// The path of the handler's node, or the phase's name if the phase has no tree.
     pub node: String,
-    /// Counts from 1.
+    /// The entry number, starting at 1.
     pub entry: u32,
-    /// Counts from 1; a retry adds one.
+    /// The attempt number, starting at 1. Each retry increments it.
     pub attempt: u32,
-    /// Why the handler is called.
+    /// The reason for the call.
     pub cause: Cause,
-    /// When this entry began.
+    /// The time when this entry started.
     pub now: Timestamp,
-    /// Chance for the handler.
+    /// The seed for the handler's random numbers.
     pub seed: u64,
-    /// `spec.parameters`, overlaid with those of the node.
+    /// `spec.parameters`, overlaid with the node's parameters.
     pub parameters: Document,
-    /// Stable for one run of one object.
+    /// An ID that is stable for one run of one object.
     pub run_id: String,
 }
 
-/// What the previous entry of a handler left behind.
+/// The state that the previous entry of a handler left.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct HandlerState {
-    /// When it was first entered.
+    /// The time when the handler was first entered.
     pub start_time: Option<Timestamp>,
-    /// When it ended.
+    /// The time when the handler ended.
     pub end_time: Option<Timestamp>,
-    /// Whether its work is complete.
+    /// True if the handler's work is complete.
     pub done: bool,
-    /// Whether it failed.
+    /// True if the handler failed.
     pub failed: bool,
-    /// Whether the failure is final.
+    /// True if the failure is permanent.
     pub fatal: bool,
-    /// What it failed with.
+    /// The error that the handler failed with.
     pub error: Option<HandlerError>,
-    /// The handler's own notes.
+    /// The handler's private data.
     pub data: Option<Document>,
-    /// What became of the requests of the previous entry.
+    /// The results of the previous entry's requests.
     pub request_results: Vec<(String, ResultEntry)>,
 }
 
@@ -144,15 +144,15 @@ pub struct HandlerState {
 pub struct HandlerInput {
     /// The object or objects.
     pub resource_object: ResourceObject,
-    /// Of the previous phase, in request order.
+    /// The results of the previous phase's requests, in request order.
     pub request_results: Vec<(String, ResultEntry)>,
-    /// What the previous phase passed on.
+    /// The arguments that the previous phase passed on.
     pub pass_through_args: Vec<(String, Document)>,
-    /// Only when the handler is entered again.
+    /// The state from the previous entry. Set only when the handler is entered again.
     pub last: Option<HandlerState>,
-    /// What earlier steps of a flow left.
+    /// The outputs of earlier steps of a flow.
     pub outputs: Vec<(String, Document)>,
-    /// In a pipeline: what the handlers before this one planned.
+    /// In a pipeline, the plan from the preceding handlers.
     pub plan: Option<PipelinePlan>,
     /// Facts about the call.
     pub context: Context,
@@ -185,30 +185,30 @@ impl HandlerInput {
     }
 }
 
-/// When a waiting handler is entered again.
+/// The conditions that wake a waiting handler.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Wake {
-    /// After this long.
+    /// Wakes the handler after this duration.
     pub after: Option<Duration>,
-    /// At one of these signals.
+    /// Wakes the handler on any of these signals.
     pub signals: Vec<String>,
-    /// When one of these objects changes.
+    /// Wakes the handler when any of these objects changes.
     pub objects: Vec<ObjectKey>,
 }
 
-/// How a call ended.
+/// The outcome of a call.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Outcome {
     /// The handler's work is complete.
     #[default]
     Done,
-    /// Enter it again after this long.
+    /// Enter the handler again after this delay.
     Again(Option<Duration>),
-    /// Leave memory; enter it again at the first of these.
+    /// Release the run's memory, and enter the handler again on the first of these conditions.
     Wait(Wake),
-    /// As an error, but statuses and events are kept.
+    /// The handler failed. This acts like an error, except that statuses and events are kept.
     Failed(HandlerError),
     /// In a pipeline: the handlers after this one are not called.
     Stop,
@@ -222,17 +222,17 @@ impl Outcome {
     }
 }
 
-/// How far a handler has come.
+/// The progress of a handler.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Progress {
-    /// 0 to 100.
+    /// The percentage complete, from 0 to 100.
     pub percent: u8,
-    /// For a person.
+    /// A human-readable message.
     pub message: String,
 }
 
-/// How loud an Event is.
+/// The severity of an Event.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum EventType {
@@ -246,7 +246,7 @@ pub enum EventType {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct StatusUpdate {
-    /// In a batch, the object.
+    /// In a batch, the object that the status belongs to.
     pub of: Option<ObjectRef>,
     /// The fields.
     pub status: Document,
@@ -256,64 +256,64 @@ pub struct StatusUpdate {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Event {
-    /// In a batch, the object.
+    /// In a batch, the object that the Event is about.
     pub of: Option<ObjectRef>,
-    /// How loud it is.
+    /// The severity.
     pub event_type: EventType,
     /// One CamelCase word.
     pub reason: String,
-    /// For a person.
+    /// A human-readable message.
     pub message: String,
 }
 
-/// What a handler decided.
+/// The output of a handler call.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct HandlerOutput {
-    /// What to do.
+    /// The requests to execute.
     pub requests: Requests,
-    /// What the next phase gets.
+    /// The arguments for the next phase.
     pub pass_through_args: Vec<(String, Document)>,
-    /// How the call ended.
+    /// The outcome of the call.
     pub outcome: Outcome,
-    /// Go to this phase whatever the transitions say.
+    /// The next phase, which overrides the transitions.
     pub next: Option<String>,
     /// Fields for the status of the object.
     pub statuses: Vec<StatusUpdate>,
-    /// The handler's own notes.
+    /// The handler's private data.
     pub data: Option<Document>,
     /// Events about the object.
     pub events: Vec<Event>,
-    /// How far it has come.
+    /// The handler's progress.
     pub progress: Option<Progress>,
-    /// For later steps of the flow.
+    /// The output for later steps of the flow.
     pub output: Option<Document>,
-    /// What a person sees.
+    /// The details to display to users.
     pub details: Option<Document>,
-    /// All members that the owner is to have.
+    /// All members that the owner should have.
     pub desired: Option<DesiredSet>,
-    /// In a pipeline: names of requests and entries that the plan loses.
+    /// In a pipeline, the names of the requests and entries to remove from the plan.
     pub remove_from_plan: Vec<String>,
     /// In a pipeline, with [`Outcome::Again`]: requests that only read.
     pub reads: Vec<Request>,
 }
 
-/// A handler could not decide.
+/// An error that a handler returns.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 #[error("{message}")]
 pub struct HandlerError {
-    /// What happened, for a person.
+    /// A human-readable description of the error.
     pub message: String,
-    /// Fails the phase at once; any other is retried.
+    /// True if the error fails the phase immediately. Other errors are retried.
     pub fatal: bool,
-    /// For one that is not fatal. `None`: the configurator's backoff.
+    /// The retry delay for a non-fatal error. `None`: the Configurator's backoff applies.
     pub retry_after: Option<Duration>,
-    /// Looked up in `errorCodes`.
+    /// The error code, which the host looks up in `errorCodes`.
     pub code: Option<String>,
 }
 
-/// What a person sees for a handler.
+/// The view that users see for a handler.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub enum View {
     /// Nothing.
@@ -325,35 +325,35 @@ pub enum View {
     ObjectDetail,
 }
 
-/// Whether a handler takes one object or many.
+/// The input that a handler accepts: one object, a batch, or either.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Accepts {
-    /// One.
+    /// One object.
     One,
-    /// Many.
+    /// A batch of objects.
     Batch,
-    /// Both.
+    /// One object or a batch.
     Either,
 }
 
-/// What a module says of one handler.
+/// A module's description of one handler.
 #[derive(Debug, Clone, PartialEq)]
 pub struct HandlerDescription {
     /// The handler's name.
     pub name: String,
-    /// For a person.
+    /// A human-readable description.
     pub description: String,
-    /// What a person sees.
+    /// The view that users see.
     pub view: View,
-    /// One object or many.
+    /// The accepted input: one object, a batch, or either.
     pub accepts: Accepts,
     /// JSON Schema of `spec.parameters`.
     pub parameters_schema: Option<Document>,
-    /// What it may ask for at most, in the form of `spec.capabilities`; absent where it says nothing.
+    /// The most that the handler may request, in the format of `spec.capabilities`. `None` if the handler declares nothing.
     pub capabilities: Option<Document>,
 }
 
-/// What a module says of itself.
+/// A module's description of itself.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct ModuleDescription {
     /// Its handlers.
@@ -361,14 +361,15 @@ pub struct ModuleDescription {
 }
 
 impl ModuleDescription {
-    /// The handler of this name.
+    /// Returns the handler with this name.
     #[must_use]
     pub fn handler(&self, name: &str) -> Option<&HandlerDescription> {
         self.handlers.iter().find(|handler| handler.name == name)
     }
 }
 
-/// Default size of the status that handlers may give an object, in bytes: 64 KiB. Every client that watches the object receives it.
+/// The default size limit for the status that handlers give an object, in bytes: 64 KiB. Every client that watches the object receives the
+/// status.
 pub const DEFAULT_MAX_STATUS_SIZE: u64 = 64 << 10;
 
 const fn default_status_size() -> u64 {
@@ -401,9 +402,9 @@ pub struct CallLimits {
         skip_serializing_if = "is_default_status_size"
     )]
     pub status_size: u64,
-    /// Calls that one instance may serve. 1: every call has an instance of its own, and sees nothing of the calls before it.
+    /// The number of calls that one instance may serve. With 1, every call gets a fresh instance and sees nothing from earlier calls.
     pub instance_calls: u32,
-    /// Whose calls they are: an instance never serves those of two, since what one may read the other may not.
+    /// The owner of the calls. An instance never serves two owners, because one owner may read data that the other may not.
     #[serde(skip)]
     pub owner: u128,
     /// Identifies the group whose owners share CPU time: the Configurators of a namespace.
@@ -415,13 +416,13 @@ pub struct CallLimits {
     /// Identifies the owner's objects that a call is for. The host expects the next call for the same objects to take as long.
     #[serde(skip)]
     pub objects: u64,
-    /// Whether other calls of the owner, which do not yield, go first.
+    /// True if this call yields to the owner's other calls that do not yield.
     #[serde(skip)]
     pub yields: bool,
 }
 
 impl CallLimits {
-    /// These, for calls of the Configurator of this uid.
+    /// Returns these limits for calls of the Configurator with this uid.
     #[must_use]
     pub fn owned_by(self, uid: &str) -> Self {
         let owner = number(uid);
@@ -432,8 +433,8 @@ impl CallLimits {
         }
     }
 
-    /// Returns these limits for a Configurator of this namespace, which shares its CPU time with the others there. A ClusterConfigurator, whose
-    /// namespace is empty, shares it with nobody.
+    /// Returns these limits for a Configurator in this namespace. All Configurators in a namespace share CPU time. A ClusterConfigurator has
+    /// an empty namespace and does not share its CPU time.
     #[must_use]
     pub fn shared_in(self, namespace: &str) -> Self {
         match namespace {
@@ -482,7 +483,7 @@ impl Default for CallLimits {
     }
 }
 
-/// Why a call gave no output.
+/// The reason why a call produced no output.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum CallFault {
@@ -492,7 +493,7 @@ pub enum CallFault {
     /// The guest trapped; the message carries the end of its log.
     #[error("the handler trapped: {message}")]
     Trap {
-        /// The trap, where it happened, and the last of the guest's log and stderr.
+        /// The trap, its location, and the tail of the guest's log and stderr.
         message: String,
     },
     /// The guest used up its CPU time, or ten times that in wall time.
@@ -500,7 +501,7 @@ pub enum CallFault {
     Deadline {
         /// `limits.deadline`.
         deadline: Duration,
-        /// Which clock, and the last of the guest's log.
+        /// The clock that expired, and the tail of the guest's log.
         message: String,
     },
     /// The guest asked for more memory than `limits.memory`.
@@ -508,16 +509,16 @@ pub enum CallFault {
     Memory {
         /// `limits.memory`, in bytes.
         limit: u64,
-        /// The last of the guest's log.
+        /// The tail of the guest's log.
         message: String,
     },
     /// The guest's stack overflowed.
     #[error("the handler's stack overflowed: {message}")]
     Stack {
-        /// The last of the guest's log.
+        /// The tail of the guest's log.
         message: String,
     },
-    /// The input passes `limits.inputSize`; the handler was not called.
+    /// The input exceeds `limits.inputSize`. The handler was not called.
     #[error("the input has {size} bytes; limits.inputSize allows {limit}")]
     InputTooLarge {
         /// Bytes of the input.
@@ -525,15 +526,15 @@ pub enum CallFault {
         /// `limits.inputSize`.
         limit: u64,
     },
-    /// The output passes `limits.outputSize`.
+    /// The output exceeds `limits.outputSize`.
     #[error("the output has {size} bytes or more; limits.outputSize allows {limit}")]
     OutputTooLarge {
-        /// Bytes of the output, as far as they were counted.
+        /// The number of output bytes counted so far.
         size: u64,
         /// `limits.outputSize`.
         limit: u64,
     },
-    /// A status passes the host's `max_status_size`.
+    /// A status exceeds the host's `max_status_size`.
     #[error("a status has {size} bytes; the host's setting max_status_size allows {limit}")]
     StatusTooLarge {
         /// Bytes of the status.
@@ -541,24 +542,24 @@ pub enum CallFault {
         /// `max_status_size`.
         limit: u64,
     },
-    /// The output is not what the protocol allows.
+    /// The output violates the protocol.
     #[error("the output is invalid: {message}")]
     InvalidOutput {
-        /// What is wrong, and where.
+        /// The problem and its location.
         message: String,
     },
     /// The module has no handler of this name.
     #[error("the module has no handler {name:?}; it has: {available}")]
     UnknownHandler {
-        /// The name that was asked for.
+        /// The requested name.
         name: String,
-        /// The names that there are, separated by commas.
+        /// The available names, separated by commas.
         available: String,
     },
-    /// The host itself could not make the call; nothing is wrong with the module.
+    /// The host could not execute the call. The module is not at fault.
     #[error("the host could not make the call: {message}")]
     Host {
-        /// What happened.
+        /// A description of the failure.
         message: String,
     },
 }

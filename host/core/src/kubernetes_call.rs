@@ -1,8 +1,8 @@
 //! A Kubernetes request as it is sent: its URL, its method and its body.
 //!
-//! A handler names an object twice: in the fields of its request, from which the host makes the URL, and in the body. Servers
-//! use the one or the other, depending on the verb. A [`KubernetesCall`] exists only if both agree. The host checks rules
-//! against the call, and the sink sends nothing else.
+//! A handler names an object twice: in the request fields, from which the host builds the URL, and in the body. The verb determines which of
+//! the two a server uses. A [`KubernetesCall`] exists only if both agree. The host checks rules against the call, and the sink sends nothing
+//! else.
 
 mod body;
 mod fields;
@@ -19,16 +19,16 @@ use crate::request::{
     KubernetesRequest, KubernetesVerb, PatchType, Precondition, PropagationPolicy,
 };
 
-/// Objects of one page of a list.
+/// The number of objects per page of a list.
 pub const PAGE_SIZE: usize = 500;
 
 /// A Kubernetes request, ready to be sent.
 ///
 /// # Guarantees
-/// - Every part of the URL is one path segment, and the URL addresses the object, or for `list` the collection, that
-///   [`request`](Self::request) names. That of a [lookup of a kind](KubernetesRequest::is_discovery) addresses its group and version.
-/// - `apiVersion`, `kind`, `metadata.name` and `metadata.namespace` of the body are those of the request, and no patch
-///   changes them. The body of a subresource has its own `apiVersion` and `kind`, such as those of a `Scale`.
+/// - Every part of the URL is one path segment. The URL addresses the object that [`request`](Self::request) names, or the collection for
+///   `list`. The URL of a [lookup of a kind](KubernetesRequest::is_discovery) addresses its group and version.
+/// - The body's `apiVersion`, `kind`, `metadata.name` and `metadata.namespace` match the request, and no patch changes them. The body of a
+///   subresource has its own `apiVersion` and `kind`, such as those of a `Scale`.
 /// - A name that the host generated is the same for each attempt of one effect.
 #[derive(Debug, Clone, PartialEq)]
 pub struct KubernetesCall {
@@ -38,7 +38,7 @@ pub struct KubernetesCall {
     body: Option<Arc<str>>,
 }
 
-/// How a call is sent, beside its URL and body.
+/// The HTTP method of a call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Method {
     /// Reads.
@@ -47,14 +47,14 @@ pub enum Method {
     Post,
     /// Replaces.
     Put,
-    /// Changes parts, or applies.
+    /// Patches or applies.
     Patch,
     /// Deletes.
     Delete,
 }
 
 impl Method {
-    /// The name in HTTP.
+    /// Returns the HTTP method name.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -68,12 +68,11 @@ impl Method {
 }
 
 impl KubernetesCall {
-    /// Prepares a request that this field manager sends. `effect` identifies what is to be done, and is the same for each
-    /// attempt: names that the host generates are made of it.
+    /// Prepares a request to send as this field manager. `effect` identifies the intended effect and is the same for each attempt. Generated
+    /// names derive from it.
     ///
     /// # Errors
-    /// Why the request cannot be sent, naming the field: a part of the URL is not a path segment, or the body names
-    /// another object.
+    /// Fails if a part of the URL is not a path segment, or if the body names another object. The message names the field.
     pub(crate) fn prepare(
         request: &KubernetesRequest,
         field_manager: &str,
@@ -113,19 +112,19 @@ impl KubernetesCall {
         })
     }
 
-    /// The request, with its name where the host generated one. Its body is not what is sent: see [`body`](Self::body).
+    /// Returns the request, including any name that the host generated. For the body that is actually sent, see [`body`](Self::body).
     #[must_use]
     pub fn request(&self) -> &KubernetesRequest {
         &self.request
     }
 
-    /// Whether the name is made of `metadata.generateName`.
+    /// Returns whether the name was generated from `metadata.generateName`.
     #[must_use]
     pub fn is_name_generated(&self) -> bool {
         self.is_name_generated
     }
 
-    /// How it is sent.
+    /// Returns the HTTP method.
     #[must_use]
     pub const fn method(&self) -> Method {
         match self.request.verb {
@@ -137,13 +136,13 @@ impl KubernetesCall {
         }
     }
 
-    /// Path and query. Those of a `list` are of its first page.
+    /// Returns the path and query. For a `list`, they address the first page.
     #[must_use]
     pub fn url(&self) -> &str {
         &self.url
     }
 
-    /// Path and query of the page of a `list` that begins at this token of the server.
+    /// Returns the path and query of the `list` page that starts at this continue token.
     #[must_use]
     pub fn page_url(&self, token: &str) -> String {
         let mut url = self.url.clone();
@@ -151,19 +150,19 @@ impl KubernetesCall {
         url
     }
 
-    /// Path of the object, to read it.
+    /// Returns the path for reading the object.
     #[must_use]
     pub fn object_url(&self) -> String {
         path::object(&self.request)
     }
 
-    /// Path at which the server says what resources its group and version have.
+    /// Returns the discovery path, which lists the resources of the request's group and version.
     #[must_use]
     pub fn discovery_url(&self) -> String {
         path::root(&self.request)
     }
 
-    /// The media type of the body.
+    /// Returns the media type of the body.
     #[must_use]
     pub const fn media_type(&self) -> &'static str {
         match (self.request.verb, self.request.patch_type) {
@@ -184,14 +183,14 @@ impl KubernetesCall {
         }
     }
 
-    /// The body; `None` for a request that reads.
+    /// Returns the body, or `None` for a read.
     #[must_use]
     pub fn body(&self) -> Option<&str> {
         self.body.as_deref()
     }
 
-    /// Whether the sink reads the object first, for its uid. A server compares the version of an `apply` only if the object exists, and
-    /// otherwise creates it. A uid prevents that.
+    /// Returns whether the sink first reads the object to get its uid. A server checks the resource version of an `apply` only if the object
+    /// exists, and otherwise creates the object. A uid precondition prevents that creation.
     #[must_use]
     pub fn reads_uid(&self) -> bool {
         self.request.verb == KubernetesVerb::Apply
@@ -205,10 +204,10 @@ impl KubernetesCall {
                 })
     }
 
-    /// The same call, held to an object with this uid.
+    /// Returns the same call with a precondition on this uid.
     ///
     /// # Errors
-    /// When it is not a call with the body of a whole object.
+    /// Fails if the call's body is not a whole object.
     pub fn pinned(&self, uid: &str) -> Result<Self, String> {
         let mut request = self.request.clone();
         request
@@ -225,7 +224,7 @@ impl KubernetesCall {
     }
 }
 
-/// What it is about, for people.
+/// Formats the verb and the target for messages.
 impl fmt::Display for KubernetesCall {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} {}", self.request.verb.name(), self.request)
@@ -283,7 +282,7 @@ fn delete_options(request: &KubernetesRequest) -> Arc<str> {
     options.to_string().into()
 }
 
-/// The fields of `metadata` that a precondition is about, with their values.
+/// Returns the `metadata` fields that a precondition constrains, with their values.
 fn precondition_fields(
     precondition: &Precondition,
 ) -> impl Iterator<Item = (&'static str, Value)> + '_ {

@@ -1,7 +1,7 @@
 //! The layout of the config store: its keys, and the layers, cascades and uid rules above the leaves that requests name.
 //!
-//! A store reads the keys of [`reads`], hands what it found to [`plan`], and writes the answer's changes in one
-//! transaction that holds only if none of those keys has changed meanwhile.
+//! A store reads the keys from [`reads`] and passes the values to [`plan`]. It then writes the planned changes in one transaction, which
+//! commits only if those keys are unchanged.
 //!
 //! | key | value |
 //! |---|---|
@@ -23,12 +23,12 @@ use crate::request::{
     ConfigVerb,
 };
 
-/// The most operations of one transaction.
+/// The maximum number of operations in one transaction.
 pub const MAX_OPERATIONS: usize = 100;
-/// The most keys and layers that one transaction looks at, so that it fits etcd's default of 128 operations
-/// with the fences that a host adds.
+/// The maximum number of keys and layers that one transaction reads. Together with the fences that a host adds, this fits etcd's default
+/// limit of 128 operations.
 pub const MAX_READS: usize = 124;
-/// The most bytes of all keys and values that one transaction writes, so that it fits etcd's default of 1.5 MiB.
+/// The maximum total bytes of keys and values that one transaction writes. This fits etcd's default limit of 1.5 MiB.
 pub const MAX_TRANSACTION: usize = 5 << 18;
 /// The longest key, in bytes after encoding.
 pub const MAX_KEY: usize = 1024;
@@ -41,31 +41,31 @@ const ENCODED: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'_')
     .remove(b'~');
 
-/// An operation that names no key of the layout.
+/// The reason why an operation names no valid key of the layout.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum KeyError {
     /// A part of the key is missing or empty.
     #[error("a config request for a {what} needs {field}")]
     Missing {
-        /// What the operation is about.
+        /// The type of entry that the operation targets.
         what: &'static str,
         /// The field.
         field: &'static str,
     },
-    /// The key passes [`MAX_KEY`].
+    /// The key exceeds [`MAX_KEY`].
     #[error("the key {key:.80}… has {size} bytes; {MAX_KEY} are allowed")]
     TooLong {
         /// The key.
         key: String,
-        /// Its bytes.
+        /// The key's size in bytes.
         size: usize,
     },
 }
 
-/// The leaf that an operation names. `default_namespace` is that of the object being handled.
+/// Returns the key of the leaf that an operation names. `default_namespace` is the namespace of the object being handled.
 ///
 /// # Errors
-/// When a part of the key is missing, empty, or the key is too long.
+/// Fails if a part of the key is missing or empty, or if the key is too long.
 pub fn key_of(operation: &ConfigOperation, default_namespace: &str) -> Result<String, KeyError> {
     let key = match operation {
         ConfigOperation::Resource(resource) => resource_key(resource)?,
@@ -180,7 +180,7 @@ fn need<'a>(what: &'static str, field: &'static str, value: &'a str) -> Result<&
 }
 
 fn join(layer: &str, segments: &[&str]) -> String {
-    // Most segments are encoded as they are.
+    // Most segments need no escaping.
     let size = segments
         .iter()
         .map(|segment| 1 + segment.len())
@@ -194,34 +194,34 @@ fn join(layer: &str, segments: &[&str]) -> String {
     key
 }
 
-/// What a store must read before [`plan`].
+/// A read that a store must execute before [`plan`].
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Read {
     /// One key.
     Key(String),
-    /// The first keys that begin with `prefix`, in order, at most `limit` of them: enough to see whether one is left
-    /// when those are gone that the operations remove.
+    /// The first `limit` keys that start with `prefix`, in order. They are enough to determine whether any key remains after the operations'
+    /// deletions.
     First {
-        /// How they begin.
+        /// The key prefix.
         prefix: String,
-        /// How many are enough.
+        /// The maximum number of keys to read.
         limit: usize,
     },
 }
 
-/// What a store must write: all of it, or nothing.
+/// A write that a store must execute. All writes of a plan are applied atomically.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Write {
     /// Sets a key.
     Put(String, String),
     /// Removes a key.
     Delete(String),
-    /// Removes every key that begins so, also those that were not read.
+    /// Removes every key with this prefix, including keys that were not read.
     DeletePrefix(String),
 }
 
 impl Write {
-    /// Bytes of its key and value.
+    /// Returns the size of the key and value in bytes.
     #[must_use]
     pub fn size(&self) -> usize {
         match self {
@@ -231,19 +231,19 @@ impl Write {
     }
 }
 
-/// What the operations come to.
+/// The answers and writes that result from a list of operations.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ConfigPlan {
     /// One document for each operation, in order: `{"key", "uid"?, "value"?}`; a `delete` has the key alone.
     pub answers: Vec<Document>,
-    /// What changes; empty when everything is as it should be.
+    /// The writes to execute. Empty if nothing needs to change.
     pub writes: Vec<Write>,
 }
 
-/// The keys that [`plan`] needs to see.
+/// Returns the reads that [`plan`] needs.
 ///
 /// # Errors
-/// [`FaultKind::ResourceGeneric`] when an operation names no key.
+/// Fails with [`FaultKind::ResourceGeneric`] if an operation names no key, or if the operations need too many reads.
 pub fn reads(operations: &[ConfigOperation], default_namespace: &str) -> Result<Vec<Read>, Fault> {
     let mut reads = std::collections::BTreeSet::new();
     let first = |prefix: String| Read::First {
@@ -287,13 +287,13 @@ pub fn reads(operations: &[ConfigOperation], default_namespace: &str) -> Result<
     Ok(reads.into_iter().collect())
 }
 
-/// Decides what the operations come to, given everything that is stored under their [`reads`].
+/// Computes the answers and writes of the operations from the values stored under their [`reads`].
 ///
 /// Later operations see what earlier ones wrote. A value that is already there is not written again.
 ///
 /// # Errors
-/// [`FaultKind::ResourceNotFound`] for a `get` that finds nothing; [`FaultKind::ResourceGeneric`] for an operation
-/// that is not well formed. Then nothing must be written.
+/// Fails with [`FaultKind::ResourceNotFound`] if a `get` finds nothing, and with [`FaultKind::ResourceGeneric`] if an operation is
+/// malformed. The store must then write nothing.
 pub fn plan(
     operations: &[ConfigOperation],
     default_namespace: &str,
@@ -569,14 +569,14 @@ impl View<'_> {
     }
 }
 
-/// The app-conf below a pod's entry; `None` for the entry of anything else.
+/// Returns the key prefix of the app-conf below a pod's entry, or `None` for any other entry.
 fn app_conf_prefix(resource_key: &str) -> Option<String> {
     resource_key
         .strip_prefix("resources/pod/")
         .map(app_conf_of_pod)
 }
 
-/// `{namespace}/{pod}` of an app-conf key.
+/// Returns the `{namespace}/{pod}` part of an app-conf key.
 fn pod_of_app_conf(key: &str) -> &str {
     key.strip_prefix("appconf/")
         .and_then(|rest| rest.rsplit_once('/'))
@@ -588,7 +588,7 @@ fn entry_of_pod(pod: &str) -> String {
     ["resources/pod/", pod].concat()
 }
 
-/// What all app-conf keys of a pod begin with.
+/// Returns the prefix of all app-conf keys of a pod.
 fn app_conf_of_pod(pod: &str) -> String {
     ["appconf/", pod, "/"].concat()
 }
@@ -663,7 +663,7 @@ mod tests {
         })
     }
 
-    /// Runs the transactions one after another on an empty store, as a store would.
+    /// Runs the operations as one transaction on `store`, as a real store would.
     fn run(store: &mut BTreeMap<String, String>, operations: &[ConfigOperation]) -> String {
         let visible = visible(store, &reads(operations, "shop").unwrap());
         match plan(operations, "shop", &visible) {

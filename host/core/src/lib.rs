@@ -1,7 +1,7 @@
 //! Every decision of the configurator runtime: pure functions and state machines.
 //!
-//! Nothing here does I/O, awaits, reads a clock or draws a random number: time and chance are arguments, and
-//! what is to be done is returned as data. The host carries it out.
+//! Nothing here does I/O, awaits, reads a clock or generates a random number. Time and random seeds are arguments. Actions are returned as
+//! data, and the host executes them.
 
 #[cfg(test)]
 mod fixtures;

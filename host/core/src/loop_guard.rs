@@ -1,4 +1,4 @@
-//! Spaces out the runs of an object that keeps changing because of them.
+//! Throttles the runs of an object that keeps changing because of its own runs.
 
 use std::time::Duration;
 
@@ -6,15 +6,15 @@ use crate::backoff::doubled;
 use crate::handler::WatchEvent;
 use crate::time::Timestamp;
 
-/// How many runs in a row may answer a change that followed the previous run's writes.
+/// The number of consecutive echoes that are allowed before throttling starts. An echo is a change that follows the previous run's writes.
 pub const FREE_ECHOES: u32 = 5;
-/// How soon after a write a change counts as its echo.
+/// The time after a write within which a change counts as its echo.
 pub const ECHO_WINDOW: Duration = Duration::from_secs(10);
-/// The widest space between two runs.
+/// The maximum delay between two runs.
 pub const MAX_SPACE: Duration = Duration::from_secs(300);
 
-/// Of one object. A run that wrote something, followed at once by a change of its own object, is an echo. From the
-/// sixth in a row on, the next run waits: 1 s, 2 s, … up to [`MAX_SPACE`].
+/// The loop detector for one object. An echo is a change of the object right after one of its runs wrote something. From the sixth
+/// consecutive echo, the next run waits 1 s, 2 s, and so on, up to [`MAX_SPACE`].
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct LoopGuard {
     echoes: u32,
@@ -23,24 +23,24 @@ pub struct LoopGuard {
 }
 
 impl LoopGuard {
-    /// Whether runs are spaced out.
+    /// Returns whether runs are being throttled.
     #[must_use]
     pub fn is_looping(&self) -> bool {
         self.echoes > FREE_ECHOES
     }
 
-    /// A run wrote something.
+    /// Records that a run wrote something.
     pub fn on_write(&mut self, now: Timestamp) {
         self.wrote = Some(now);
     }
 
-    /// A run begins.
+    /// Records that a run starts.
     pub fn on_start(&mut self, _now: Timestamp) {
         self.is_spaced = false;
     }
 
-    /// The object wants its turn because of `event`. Returns how long it has to wait, and whether the guard has
-    /// just begun (`true`) or ended (`false`) to space its runs.
+    /// Records that the object is due to run because of `event`. Returns how long it must wait, and whether throttling has just started
+    /// (`true`) or ended (`false`).
     pub fn on_turn(
         &mut self,
         event: Option<WatchEvent>,

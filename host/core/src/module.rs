@@ -4,9 +4,9 @@ use std::any::Any;
 use std::fmt;
 use std::sync::Arc;
 
-/// The module that a run began on. It is chosen once, and kept to the run's end whatever is swapped meanwhile, so that no run mixes two.
+/// The module that a run started with. The run keeps it to the end, even if the host swaps modules, so a run never mixes two modules.
 ///
-/// What it is to the host is not looked at here; it lives as long as some run holds it.
+/// The host's representation of the module is opaque to this crate. It lives as long as any run holds it.
 #[derive(Clone)]
 pub struct RunModule {
     digest: Arc<str>,
@@ -14,7 +14,7 @@ pub struct RunModule {
 }
 
 impl RunModule {
-    /// A module of the host's, by its digest.
+    /// Wraps a host module with its digest.
     #[must_use]
     pub fn new<M: Any + Send + Sync>(digest: &str, module: Arc<M>) -> Self {
         Self {
@@ -23,20 +23,20 @@ impl RunModule {
         }
     }
 
-    /// `sha256:` and 64 hexadecimal digits; empty where no module is behind it.
+    /// Returns the digest: `sha256:` and 64 hexadecimal digits. Empty if this value holds no module.
     #[must_use]
     pub fn digest(&self) -> &str {
         &self.digest
     }
 
-    /// What the host gave, where it is of this type.
+    /// Returns the host's module if it has the type `M`.
     #[must_use]
     pub fn get<M: Any + Send + Sync>(&self) -> Option<Arc<M>> {
         Arc::clone(&self.held).downcast().ok()
     }
 }
 
-/// No module: for what decides without one.
+/// A placeholder for code that decides without a module.
 impl Default for RunModule {
     fn default() -> Self {
         Self::new("", Arc::new(()))

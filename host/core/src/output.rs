@@ -1,4 +1,4 @@
-//! What an output must be before anything of it is carried out.
+//! Validates a handler's output before the host executes any of it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,32 +15,32 @@ use crate::request::{
 };
 use crate::text::quoted;
 
-/// The longest name of a request or a group, in bytes.
+/// The maximum length of a request name or group name, in bytes.
 pub const MAX_NAME: usize = 256;
 
-/// The longest name, verb and target of a request to an extension, in bytes.
+/// The maximum length of the name, verb and target of an extension request, in bytes.
 pub const MAX_EXTENSION_TEXT: usize = 1024;
 
-/// What the phases of a run have applied to so far, each with the phase that did. A subresource has owners of its
-/// own at the server, so it is told apart from the object.
+/// The objects that a run has applied to so far, each with the phase that applied. A subresource has its own field owners on the server, so
+/// it counts separately from its object.
 pub type Applied = BTreeMap<(ObjectKey, Option<String>), String>;
 
-/// What an output is checked against.
+/// The context for validating an output.
 #[derive(Debug, Clone, Copy)]
 pub struct OutputRules<'a> {
     /// The objects of the run.
     pub members: &'a [ObjectRef],
-    /// Whether the handler got a list.
+    /// True if the handler received a list of objects.
     pub is_batch: bool,
-    /// The most requests.
+    /// The maximum number of requests.
     pub max_requests: usize,
-    /// What earlier phases of the run applied to.
+    /// The objects that earlier phases of the run applied to.
     pub applied: &'a Applied,
-    /// Whether the handler is a leaf of a machine's tree: it may be entered again, wait, and name the next phase.
+    /// True if the handler is a leaf of a machine's tree. A leaf may be entered again, wait, and name the next phase.
     pub is_leaf: bool,
-    /// Whether the handler may return a set.
+    /// The rule that allows or forbids a desired set.
     pub sets: SetRule<'a>,
-    /// The namespace whose partition of the stores is meant where none is named; empty for that of cluster-scoped Configurators.
+    /// The namespace whose store partition is the default. Empty for the partition of cluster-scoped Configurators.
     pub partition: &'a str,
 }
 
@@ -51,29 +51,28 @@ impl OutputRules<'_> {
     }
 }
 
-/// Whether a handler may return a set.
+/// The rule that allows a handler to return a desired set, or the reason that forbids it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SetRule<'a> {
-    /// It may.
+    /// The handler may return a set.
     Allowed,
     /// The Configurator does not declare sets.
     Undeclared,
-    /// The handler is of a node whose requests are sent but once.
+    /// The handler belongs to a node whose requests are sent at most once.
     Once,
-    /// The handler only says whether a check of a stable phase is so.
+    /// The handler only evaluates a check of a stable phase.
     Check,
     /// The object is being deleted.
     Deletion,
-    /// An earlier phase of the run, of this name, has returned one.
+    /// The named earlier phase of the run has already returned a set.
     Taken(&'a str),
 }
 
 /// Checks an output.
 ///
 /// # Errors
-/// The first thing that is wrong, naming the requests: [`FaultKind::UnsupportedResourceOperation`] for what this
-/// host cannot do, [`FaultKind::ResourceGeneric`] for everything else. A handler is a pure function, so neither is
-/// retried.
+/// Fails with the first problem found, and names the requests involved. The kind is [`FaultKind::UnsupportedResourceOperation`] if this host
+/// does not support the output, and [`FaultKind::ResourceGeneric`] otherwise. A handler is a pure function, so neither fault is retried.
 pub fn check(output: &HandlerOutput, rules: OutputRules<'_>) -> Result<(), Fault> {
     check_outcome(output, rules.is_leaf)?;
     if output.desired.is_some() {
@@ -114,7 +113,7 @@ pub fn check(output: &HandlerOutput, rules: OutputRules<'_>) -> Result<(), Fault
 /// Checks the reads of a pipeline's step.
 ///
 /// # Errors
-/// As [`check`], and when a read may change something.
+/// Fails like [`check`], and also if a read is a mutating request.
 pub(crate) fn check_reads(reads: &[Request], rules: OutputRules<'_>) -> Result<(), Fault> {
     if let Some(read) = reads.iter().find(|read| read.operation.is_mutating()) {
         return Err(invalid(format!(
@@ -186,7 +185,7 @@ fn check_outcome(output: &HandlerOutput, is_leaf: bool) -> Result<(), Fault> {
     }
 }
 
-/// Checks that a set may be returned at all. Its content is checked later: that needs the API server.
+/// Checks that the handler may return a set. The content of the set is checked later, because that needs the API server.
 fn check_set(rules: OutputRules<'_>) -> Result<(), Fault> {
     if rules.is_batch {
         return Err(unsupported(
@@ -268,7 +267,7 @@ fn is_of_graph(request: &Request) -> bool {
     !request.depends_on.is_empty() || request.ready_when.is_some()
 }
 
-/// Checks that requests can be ordered, and that nothing waits for what the host does not learn.
+/// Checks that the requests can be ordered, and that no request waits for a result that the host cannot observe.
 fn check_graph(requests: &[Request]) -> Result<(), Fault> {
     let order = plan::order_of(requests).map_err(invalid_request)?;
     for (index, request) in requests.iter().enumerate() {
@@ -286,7 +285,8 @@ fn check_graph(requests: &[Request]) -> Result<(), Fault> {
     Ok(())
 }
 
-/// Each apply is complete, so two of one manager to one object would undo one another.
+/// Rejects a second apply to the same object. Each apply states the complete intent, so two applies by one field manager would undo each
+/// other.
 fn check_applies(requests: &[Request], applied: &Applied) -> Result<(), Fault> {
     let mut here: BTreeMap<(ObjectKey, Option<String>), &str> = BTreeMap::new();
     for (request, kubernetes) in applies(requests) {
@@ -308,7 +308,7 @@ fn check_applies(requests: &[Request], applied: &Applied) -> Result<(), Fault> {
     Ok(())
 }
 
-/// The server-side applies of a plan.
+/// Returns the server-side applies of a plan.
 pub fn applies_of(plan: &Plan) -> impl Iterator<Item = (&Request, &KubernetesRequest)> {
     plan.steps.iter().filter_map(|step| apply_of(&step.request))
 }
@@ -348,13 +348,13 @@ fn check_request(request: &Request, rules: OutputRules<'_>) -> Result<(), Fault>
     check_operation(request, rules.namespace())
 }
 
-/// Checks what a request asks for, whatever the output is.
+/// Checks the operation of a request, independently of the rest of the output.
 pub(crate) fn check_operation(request: &Request, default_namespace: &str) -> Result<(), Fault> {
     if let Some(namespace) = request.operation.partition() {
         partition::check_name(namespace).map_err(invalid)?;
     }
     match &request.operation {
-        // Checked when it is prepared to be sent.
+        // A Kubernetes request is checked when the host prepares to send it.
         Operation::Kubernetes(_) => Ok(()),
         Operation::Config(config) => {
             if config.operations.is_empty() {
@@ -437,7 +437,7 @@ fn check_of(of: Option<&ObjectRef>, rules: OutputRules<'_>) -> Result<(), String
     }
 }
 
-/// Whether a well-formed document is an object.
+/// Returns whether a well-formed JSON document is an object.
 fn is_object(text: &str) -> bool {
     text.trim_start().starts_with('{')
 }
@@ -455,7 +455,7 @@ fn check_config(operation: &ConfigOperation, default_namespace: &str) -> Result<
     Ok(())
 }
 
-/// The fault of an output with a request that cannot be sent as it is.
+/// Returns the fault for an output that contains an invalid request.
 pub(crate) fn invalid_request(InvalidRequest { name, why }: InvalidRequest) -> Fault {
     invalid(format!("request {name:?}: {why}"))
 }

@@ -1,8 +1,8 @@
-//! Which servers are unavailable. Runs that need one of these wait until it is back.
+//! Tracks which servers are unavailable. Runs that need such a server wait until it recovers.
 //!
-//! One request that is refused says nothing about a server, so it delays its own object only. A server counts as unavailable
-//! when its probe fails, or when several objects of several namespaces are refused alike and nothing succeeds. In the second case the
-//! server may still serve others, so only the runs that it refused wait.
+//! A single refused request does not show that a server is unavailable, so it delays only its own object. A server counts as unavailable in
+//! two cases: its probe fails, or it refuses several objects from several namespaces with the same status while no request succeeds. In the
+//! second case the server may still serve other objects, so only the runs that it refused wait.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
@@ -13,29 +13,29 @@ use crate::capability::host_of;
 use crate::request::{KubernetesRequest, Operation, SinkName};
 use crate::time::Timestamp;
 
-/// The probe period: how long a server that is unavailable rests between probes, and over which time refusals are compared.
+/// The probe period: the time between probes of an unavailable server, and the window in which refusals are compared.
 pub const PROBE_INTERVAL: Duration = Duration::from_secs(3);
-/// Objects that must be refused alike within a probe period.
+/// The number of objects that a server must refuse with the same status within one probe period to count as unavailable.
 pub const REFUSED_OBJECTS: usize = 3;
-/// Namespaces that these objects must be in.
+/// The minimum number of namespaces that the refused objects must span.
 pub const REFUSED_NAMESPACES: usize = 2;
-/// Refusals of one server that are compared.
+/// The maximum number of refusals that are compared for one server.
 const MAX_REFUSALS: usize = 64;
-/// Servers that are known at a time. Of further ones every object waits by itself.
+/// The maximum number of tracked servers. For any further server, each object waits independently.
 const MAX_SERVERS: usize = 1024;
 
 /// A server that a run may wait for.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Server {
-    /// The sink that reaches it.
+    /// The sink that connects to the server.
     pub sink: SinkName,
-    /// Empty for the one server behind the sink. Of HTTP, the host of the URL, with its port where it has one; of Kubernetes,
-    /// the API group, where another server may answer for it; of extensions, the name of the extension.
+    /// The name of the server within its sink. Empty for the sink's main server. For HTTP, this is the host of the URL, with the port if
+    /// present. For Kubernetes, it is the API group if another server may serve that group. For extensions, it is the name of the extension.
     pub host: String,
 }
 
 impl Server {
-    /// The one server behind a sink.
+    /// Returns the main server of a sink.
     #[must_use]
     pub const fn behind(sink: SinkName) -> Self {
         Self {
@@ -44,7 +44,7 @@ impl Server {
         }
     }
 
-    /// The server that executes an operation.
+    /// Returns the server that executes an operation.
     #[must_use]
     pub fn of(operation: &Operation) -> Self {
         let host = match operation {
@@ -60,13 +60,13 @@ impl Server {
         }
     }
 
-    /// Whether all objects of a Configurator depend on it, so that none begins a run while it is unavailable.
+    /// Returns whether all objects of a Configurator depend on this server. No run starts while such a server is unavailable.
     #[must_use]
     pub fn is_shared(&self) -> bool {
         self.host.is_empty() && self.has_probe()
     }
 
-    /// Whether a probe can tell that it is back.
+    /// Returns whether a probe can detect that the server has recovered.
     fn has_probe(&self) -> bool {
         !matches!(self.sink, SinkName::Http | SinkName::Extension)
     }
@@ -81,30 +81,30 @@ impl fmt::Display for Server {
     }
 }
 
-/// Why a server counts as unavailable.
+/// The reason why a server counts as unavailable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Unavailable {
-    /// It refuses several objects alike, and may serve others.
+    /// The server refuses several objects with the same status, but may serve others.
     Refusing,
-    /// Its probe fails, so it serves nobody.
+    /// The probe fails, so the server serves no object.
     Down,
 }
 
-/// A request that a server refused for now, or did not answer.
+/// A request that a server refused temporarily or did not respond to.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Refusal {
     /// The object that the request was made for.
     pub object: String,
-    /// Its namespace.
+    /// The namespace of the object.
     pub namespace: String,
-    /// The status of the answer; `None`: there was none.
+    /// The response status, or `None` if the server did not respond.
     pub status: Option<u16>,
-    /// How long the server asked to be left alone.
+    /// The delay that the server requested before a retry.
     pub retry_after: Option<Duration>,
 }
 
-/// Whether a refusal concerns nothing but the object that the request names: an eviction is refused for the sake of a
-/// disruption budget.
+/// Returns whether a refusal of this request concerns only the named object. This holds for an eviction, which a disruption budget can
+/// refuse.
 #[must_use]
 pub fn is_of_object(request: &KubernetesRequest) -> bool {
     request.subresource.as_deref() == Some("eviction")
@@ -112,11 +112,11 @@ pub fn is_of_object(request: &KubernetesRequest) -> bool {
 
 #[derive(Debug, Default)]
 struct Health {
-    /// Those of the last probe period, the newest last.
+    /// The refusals of the last probe period, newest last.
     refusals: VecDeque<(Timestamp, Refusal)>,
     last_success: Option<Timestamp>,
     last_probe: Option<Timestamp>,
-    /// When it is probed next.
+    /// The time of the next probe.
     probe: Option<Timestamp>,
     is_probing: bool,
     unavailable: Option<Unavailable>,
@@ -139,7 +139,7 @@ impl Health {
     }
 }
 
-/// What is known of the servers.
+/// The health of all tracked servers.
 #[derive(Debug)]
 pub struct Parking {
     servers: BTreeMap<Server, Health>,
@@ -148,7 +148,8 @@ pub struct Parking {
 }
 
 impl Parking {
-    /// Every server is available. `seed` decides the jitter of probes; `max_retry_after` is the longest wait that a server may ask for.
+    /// Creates a tracker in which every server is available. `seed` determines the jitter of probes. `max_retry_after` caps the delay that a
+    /// server may request.
     #[must_use]
     pub const fn new(seed: u64, max_retry_after: Duration) -> Self {
         Self {
@@ -158,9 +159,9 @@ impl Parking {
         }
     }
 
-    /// A request succeeded: the server is available to those that it does not refuse. Returns whether it has become available.
+    /// Records a successful request, which shows that the server serves at least some objects. Returns whether the server became available.
     pub fn observe_success(&mut self, server: &Server, now: Timestamp) -> bool {
-        // Of servers that are not shared only those are known that have refused something.
+        // A server that is not shared is tracked only after it has refused a request.
         let health = match server.is_shared() {
             true => Some(self.servers.entry(server.clone()).or_default()),
             false => self.servers.get_mut(server),
@@ -176,9 +177,10 @@ impl Parking {
         was_refusing.is_some()
     }
 
-    /// A request was refused for now, or not answered. Returns whether the server has become unavailable by it.
+    /// Records a request that was refused temporarily or got no response. Returns whether the server became unavailable as a result.
     ///
-    /// The server behind the sink is probed at once, at most once in a probe period, unless it has answered and asked for patience.
+    /// Schedules an immediate probe of the sink's main server, at most once per probe period, unless the server responded and requested a
+    /// delay.
     pub fn observe_failure(&mut self, server: &Server, refusal: Refusal, now: Timestamp) -> bool {
         if server.has_probe() && refusal.status.is_none() {
             // The probe decides.
@@ -217,13 +219,14 @@ impl Parking {
         let wishes = alike.iter().filter_map(|one| one.retry_after);
         let wish = wishes.max().unwrap_or_default().min(max_retry_after);
         health.probe = Some(now.after(wait.max(wish)));
-        // A probe that is under way began before this was known.
+        // Ignore any probe in flight, because it started before these refusals were known.
         health.is_probing = false;
         health.unavailable = Some(Unavailable::Refusing);
         true
     }
 
-    /// The server behind a sink may be unavailable: it is probed at once, unless that was done within the probe period.
+    /// Marks the main server of a sink as possibly unavailable. Schedules a probe immediately, or one probe period after the last probe if
+    /// that is later.
     pub fn suspect(&mut self, sink: SinkName, now: Timestamp) {
         if let Some(health) = self.health(&Server::behind(sink), now) {
             let next = health.last_probe.map(|last| last.after(PROBE_INTERVAL));
@@ -231,7 +234,7 @@ impl Parking {
         }
     }
 
-    /// When [`due`](Self::due) has something to say.
+    /// Returns the time at which [`due`](Self::due) next returns a server.
     #[must_use]
     pub fn next_deadline(&self) -> Option<Timestamp> {
         self.servers
@@ -240,7 +243,7 @@ impl Parking {
             .min()
     }
 
-    /// The servers to probe now. Each must be told by [`probed`](Self::probed) what came of it.
+    /// Returns the servers to probe now. The caller must report each result to [`probed`](Self::probed).
     #[must_use]
     pub fn due(&mut self, now: Timestamp) -> Vec<Server> {
         let due = self
@@ -255,8 +258,8 @@ impl Parking {
         due.collect()
     }
 
-    /// What a probe came to: `Err` with how long the server asks to be left alone. Returns whether the server has become
-    /// available, or unavailable.
+    /// Records the result of a probe. An `Err` holds the delay that the server requested, if any. Returns whether the server became
+    /// available or unavailable.
     pub fn probed(
         &mut self,
         server: &Server,
@@ -289,7 +292,7 @@ impl Parking {
         }
     }
 
-    /// The servers that are unavailable.
+    /// Returns the servers that are unavailable.
     #[must_use]
     pub fn unavailable(&self) -> BTreeMap<Server, Unavailable> {
         let servers = self.servers.iter();
@@ -298,7 +301,7 @@ impl Parking {
         servers.collect()
     }
 
-    /// What is known of a server; `None`: too many are known.
+    /// Returns the health record of a server, creating it if needed. Returns `None` if too many servers are tracked.
     fn health(&mut self, server: &Server, now: Timestamp) -> Option<&mut Health> {
         if !self.servers.contains_key(server) {
             if self.servers.len() >= MAX_SERVERS {

@@ -9,20 +9,21 @@ use std::collections::BTreeMap;
 use crate::layers::{Read, Write};
 use crate::text::quoted;
 
-/// The prefix of the partitions of namespaces. No key of the other partition begins with it, and no request may name a secret that does.
+/// The prefix of all namespace partitions. No key of the ClusterConfigurators' partition starts with it, and no request may name a secret
+/// that starts with it.
 pub const NAMESPACES: &str = "namespaces/";
 
-/// The longest name of a namespace, in bytes.
+/// The maximum length of a namespace name, in bytes.
 const MAX_NAMESPACE: usize = 63;
 
-/// A partition. The default is that of the ClusterConfigurators.
+/// A partition. The default is the partition of the ClusterConfigurators.
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Partition {
     prefix: String,
 }
 
 impl Partition {
-    /// The partition of a namespace, by its name and uid. A namespace that is created again has another uid, so another partition.
+    /// Returns the partition of the namespace with this name and uid. A recreated namespace has a new uid, and therefore a new partition.
     #[must_use]
     pub fn of_namespace(name: &str, uid: &str) -> Self {
         Self {
@@ -82,7 +83,7 @@ impl Partition {
     }
 }
 
-/// Returns a key of the store as it is within its partition.
+/// Strips the partition prefix from a key of the store.
 #[must_use]
 pub fn within(key: &str) -> &str {
     let in_namespace = key.strip_prefix(NAMESPACES);
@@ -93,7 +94,7 @@ pub fn within(key: &str) -> &str {
 /// Checks the namespace that a request or an entry names in `partition`.
 ///
 /// # Errors
-/// The text for a person, if no namespace can have this name.
+/// Fails with a human-readable message if the name is not a valid namespace name.
 pub(crate) fn check_name(namespace: &str) -> Result<(), String> {
     match is_namespace(namespace) {
         true => Ok(()),
@@ -104,7 +105,7 @@ pub(crate) fn check_name(namespace: &str) -> Result<(), String> {
     }
 }
 
-/// Returns whether a namespace can have this name: 1 to 63 lower-case letters, digits and `-`, which is neither first nor last (RFC 1123).
+/// Returns whether this is a valid namespace name (RFC 1123): 1 to 63 lowercase letters, digits and `-`, with no `-` at the start or end.
 #[must_use]
 pub fn is_namespace(name: &str) -> bool {
     let is_plain = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';

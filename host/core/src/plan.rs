@@ -1,4 +1,4 @@
-//! From the requests of an output to what is to be executed, and from what was answered to what it means.
+//! Turns the requests of an output into a plan, and interprets their results.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -23,78 +23,79 @@ pub mod attempt;
 mod dispatch;
 mod reading;
 
-/// What is to be executed. Steps and results are in request order.
+/// The requests to execute. Steps and results are in request order.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Plan {
-    /// Whether the first failure that nothing catches stops the rest.
+    /// True if the first uncaught failure stops the remaining steps.
     pub is_serial: bool,
-    /// With the strategy `graph`: which steps come before which.
+    /// The dependency order of the steps. Set only with the strategy `graph`.
     pub order: Option<Order>,
-    /// One for each request.
+    /// One step for each request.
     pub steps: Vec<PlannedStep>,
 }
 
-/// What becomes of one request.
+/// The plan for one request.
 #[derive(Debug, Clone, PartialEq)]
 pub struct PlannedStep {
     /// The request.
     pub request: Request,
-    /// What becomes of it when it fails, with every default applied.
+    /// The error handling of the request, with all defaults applied.
     pub on_error: OnError,
-    /// What to do.
+    /// The action to take.
     pub action: PlannedAction,
 }
 
-/// What to do for one request.
+/// The action to take for one request.
 #[derive(Debug, Clone, PartialEq)]
 pub enum PlannedAction {
-    /// Send this.
+    /// Send this operation.
     Send(Box<AuthorizedOperation>),
-    /// It succeeded in an earlier attempt, unchanged: its result stands.
+    /// Reuse this result. The same request succeeded in an earlier attempt.
     Keep(RequestResult),
-    /// It succeeded earlier, and its object was not ready: find out whether it is. Only with the strategy `graph`.
+    /// Check whether the object is ready now. The request succeeded earlier, but its object was not ready. Used only with the strategy
+    /// `graph`.
     Await(Box<AwaitedStep>),
-    /// It may not be sent.
+    /// Fail with this fault, because the request is not allowed.
     Refuse(Fault),
 }
 
-/// A step that has succeeded, and whose object is to become ready.
+/// A step that has succeeded and waits for its object to become ready.
 #[derive(Debug, Clone, PartialEq)]
 pub struct AwaitedStep {
-    /// What was sent. It is sent again if the object is gone.
+    /// The operation that was sent. The host sends it again if the object no longer exists.
     pub sent: AuthorizedOperation,
-    /// What it came to.
+    /// The result of the operation.
     pub result: RequestResult,
-    /// A hash of the status that the object had when it was written, if that is known. An object without `status.observedGeneration` is not
-    /// ready by it.
+    /// A hash of the object's status at the time of the write, if known. For an object without `status.observedGeneration`, this status does
+    /// not count as evidence of readiness.
     pub written_status: Option<u64>,
 }
 
 impl PlannedStep {
-    /// Whether sending it may change something.
+    /// Returns whether this step sends a mutating request.
     #[must_use]
     pub fn is_effect(&self) -> bool {
         matches!(self.action, PlannedAction::Send(_)) && self.request.operation.is_mutating()
     }
 }
 
-/// What requests are planned by.
+/// The context for planning requests.
 #[derive(Debug, Clone, Copy)]
 pub struct PlanRules<'a> {
     /// The Configurator's namespace and name.
     pub configurator: &'a ObjectRef,
-    /// Its capabilities.
+    /// The Configurator's capabilities.
     pub capabilities: &'a Capabilities,
-    /// What others allow at most.
+    /// The upper bound that policies place on the capabilities.
     pub ceiling: &'a Ceiling,
     /// The namespace of the first object of the run.
     pub namespace: &'a str,
-    /// Identifies the entry that the requests are of.
+    /// The entry that the requests belong to.
     pub entry: EntryId<'a>,
 }
 
 impl PlanRules<'_> {
-    /// Returns why the object of a request may not be read, if it may not.
+    /// Returns a fault if reading the object of a request is not allowed.
     fn unreadable(&self, request: &Request, read: &Operation) -> Option<Fault> {
         let read = Request {
             operation: read.clone(),
@@ -111,7 +112,7 @@ impl PlanRules<'_> {
     /// Authorizes the operation of a request.
     ///
     /// # Errors
-    /// As [`authorize`].
+    /// Fails like [`authorize`].
     pub(crate) fn authorize(&self, request: &Request) -> Result<AuthorizedOperation, Denied> {
         let effect = self.entry.effect(&request.name);
         let caller = Caller {
@@ -124,19 +125,19 @@ impl PlanRules<'_> {
     }
 }
 
-/// Identifies an entry: the same on each of its attempts, also after a restart of the host.
+/// The identity of an entry. It stays the same across attempts and host restarts.
 #[derive(Debug, Clone, Copy)]
 pub struct EntryId<'a> {
     /// The run's id.
     pub run: &'a str,
     /// The phase, or the path of the leaf.
     pub phase: &'a str,
-    /// Which entry of it.
+    /// The entry number within the phase or leaf.
     pub number: u32,
 }
 
 impl EntryId<'_> {
-    /// Identifies what a request of this entry does.
+    /// Returns the identifier for the effect of a request of this entry.
     #[must_use]
     pub fn effect(&self, request: &str) -> String {
         let number = self.number.to_string();
@@ -144,12 +145,12 @@ impl EntryId<'_> {
     }
 }
 
-/// A request that cannot be sent as it is.
+/// A request that is invalid and cannot be sent.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct InvalidRequest {
     /// The request's name.
     pub name: String,
-    /// What is wrong with it.
+    /// The reason why the request is invalid.
     pub why: String,
 }
 
@@ -157,11 +158,11 @@ pub struct InvalidRequest {
 pub type Kept = BTreeMap<String, (Operation, RequestResult)>;
 
 impl Plan {
-    /// Decides what becomes of each request: one that the capabilities or the host's ceiling do not allow is
-    /// refused; one that succeeded in an earlier attempt, unchanged in name and body, keeps its result.
+    /// Plans each request. Refuses a request that the capabilities or the host's ceiling do not allow. Reuses the result of a request that
+    /// succeeded in an earlier attempt with the same name and body.
     ///
     /// # Errors
-    /// When a request cannot be sent as it is, whatever the rules say: its name, and why.
+    /// Fails if a request is invalid regardless of the rules. The error has the request's name and the reason.
     pub fn of(
         requests: Requests,
         kept: &Kept,
@@ -177,7 +178,7 @@ impl Plan {
             let authorized = rules.authorize(&request);
             let order = order.as_ref();
             let awaited = order.and_then(|order| {
-                // The host names an object that has no name yet.
+                // Use a placeholder if the object has no name yet. The host names it later.
                 let name = request.operation.object_name().unwrap_or("name");
                 reading_of(&request, name, !order.dependents(index).is_empty())
             });
@@ -219,8 +220,8 @@ impl Plan {
         })
     }
 
-    /// Returns the read that tells whether what depends on a step may be sent, once the step has succeeded and its object has this name.
-    /// `None`: it may be sent at once.
+    /// Returns the read that checks whether the dependents of a successful step may be sent. `name` is the name of the step's object.
+    /// Returns `None` if they may be sent at once.
     #[must_use]
     pub fn reading(&self, index: usize, name: &str) -> Option<Operation> {
         let request = &self.steps.get(index)?.request;
@@ -228,8 +229,8 @@ impl Plan {
         reading_of(request, name, !dependents.is_empty())
     }
 
-    /// The waves of execution, as indexes into [`steps`](Self::steps): what the host's readiness depends on first,
-    /// then the rest. The strategy holds within and across the waves. No empty wave is returned.
+    /// Returns the execution waves as indexes into [`steps`](Self::steps). The steps that the host's readiness depends on come first, then
+    /// the rest. The strategy applies within and across waves. Empty waves are omitted.
     #[must_use]
     pub fn waves(&self) -> Vec<Vec<usize>> {
         let (first, rest): (Vec<_>, Vec<_>) = self
@@ -245,7 +246,7 @@ impl Plan {
             .collect()
     }
 
-    /// When a request that may not be sent fails the phase, nothing at all is sent: the results, without any I/O.
+    /// Returns the results of all steps, without any I/O, if a refused request fails the phase. In that case the host sends nothing.
     #[must_use]
     pub fn refused(&self, now: Timestamp) -> Option<Vec<RequestResult>> {
         let fails = |step: &PlannedStep| {
@@ -268,7 +269,7 @@ impl Plan {
 /// Orders the requests of an output by their `depends-on`.
 ///
 /// # Errors
-/// A request that depends on itself, or on what is no request of this output.
+/// Fails if a request depends on itself, or on a name that is not a request of this output.
 pub(crate) fn order_of(requests: &[Request]) -> Result<Order, InvalidRequest> {
     let nodes = requests.iter().map(|request| Node {
         name: &request.name,
@@ -298,7 +299,7 @@ pub(crate) fn order_of(requests: &[Request]) -> Result<Order, InvalidRequest> {
     })
 }
 
-/// The namespace that a request means when it names none: of the object that it is for, or of the first of the run.
+/// Returns the default namespace of a request: the namespace of the object in its `of`, or else of the run's first object.
 #[must_use]
 pub fn namespace_of<'a>(request: &'a Request, default_namespace: &'a str) -> &'a str {
     request
@@ -307,7 +308,7 @@ pub fn namespace_of<'a>(request: &'a Request, default_namespace: &'a str) -> &'a
         .map_or(default_namespace, |of| of.namespace.as_str())
 }
 
-/// The fault of a request that was not sent because the named one failed.
+/// Returns the fault for a request that was not sent because the request `culprit` failed.
 #[must_use]
 pub fn not_sent(culprit: &str) -> Fault {
     Fault::new(
@@ -316,7 +317,7 @@ pub fn not_sent(culprit: &str) -> Fault {
     )
 }
 
-/// The result of a request that failed with `fault` before it was sent.
+/// Returns the result for a request that failed with `fault` before it was sent.
 #[must_use]
 pub fn failed(request: &Request, fault: Fault, now: Timestamp) -> RequestResult {
     RequestResult {
@@ -331,37 +332,36 @@ pub fn failed(request: &Request, fault: Fault, now: Timestamp) -> RequestResult 
     }
 }
 
-/// What a set of results means for the run.
+/// The meaning of a plan's results for the run.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Conclusion {
-    /// What the next handler gets, in request order, without what belongs to [`charged`](Self::charged) objects.
+    /// The results for the next handler, in request order. Results of [`charged`](Self::charged) objects are omitted.
     pub entries: Vec<(String, ResultEntry)>,
-    /// The strongest failure that is charged to no single object.
+    /// The most severe failure that is not attributed to a single object.
     pub failure: Option<Failure>,
-    /// In a batch, the objects that failures are charged to, each with the strongest of its own.
+    /// In a batch, the objects that failures are attributed to, each with its most severe failure.
     pub charged: BTreeMap<ObjectRef, Failure>,
-    /// Whether requests that do not belong to [`charged`](Self::charged) objects were not sent. Their objects must
-    /// be tried again.
+    /// True if some requests that do not belong to [`charged`](Self::charged) objects were not sent. Their objects must be retried.
     pub is_incomplete: bool,
 }
 
-/// A failure that nothing caught.
+/// An uncaught failure.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Failure {
-    /// The request that failed; empty when it was the handler itself.
+    /// The name of the failed request. Empty if the handler itself failed.
     pub request_name: String,
-    /// What happened.
+    /// The fault that caused the failure.
     pub fault: Fault,
-    /// What the run does about it.
+    /// The run's reaction to the failure.
     pub reaction: Reaction,
-    /// The server that it waits for, if it parks.
+    /// The server that the run waits for if it parks.
     pub server: Option<Box<Server>>,
-    /// Whether it is the module's fault, once nothing more is tried: its handler has failed, or what it asks for cannot be done.
+    /// True if the module is to blame once retries have stopped, because its handler failed or requested something that cannot be done.
     pub is_of_module: bool,
 }
 
 impl Failure {
-    /// The failure of the request of this name.
+    /// Creates the failure of the named request.
     #[must_use]
     pub fn of_request(request_name: impl Into<String>, fault: Fault) -> Self {
         Self {
@@ -373,8 +373,8 @@ impl Failure {
         }
     }
 
-    /// How long to wait, as the handler or the server asked: what a handler wishes for its own object is kept, what a server asks
-    /// for is capped.
+    /// Returns the retry delay that the handler or the server requested. A handler's delay for its own object applies unchanged. A server's
+    /// delay is capped.
     #[must_use]
     pub fn retry_after(&self, policy: &RetryPolicy) -> Option<Duration> {
         let wish = self.fault.retry_after?;
@@ -385,7 +385,7 @@ impl Failure {
         })
     }
 
-    /// The strongest of several: what cannot be retried, then what waits for a sink, then a restart, then a resend.
+    /// Returns the severity of the failure. From highest to lowest: not retryable, waiting for a sink, restart, resend.
     fn rank(&self) -> u8 {
         match self.reaction {
             Reaction::Fail => 3,
@@ -396,11 +396,11 @@ impl Failure {
     }
 }
 
-/// Reads the results. `results` holds one for each step, in order.
+/// Interprets the results of a plan. `results` holds one result for each step, in order.
 ///
-/// A store that cannot be reached has said nothing, so there is nothing to catch: the run waits for it, whatever the
-/// request says. In the last phase a caught failure is a failure, since nobody is left to see it. In a batch, a failure is
-/// charged to the object that its request is `of`.
+/// A request cannot catch the outage of a store, because the store gave no response. The run waits for the store regardless of the request's
+/// error handling. In the last phase, a caught failure still counts as a failure, because no later handler can see it. In a batch, a failure
+/// is attributed to the object in its request's `of`.
 #[must_use]
 pub fn conclude(
     plan: &Plan,
@@ -434,7 +434,7 @@ pub fn conclude(
             },
         }
     }
-    // What is not sent because of a failure that is caught is caught with it.
+    // Requests that were not sent because of a caught failure count as caught too.
     let is_uncaught = failure.is_some() || !charged.is_empty();
     let is_incomplete = is_uncaught
         && plan.steps.iter().zip(&results).any(|(step, result)| {
@@ -458,16 +458,16 @@ pub fn conclude(
     }
 }
 
-/// Whether a result is a failure that the request does not catch, whatever phase it is in.
+/// Returns whether a result is a failure that the request does not catch, regardless of the phase.
 fn is_uncaught(step: &PlannedStep, result: &RequestResult) -> bool {
     let Some(fault) = &result.error else {
         return false;
     };
-    // Whoever asks an HTTP endpoint may catch that it is away.
+    // An unavailable HTTP endpoint does not count as an outage, so a request may catch that failure.
     fault.kind.is_outage() || step.on_error == OnError::Fail
 }
 
-/// Keeps the stronger of the two. Every server that asked for patience gets it, so the longest wait counts.
+/// Keeps the more severe of two failures. Also keeps the longer retry delay, to honor every server's request.
 fn strongest(known: &mut Failure, found: Failure) {
     let wait = known.fault.retry_after.max(found.fault.retry_after);
     if found.rank() > known.rank() {
@@ -512,11 +512,11 @@ fn entries(
     entries
 }
 
-/// The mutating requests that succeeded, so that a resend does not send them again.
+/// Records the successful mutating requests in `kept`, so that a resend skips them.
 pub fn keep_successes(plan: &Plan, results: &[RequestResult], kept: &mut Kept) {
     for (step, result) in plan.steps.iter().zip(results) {
         let success = match &step.action {
-            // A read of its object may have failed since.
+            // Use the original result, because a later read of the object may have failed.
             PlannedAction::Await(awaited) => Some(&awaited.result),
             _ => Some(result).filter(|result| result.error.is_none()),
         };

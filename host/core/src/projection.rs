@@ -1,4 +1,4 @@
-//! Which parts of an object are kept.
+//! Selects the parts of an object to keep.
 
 use std::fmt;
 
@@ -6,11 +6,11 @@ use serde::Deserialize;
 use serde::de::{DeserializeSeed, Deserializer, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde_json::{Map, Value};
 
-/// JSONPaths of the parts that are kept. Empty keeps everything.
+/// The JSONPaths of the parts to keep. An empty projection keeps everything.
 ///
-/// A path is a subset of JSONPath: `.a.b`, `['a.b']`, `[0]`, `[*]`, with or without a leading `$`. Whatever lies
-/// under a path is kept with it. `apiVersion`, `kind` and of the metadata the name, namespace, uid, resourceVersion
-/// and deletionTimestamp are always kept; managedFields never are.
+/// Paths use a subset of JSONPath: `.a.b`, `['a.b']`, `[0]` and `[*]`, with an optional leading `$`. Everything below a path is kept. A
+/// projection always keeps `apiVersion`, `kind`, and the metadata fields `name`, `namespace`, `uid`, `resourceVersion` and
+/// `deletionTimestamp`. It never keeps `managedFields`.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Projection {
     paths: Vec<Vec<Segment>>,
@@ -23,13 +23,13 @@ enum Segment {
     Every,
 }
 
-/// A path that cannot be read.
+/// The error for a path that cannot be parsed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{path:?} is no path of the form .a.b, ['a.b'], [0] or [*] (at character {at})")]
 pub struct PathError {
     /// The path.
     pub path: String,
-    /// Where reading stopped, counted from 0.
+    /// The zero-based position at which parsing stopped.
     pub at: usize,
 }
 
@@ -44,10 +44,10 @@ const ALWAYS: [&[&str]; 7] = [
 ];
 
 impl Projection {
-    /// Reads the paths.
+    /// Parses the paths.
     ///
     /// # Errors
-    /// At the first path that cannot be read.
+    /// Fails at the first invalid path.
     pub fn parse<S: AsRef<str>>(paths: &[S]) -> Result<Self, PathError> {
         let mut parsed = paths
             .iter()
@@ -64,7 +64,7 @@ impl Projection {
         Ok(Self { paths: parsed })
     }
 
-    /// The first value that an object has at the paths that were given. `None`: it has none there.
+    /// Returns the first value that the object has at the configured paths, or `None` if it has none.
     #[must_use]
     pub fn first<'v>(&self, object: &'v Value) -> Option<&'v Value> {
         let named = self.paths.len().saturating_sub(ALWAYS.len());
@@ -72,8 +72,8 @@ impl Projection {
         paths.find_map(|path| first(path, object))
     }
 
-    /// Gives `to` the values that `from` has at the paths. Where `from` has nothing, nothing stays in `to`. Items of lists are told by their
-    /// place. What every projection keeps is not copied.
+    /// Copies the values at the paths from `from` to `to`, and removes from `to` the values that `from` lacks. List items are matched by
+    /// index. The fields that every projection keeps are not copied.
     pub fn copy(&self, from: &Value, to: &mut Value) {
         let named = self.paths.len().saturating_sub(ALWAYS.len());
         for path in self.paths.iter().take(named) {
@@ -81,13 +81,13 @@ impl Projection {
         }
     }
 
-    /// Whether everything is kept.
+    /// Returns whether the projection keeps everything.
     #[must_use]
     pub fn keeps_all(&self) -> bool {
         self.paths.is_empty()
     }
 
-    /// Drops from the object what is not kept.
+    /// Removes the parts of the object that the projection does not keep.
     pub fn apply(&self, object: &mut Value) {
         if let Some(metadata) = object.get_mut("metadata").and_then(Value::as_object_mut) {
             metadata.remove("managedFields");
@@ -102,7 +102,7 @@ impl Projection {
         }
     }
 
-    /// Reads what is kept of this field of an object; `None` when nothing is.
+    /// Returns a deserializer for the kept parts of this top-level field, or `None` if the whole field is dropped.
     #[must_use]
     pub fn field(&self, name: &str) -> Option<Kept<'_>> {
         if self.keeps_all() {
@@ -128,7 +128,7 @@ fn first<'v>(path: &[Segment], value: &'v Value) -> Option<&'v Value> {
     }
 }
 
-/// Gives `to` what `from` has at this path.
+/// Copies the value at this path from `from` to `to`.
 fn copy(path: &[Segment], from: &Value, to: &mut Value) {
     let Some((segment, rest)) = path.split_first() else {
         to.clone_from(from);
@@ -182,8 +182,8 @@ fn copy_field(
     }
 }
 
-/// Reads of a value only what lies on one of some paths. Items of a list keep their place; one that no path names
-/// becomes `null`.
+/// A deserializer that reads only the parts of a value that lie on the given paths. List items keep their index. An item that no path
+/// selects becomes `null`.
 #[derive(Debug)]
 pub struct Kept<'p>(Vec<&'p [Segment]>);
 
@@ -264,7 +264,7 @@ impl<'de> Visitor<'de> for Kept<'_> {
         Ok(items.into())
     }
 
-    // Nothing lies under the others.
+    // Scalars have no children for a path to select.
 
     fn visit_bool<E>(self, _: bool) -> Result<Value, E> {
         Ok(Value::Null)
@@ -291,7 +291,7 @@ impl<'de> Visitor<'de> for Kept<'_> {
     }
 }
 
-/// Reads the name of a field, and what is kept of the field; `None` when nothing is.
+/// A deserializer that reads a field name, and returns it with the paths to keep below it. It returns `None` if the whole field is dropped.
 struct Name<'a, 'p>(&'a Kept<'p>);
 
 impl<'de, 'p> DeserializeSeed<'de> for Name<'_, 'p> {

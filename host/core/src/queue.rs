@@ -1,7 +1,7 @@
-//! Which object gets its run when: one queue for each Configurator.
+//! Schedules the runs of objects. Each Configurator has one queue.
 //!
-//! An object is never in two runs at once, and the newest version wins. What is decided comes back as
-//! [`Action`]s; time is an argument of every call.
+//! An object is never in two runs at once, and its newest version wins. The queue returns its decisions as [`Action`]s, and takes the time
+//! as an argument. An executing run holds one of the Configurator's `concurrency` *places*.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -38,126 +38,127 @@ mod slot;
 mod starts;
 mod timers;
 
-/// How long an object waits for the watch to show the host's own last write to it.
+/// The maximum time that an object waits for the watch to show the host's last write to it.
 pub const OWN_WRITE_PATIENCE: Duration = Duration::from_secs(30);
-/// The time from the beginning of a run to that of the next one which only changed members of the object's set call for.
+/// The minimum time between the starts of two runs, if only changes to members of the object's set trigger the second run.
 pub const MEMBERS_PAUSE: Duration = Duration::from_secs(1);
-/// Over which span the runs of a sink that has come back are spread.
+/// The period over which waiting runs are spread when their sink recovers.
 pub const RELEASE_SPREAD: Duration = Duration::from_secs(1);
-/// An object is a suspect, because it may delay others, if it had two runs in this time, or one that held its place for as long.
+/// The threshold for suspects, which are objects that may delay others. An object is a suspect if it had two runs within this time, or one
+/// run that held its place for this long.
 pub const BUSY: Duration = Duration::from_secs(3);
-/// After a run of an object that is no suspect has begun, half of the places are reserved for such objects for this time.
+/// The time for which half of the places stay reserved for non-suspects after a run of a non-suspect starts.
 pub const RESERVED: Duration = Duration::from_secs(10);
 
-/// Identifies a run under way.
+/// The identifier of a run in progress.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Ticket(u64);
 
-/// What is to be done. `R` is what is needed to go on with a run that rested.
+/// An action for the caller to execute. `R` is the state needed to resume a paused run.
 #[derive(Debug)]
 pub enum Action<R> {
-    /// Begin a run.
+    /// Start a run.
     Start {
-        /// Identifies it.
+        /// The identifier of the run.
         ticket: Ticket,
         /// The objects.
         members: Vec<Member>,
         /// The chain.
         chain: Chain,
-        /// How often these objects were tried in vain since they last changed.
+        /// The unsuccessful attempts for these objects since they last changed.
         tries: Tries,
-        /// Whether one of these objects may delay others, so that calls of others go first.
+        /// True if one of these objects may delay others. Calls for other objects then take priority.
         is_suspect: bool,
     },
-    /// Go on with a run that rested.
+    /// Resume a paused run.
     Resume {
-        /// Identifies it.
+        /// The identifier of the run.
         ticket: Ticket,
         /// The objects.
         members: Vec<Member>,
-        /// What is needed to go on with it.
+        /// The state needed to resume the run.
         run: R,
-        /// Whether one of its objects may delay others, so that calls of others go first.
+        /// True if one of the run's objects may delay others. Calls for other objects then take priority.
         is_suspect: bool,
     },
-    /// Go on with a run that has lent its place.
+    /// Continue a run that has lent its place.
     Continue {
-        /// Identifies it.
+        /// The identifier of the run.
         ticket: Ticket,
     },
-    /// The deletion of this object has been dealt with: nothing needs to be remembered of it.
+    /// Forget this object, because its deletion has been handled.
     Forget {
-        /// Names the object.
+        /// The namespace and name of the object.
         key: ObjectRef,
-        /// Its identity.
+        /// The uid of the object.
         uid: String,
     },
-    /// The object has waited for this Configurator's finalizer longer than `deletion.timeout`: let it go.
+    /// Release the object, because it has waited for this Configurator's finalizer for longer than `deletion.timeout`.
     Release {
-        /// Names the object.
+        /// The namespace and name of the object.
         key: ObjectRef,
-        /// Its identity.
+        /// The uid of the object.
         uid: String,
     },
-    /// Nothing more is tried for this object until it changes.
+    /// The object has failed permanently. The queue stops retrying until the object changes.
     GiveUp {
-        /// Names the object.
+        /// The namespace and name of the object.
         key: ObjectRef,
-        /// Its identity.
+        /// The uid of the object.
         uid: String,
-        /// What failed.
+        /// The failure.
         failure: Failure,
-        /// Attempts that have failed.
+        /// The number of failed attempts.
         failures: u32,
     },
-    /// An object that was given up has gone through, or has gone.
+    /// An object that had failed permanently has now succeeded or was removed.
     Recover {
-        /// Names the object.
+        /// The namespace and name of the object.
         key: ObjectRef,
     },
-    /// An object keeps changing because of its own runs; they are spaced out. Or no longer.
+    /// An object entered or left a hot loop, in which its own runs keep changing it. The queue spaces out the runs of a looping object.
     Loop {
-        /// Names the object.
+        /// The namespace and name of the object.
         key: ObjectRef,
-        /// Whether it goes on.
+        /// True if the object is in a hot loop.
         is_looping: bool,
     },
     /// Every object that existed at start has settled.
     Bootstrapped {
-        /// How many of them were given up.
+        /// The number of these objects that failed permanently.
         given_up: usize,
     },
 }
 
-/// Numbers for people and metrics.
+/// Object counts for status and metrics.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Counts {
     /// Objects that exist.
     pub objects: usize,
     /// Objects in a run.
     pub running: usize,
-    /// Objects whose turn has come.
+    /// Objects that are queued for a run.
     pub queued: usize,
-    /// Objects that wait to be tried again.
+    /// Objects that wait for a retry.
     pub waiting: usize,
-    /// Objects that were given up.
+    /// Objects that failed permanently.
     pub failed: usize,
-    /// Objects that a server has refused for now. They wait, or are being tried again.
+    /// Objects that a server has refused temporarily. They are waiting or being retried.
     pub delayed: usize,
 }
 
-/// An object that a server has refused for now.
+/// An object that a server has refused temporarily.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Delayed<'a> {
-    /// Names the object.
+    /// The namespace and name of the object.
     pub key: &'a ObjectRef,
-    /// Its identity.
+    /// The uid of the object.
     pub uid: &'a str,
     /// The last refusal.
     pub failure: &'a Failure,
-    /// How often in a row it was refused. No attempt is charged for it.
+    /// The number of consecutive refusals. Refusals consume no attempts.
     pub refusals: u32,
-    /// When it was refused last.
+    /// The time of the last refusal.
     pub at: Timestamp,
 }
 
@@ -166,11 +167,12 @@ struct PausedRun<R> {
     members: Vec<Member>,
     chain: Chain,
     run: R,
-    /// The server that it waits for.
+    /// The server that the run waits for.
     server: Option<Server>,
-    /// `None`: its own wait is over, but the server is unavailable; or it waits for members without a time.
+    /// The timer that ends the pause. `None` if the delay has passed but the server is unavailable, or if the run waits for members without
+    /// a deadline.
     timer: Option<TimerKey>,
-    /// The objects that it waits for.
+    /// The objects that the run waits for.
     awaits: AwaitedObjects,
 }
 
@@ -178,16 +180,16 @@ struct PausedRun<R> {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum AwaitedObjects {
     None,
-    /// Members of its set. It goes on with [`Queue::on_members`].
+    /// Members of the run's set. [`Queue::on_members`] resumes the run.
     Members,
-    /// Objects that it reads from time to time. `in_vain`: it has read them in vain for a while.
+    /// Objects that the run polls. `in_vain` is true if polling has shown no progress for a while.
     Polled {
         in_vain: bool,
     },
 }
 
 impl<R> PausedRun<R> {
-    /// Whether only somebody else can let it go on.
+    /// Returns whether only an external change can let the run progress.
     fn is_settled(&self) -> bool {
         self.reads_in_vain() || self.awaits == AwaitedObjects::Members && self.timer.is_none()
     }
@@ -197,7 +199,8 @@ impl<R> PausedRun<R> {
     }
 }
 
-/// Which object gets its run when. `R` is what is needed to go on with a run that rests; the queue keeps it meanwhile.
+/// The scheduler for the runs of one Configurator's objects. `R` is the state needed to resume a paused run. The queue holds that state
+/// during the pause.
 #[derive(Debug)]
 pub struct Queue<R> {
     configurator: Arc<Configurator>,
@@ -209,16 +212,16 @@ pub struct Queue<R> {
     open: BTreeMap<Lane, OpenBatch>,
     lines: Lines,
     running: Running,
-    /// When the last run without suspects began.
+    /// The start time of the last run without suspects.
     regular_began: Option<Timestamp>,
     paused: BTreeMap<Ticket, PausedRun<R>>,
-    /// Servers that are unavailable, as far as is known.
+    /// The servers that are known to be unavailable.
     unavailable: BTreeMap<Server, Unavailable>,
-    /// Sinks whose server has refused a run for now, or not answered it, since it was last unavailable.
+    /// The sinks whose server has temporarily refused a run, or failed to respond to one, since it was last unavailable.
     relied_on: BTreeSet<SinkName>,
     timers: BTreeMap<TimerKey, Timer>,
     sequence: u64,
-    /// What each listing under way has shown, by namespace; empty for all.
+    /// The objects that each listing in progress has returned, by namespace. An empty key stands for all namespaces.
     listing: BTreeMap<String, BTreeSet<ObjectRef>>,
     is_listed: bool,
     unsettled: BTreeSet<ObjectRef>,
@@ -226,13 +229,13 @@ pub struct Queue<R> {
     bootstrap_given_up: usize,
     is_draining: bool,
     pace: Option<Arc<dyn Pace>>,
-    /// When the next run may begin, if that has been reserved.
+    /// The reserved start time of the next run, if any.
     reserved_start: Option<Timestamp>,
     actions: Vec<Action<R>>,
 }
 
 impl<R> Queue<R> {
-    /// An empty queue. `seed` decides the jitter.
+    /// Creates an empty queue. `seed` determines the jitter.
     #[must_use]
     pub fn new(configurator: Arc<Configurator>, seed: u64) -> Self {
         Self {
@@ -262,13 +265,13 @@ impl<R> Queue<R> {
         }
     }
 
-    /// Objects of different shards do not share a batch: they may part ways.
+    /// Sets the number of shards. Objects of different shards never share a batch, because they may move to different hosts.
     #[must_use]
     pub fn sharded(self, shards: u16) -> Self {
         Self { shards, ..self }
     }
 
-    /// Numbers for people and metrics.
+    /// Returns object counts for status and metrics.
     #[must_use]
     pub fn counts(&self) -> Counts {
         let mut counts = Counts::default();
@@ -286,7 +289,7 @@ impl<R> Queue<R> {
         counts
     }
 
-    /// Objects that a server has refused for now, those that were refused last at the end; so many at most.
+    /// Returns the most recently refused objects, up to `most`, with the latest refusal last.
     #[must_use]
     pub fn delayed(&self, most: usize) -> Vec<Delayed<'_>> {
         let slots = self.slots.iter();
@@ -307,8 +310,9 @@ impl<R> Queue<R> {
         delayed
     }
 
-    /// Whether nothing runs, is queued or waits to be tried again; a resync may still lie ahead. A run that waits for members of its set
-    /// without a time has settled, and so has one that [has read objects in vain](Self::reads_in_vain): only somebody else can let it go on.
+    /// Returns whether no object is running, queued or waiting for a retry. A resync may still be scheduled. A run counts as settled if only
+    /// an external change can let it progress: it waits for members of its set without a deadline, or it [has polled objects without
+    /// progress](Self::reads_in_vain).
     #[must_use]
     pub fn is_settled(&self) -> bool {
         self.is_listed
@@ -319,19 +323,19 @@ impl<R> Queue<R> {
             })
     }
 
-    /// Whether runs wait for objects that have been read so often in vain that the longest wait follows.
+    /// Returns whether any run has polled its objects without progress so often that it has reached the longest polling interval.
     #[must_use]
     pub fn reads_in_vain(&self) -> bool {
         self.paused.values().any(PausedRun::reads_in_vain)
     }
 
-    /// Whether no run is under way.
+    /// Returns whether no run is in progress.
     #[must_use]
     pub fn is_quiet(&self) -> bool {
         self.running.is_empty()
     }
 
-    /// No new runs begin from now on.
+    /// Stops starting new runs.
     pub fn drain(&mut self) {
         self.is_draining = true;
     }
@@ -343,7 +347,7 @@ impl<R> Queue<R> {
         self.finish_call(now)
     }
 
-    /// Wants a place again for a run whose handler has returned. It goes on with [`Action::Continue`], as soon as a place is free.
+    /// Requests a place again for a run whose handler has returned. The run continues with [`Action::Continue`] as soon as a place is free.
     pub fn reclaim(&mut self, ticket: Ticket, now: Timestamp) -> Vec<Action<R>> {
         match self.running.lent(ticket) {
             Some(is_suspect) => self.lines.push_ready(ticket, is_suspect),
@@ -352,15 +356,16 @@ impl<R> Queue<R> {
         self.finish_call(now)
     }
 
-    /// Gives a run its place again, although none may be free: fewer runs begin until there are no more than `concurrency`.
+    /// Returns a place to a run immediately, even if all places are taken. The queue then starts fewer runs until the total is back within
+    /// `concurrency`.
     pub fn take_back(&mut self, ticket: Ticket, now: Timestamp) -> Vec<Action<R>> {
         self.lines.remove_ready(ticket);
         self.running.give_back(ticket, now);
         self.finish_call(now)
     }
 
-    /// There is news for the object: it has a turn as soon as it can. One that is in a run has none for this: whoever has news
-    /// for it must ask again when the run has ended.
+    /// Schedules a run of the object as soon as possible, because it has new input. Does nothing if the object is running. In that case the
+    /// caller must call this again after the run ends.
     pub fn nudge(&mut self, key: &ObjectRef, now: Timestamp) -> Vec<Action<R>> {
         let work = self.slots.get(key).map(|slot| slot.work);
         if let Some(Work::Idle | Work::Delayed(_) | Work::Paused(_)) = work
@@ -376,9 +381,9 @@ impl<R> Queue<R> {
         self.finish_call(now)
     }
 
-    /// Members of the object's set have changed. A run that waits for them goes on, and an object that is in no run gets one: at the earliest
-    /// [`MEMBERS_PAUSE`] after the last one began, so that members that change all the time do not call the handler all the time. For an object
-    /// in a run that is under way nothing happens: the caller calls this again when the run has ended.
+    /// Handles a change to members of the object's set. A run that waits for the members resumes. An object without a run gets one, no
+    /// earlier than [`MEMBERS_PAUSE`] after its last run started. This limits the handler calls that constantly changing members cause. Does
+    /// nothing if the object is running. In that case the caller must call this again after the run ends.
     ///
     /// With [`Configurator::reruns_on_member_change`], a new run replaces the one that waits.
     pub fn on_members(&mut self, key: &ObjectRef, now: Timestamp) -> Vec<Action<R>> {
@@ -410,7 +415,7 @@ impl<R> Queue<R> {
         self.finish_call(now)
     }
 
-    /// Returns when the next run may begin that only changes of members call for. `None`: at once.
+    /// Returns the earliest start of a run that only member changes trigger, or `None` if it may start at once.
     fn members_due(&self, key: &ObjectRef, now: Timestamp) -> Option<Timestamp> {
         let slot = self.slots.get(key)?;
         let [last, _] = slot.began;
@@ -418,7 +423,7 @@ impl<R> Queue<R> {
         (due > now).then_some(due)
     }
 
-    /// Lets a run go on that waits for members. One that waits for something else is left alone.
+    /// Resumes a run that waits for members. Ignores a run that waits for anything else.
     fn resume_awaiting(&mut self, ticket: Ticket, now: Timestamp) {
         let Some(paused) = self.paused.get_mut(&ticket) else {
             return;
@@ -435,14 +440,14 @@ impl<R> Queue<R> {
         self.lines.push_ready(ticket, is_suspect);
     }
 
-    /// Whether the object is in a run that is under way.
+    /// Returns whether the object has a run in progress.
     #[must_use]
     pub fn is_running(&self, key: &ObjectRef) -> bool {
         let work = self.slots.get(key).map(|slot| slot.work);
         matches!(work, Some(Work::Running(_)))
     }
 
-    /// A person wants every object that was given up tried again at once.
+    /// Immediately retries every object that failed permanently, at a person's request.
     pub fn retry_given_up(&mut self, now: Timestamp) -> Vec<Action<R>> {
         let given_up: Vec<ObjectRef> = self
             .slots
@@ -454,9 +459,9 @@ impl<R> Queue<R> {
         again.collect()
     }
 
-    /// What is decided has changed for objects that do not change: each whose uid is one has one more run, those that were given up too.
-    /// Runs that are under way or rest go on as they are, and the new ones follow them. A run that waits for objects is given up: they may
-    /// never become ready.
+    /// Queues another run for each object whose uid matches `is_one`, though its content is unchanged. This includes objects that failed
+    /// permanently. Runs that are in progress or paused continue, and the new runs follow them. A run that waits for objects is abandoned,
+    /// because those objects may never become ready.
     pub fn renew(&mut self, is_one: impl Fn(&str) -> bool, now: Timestamp) -> Vec<Action<R>> {
         self.begin_waiting_anew(&is_one, now);
         let all = self.slots.iter();
@@ -479,7 +484,7 @@ impl<R> Queue<R> {
         self.finish_call(now)
     }
 
-    /// Gives up the runs of these objects that wait for others, and begins them anew. Returns what follows.
+    /// Abandons and restarts the runs of matching objects that wait for other objects. Returns the resulting actions.
     pub fn renew_waiting(
         &mut self,
         is_one: impl Fn(&str) -> bool,
@@ -504,7 +509,7 @@ impl<R> Queue<R> {
         }
     }
 
-    /// A person wants this object tried again at once.
+    /// Immediately retries this object, at a person's request.
     fn retry_now(&mut self, key: &ObjectRef, now: Timestamp) -> Vec<Action<R>> {
         if let Some(live) = self.live_mut(key) {
             live.vain = Vain::default();
@@ -525,7 +530,7 @@ impl<R> Queue<R> {
         self.finish_call(now)
     }
 
-    /// The chain that an object which is gone goes through, if any.
+    /// Returns the chain that runs for a deleted object, if any.
     fn deletion_chain(&self) -> Option<Chain> {
         if self.configurator.handles_deletion() {
             Some(Chain::Deletion)
@@ -548,14 +553,14 @@ impl<R> Queue<R> {
         }
     }
 
-    /// Takes an object, and the batch it rests in, out of whatever it waits for.
+    /// Cancels whatever the object waits for. If the object is in a paused batch, cancels the whole batch.
     fn abandon(&mut self, key: &ObjectRef, now: Timestamp) {
         let Some(slot) = self.slots.get_mut(key) else {
             return;
         };
         match slot.work {
             Work::Idle | Work::Running(_) => {}
-            // Its unit skips it when its turn comes.
+            // The object stays in its unit, which skips it when the unit starts.
             Work::Queued(_) => slot.work = Work::Idle,
             Work::Delayed(timer) => {
                 slot.work = Work::Idle;
@@ -582,7 +587,7 @@ impl<R> Queue<R> {
         }
     }
 
-    /// Gives the object its turn if it needs one and nothing speaks against it.
+    /// Queues the object if it needs a run and nothing holds it back.
     fn wake(&mut self, key: &ObjectRef, now: Timestamp) {
         let Some(slot) = self.slots.get(key) else {
             return;
@@ -591,7 +596,7 @@ impl<R> Queue<R> {
             Work::Running(_) => return,
             Work::Idle => {}
             Work::Queued(_) => {
-                // The unit takes the newest version when its turn comes; only a deletion changes the chain.
+                // The unit takes the newest version when it starts. Only a deletion changes the chain.
                 let Some(needed) = self.next_chain(key) else {
                     return self.abandon(key, now);
                 };
@@ -632,7 +637,8 @@ impl<R> Queue<R> {
         }
     }
 
-    /// The chain of the object's next turn; `None` when it needs none. The dead come before the living.
+    /// Returns the chain of the object's next run, or `None` if it needs no run. Deleted objects come before a live object with the same
+    /// name.
     fn next_chain(&self, key: &ObjectRef) -> Option<Chain> {
         let slot = self.slots.get(key)?;
         if !slot.gone.is_empty() {

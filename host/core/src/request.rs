@@ -1,4 +1,4 @@
-//! What a handler asks the host to do. The types mirror `wit/requests.wit`, in this crate's own words.
+//! The requests that a handler sends to the host. The types mirror `wit/requests.wit`, with this crate's own names.
 
 use std::fmt;
 use std::time::Duration;
@@ -33,7 +33,7 @@ impl SinkName {
         Self::Extension,
     ];
 
-    /// The name in messages, metrics and documentation.
+    /// Returns the name used in messages, metrics and documentation.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -52,7 +52,7 @@ impl fmt::Display for SinkName {
     }
 }
 
-/// Names one object of a batch.
+/// The namespace and name of one object of a batch.
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ObjectRef {
@@ -63,7 +63,7 @@ pub struct ObjectRef {
 }
 
 impl ObjectRef {
-    /// A cluster-scoped object of this name.
+    /// Creates a reference to the cluster-scoped object with this name.
     #[must_use]
     pub fn cluster_scoped(name: &str) -> Self {
         Self {
@@ -83,7 +83,7 @@ impl fmt::Display for ObjectRef {
     }
 }
 
-/// Names any object of the cluster.
+/// The full identifier of any object in the cluster.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ObjectKey {
@@ -99,7 +99,7 @@ pub struct ObjectKey {
     pub name: String,
 }
 
-/// A group and a version as `apiVersion` has them: `apps/v1`, or `v1` in the core group.
+/// Formats a group and version as an `apiVersion`: `apps/v1`, or `v1` for the core group.
 #[must_use]
 pub fn api_version(group: &str, version: &str) -> String {
     if group.is_empty() {
@@ -109,41 +109,41 @@ pub fn api_version(group: &str, version: &str) -> String {
     }
 }
 
-/// The group of an `apiVersion`: empty for the core group.
+/// Returns the group of an `apiVersion`. Empty for the core group.
 #[must_use]
 pub fn group_of(api_version: &str) -> &str {
     api_version.split_once('/').map_or("", |(group, _)| group)
 }
 
-/// In which order requests are executed.
+/// The order in which the host executes requests.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum ExecuteStrategy {
-    /// In order; the first failure that nothing catches stops the rest.
+    /// One after another. The first uncaught failure stops the rest.
     Serial,
-    /// Side by side.
+    /// Concurrently.
     #[default]
     Parallel,
-    /// Each when what it depends on is ready.
+    /// Each request as soon as its dependencies are ready.
     Graph,
 }
 
-/// What becomes of a failed request that carries `group-by`.
+/// The error handling for a request with `group-by`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum BatchErrorStrategy {
-    /// Its result is left out of the group.
+    /// The failed result is omitted from the group.
     DropError,
-    /// Its result joins the group with its error set.
+    /// The failed result joins the group with its error set.
     #[default]
     CatchError,
 }
 
-/// What becomes of a failed request.
+/// The error handling for a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum OnError {
-    /// The phase fails with it.
+    /// The phase fails.
     Fail,
     /// The next handler gets its result with the error set.
     CatchError,
@@ -159,54 +159,54 @@ pub struct Requests {
     pub execute_strategy: ExecuteStrategy,
     /// The requests.
     pub resource_requests: Vec<Request>,
-    /// For requests with `group-by` and no `on-error` of their own.
+    /// The error handling for requests that have `group-by` but no `on-error`.
     pub batch_error_strategy: BatchErrorStrategy,
 }
 
-/// The condition for an object to be ready, so that what depends on it may go on.
+/// The condition under which an object is ready, so that its dependents may proceed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Readiness {
-    /// It exists.
+    /// The object exists.
     Exists,
-    /// It exists, and `status.observedGeneration`, where present, is its generation.
+    /// The object exists, and its `status.observedGeneration`, if present, equals its generation.
     Observed,
-    /// It is observed, and healthy by the rules of its kind: see [`graph::health`](crate::graph::health).
+    /// The object is observed, and healthy by the rules of its kind. See [`graph::health`](crate::graph::health).
     Healthy,
     /// A CEL expression over `object` is true.
     Expression(String),
 }
 
-/// One declarative wish.
+/// A change or a read that a handler requests.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Request {
-    /// Names the request and its result.
+    /// The name of the request and of its result.
     pub name: String,
-    /// Sent and not awaited.
+    /// True if the host sends the request without waiting for its result.
     pub is_declarative: bool,
-    /// Collects results in one array.
+    /// The group name. The results of a group arrive together as one array.
     pub group_by: Option<String>,
-    /// Holds the host's readiness until it has settled.
+    /// True if the host is not ready until this request has settled.
     pub bootstrap_dep: bool,
-    /// In a batch, the object that a failure is charged to.
+    /// In a batch, the object that a failure is attributed to.
     pub of: Option<ObjectRef>,
-    /// `None`: [`OnError::Fail`], or with `group_by` the output's strategy.
+    /// The error handling. The default is [`OnError::Fail`], or the output's strategy if `group_by` is set.
     pub on_error: Option<OnError>,
     /// Names of requests that must be ready first.
     pub depends_on: Vec<String>,
-    /// When others may go on.
+    /// The condition under which dependent requests may proceed.
     pub ready_when: Option<Readiness>,
-    /// Never sent a second time.
+    /// True if the request is sent at most once.
     pub once: bool,
-    /// How long one attempt may take. `None`: the sink's own.
+    /// The time limit for one attempt. The default is the sink's timeout.
     pub timeout: Option<Duration>,
-    /// What to do.
+    /// The operation to execute.
     pub operation: Operation,
 }
 
 impl Request {
-    /// A request with the protocol's defaults.
+    /// Creates a request with the protocol's defaults.
     #[must_use]
     pub fn new(name: impl Into<String>, operation: Operation) -> Self {
         Self {
@@ -224,7 +224,7 @@ impl Request {
         }
     }
 
-    /// What becomes of it when it fails, with the defaults of its output applied.
+    /// Returns the error handling of the request, with the defaults of its output applied.
     #[must_use]
     pub fn effective_on_error(&self, batch: BatchErrorStrategy) -> OnError {
         match (self.on_error, &self.group_by, batch) {
@@ -236,24 +236,24 @@ impl Request {
     }
 }
 
-/// What a request does, and at which server.
+/// The operation of a request, by sink.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Operation {
-    /// At the Kubernetes API.
+    /// A request to the Kubernetes API.
     Kubernetes(KubernetesRequest),
-    /// At the config store: all of the operations, or none. A single operation is a transaction of one.
+    /// An atomic transaction on the config store. A single operation is a transaction with one operation.
     Config(ConfigRequest),
-    /// At the secret store.
+    /// A request to the secret store.
     Secret(SecretRequest),
-    /// At an HTTP endpoint.
+    /// A request to an HTTP endpoint.
     Http(HttpRequest),
-    /// At a sink that the embedder of the host adds.
+    /// A request to a sink that the embedder of the host adds.
     Extension(ExtensionRequest),
 }
 
 impl Operation {
-    /// The sink that executes it.
+    /// Returns the sink that executes the operation.
     #[must_use]
     pub const fn sink(&self) -> SinkName {
         match self {
@@ -265,7 +265,8 @@ impl Operation {
         }
     }
 
-    /// The namespace whose partition of a store is meant. `None`: the Configurator's own partition, or no operation on a store.
+    /// Returns the namespace whose store partition the operation targets. Returns `None` for the Configurator's own partition, and for
+    /// operations that use no store.
     #[must_use]
     pub fn partition(&self) -> Option<&str> {
         match self {
@@ -275,7 +276,8 @@ impl Operation {
         }
     }
 
-    /// The name of the Kubernetes object that it is about. `None`: it is about none, or the host is to name it.
+    /// Returns the name of the target Kubernetes object. Returns `None` if the operation has no such target, or if the host will generate
+    /// the name.
     #[must_use]
     pub fn object_name(&self) -> Option<&str> {
         match self {
@@ -284,13 +286,13 @@ impl Operation {
         }
     }
 
-    /// Whether it deletes a Kubernetes object.
+    /// Returns whether the operation deletes a Kubernetes object.
     #[must_use]
     pub const fn deletes_object(&self) -> bool {
         matches!(self, Self::Kubernetes(request) if matches!(request.verb, KubernetesVerb::Delete))
     }
 
-    /// Whether it reads or writes one Kubernetes object, which is there afterwards.
+    /// Returns whether the operation reads or writes a single Kubernetes object that exists afterward.
     #[must_use]
     pub const fn answers_object(&self) -> bool {
         match self {
@@ -301,7 +303,7 @@ impl Operation {
         }
     }
 
-    /// Whether it may change something at its server. Any `http` request and any request to an extension may.
+    /// Returns whether the operation may change something on its server. All `http` and extension requests count as mutating.
     #[must_use]
     pub fn is_mutating(&self) -> bool {
         match self {
@@ -313,7 +315,7 @@ impl Operation {
     }
 }
 
-/// In a line, for people and traces. Says where it goes, never what it carries; of a URL the scheme and the host,
+/// Formats the operation as one line for people and traces. Shows the target, never the payload. Shows only the scheme and host of a URL,
 /// because the rest may hold credentials.
 impl fmt::Display for Operation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -345,21 +347,21 @@ impl fmt::Display for Operation {
     }
 }
 
-/// What to do with a Kubernetes object.
+/// An operation on a Kubernetes object.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum KubernetesVerb {
-    /// Read one.
+    /// Read one object.
     Get,
-    /// Read many.
+    /// List objects.
     List,
-    /// Change parts of one.
+    /// Change parts of an object.
     Patch,
-    /// Delete one.
+    /// Delete an object.
     Delete,
-    /// Create one.
+    /// Create an object.
     Create,
-    /// Replace one whole.
+    /// Replace a whole object.
     Replace,
     /// Server-side apply.
     Apply,
@@ -377,7 +379,7 @@ impl KubernetesVerb {
         Self::Apply,
     ];
 
-    /// The name in the protocol and in `capabilities`.
+    /// Returns the name used in the protocol and in `capabilities`.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -391,7 +393,7 @@ impl KubernetesVerb {
         }
     }
 
-    /// Whether it may change something.
+    /// Returns whether the verb may change something.
     #[must_use]
     pub const fn is_mutating(self) -> bool {
         match self {
@@ -401,7 +403,7 @@ impl KubernetesVerb {
     }
 }
 
-/// How the body of a `patch` is to be read.
+/// The format of the body of a `patch`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum PatchType {
@@ -414,20 +416,20 @@ pub enum PatchType {
     Strategic,
 }
 
-/// What becomes of the objects that a deleted one owns.
+/// The policy for the objects that a deleted object owns.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum PropagationPolicy {
-    /// Deleted afterwards.
+    /// Delete the dependents after the owner.
     #[default]
     Background,
-    /// Deleted first.
+    /// Delete the dependents before the owner.
     Foreground,
-    /// Kept.
+    /// Keep the dependents.
     Orphan,
 }
 
-/// Where given, must match what is stored, or the request is a conflict.
+/// Values that must match the stored object if they are set. A mismatch fails the request with a conflict.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Precondition {
@@ -453,9 +455,9 @@ pub struct KubernetesRequest {
     pub namespace: String,
     /// Empty for `list`.
     pub name: String,
-    /// What to do.
+    /// The operation to perform.
     pub verb: KubernetesVerb,
-    /// `status`, `scale` and the like.
+    /// The subresource, such as `status` or `scale`.
     pub subresource: Option<String>,
     /// For `list`.
     pub field_selector: Option<String>,
@@ -465,11 +467,11 @@ pub struct KubernetesRequest {
     pub body: Option<Document>,
     /// For `patch`.
     pub patch_type: PatchType,
-    /// For `create`: an existing object is success, and is the result.
+    /// For `create`: if the object already exists, succeed and return it.
     pub precheck_exist: bool,
     /// For `apply`: take fields from other managers.
     pub force: bool,
-    /// For `get` and `list`: may be answered from the host's watch cache.
+    /// For `get` and `list`: allow a response from the host's watch cache.
     pub cached: bool,
     /// For `delete`.
     pub propagation_policy: PropagationPolicy,
@@ -477,7 +479,7 @@ pub struct KubernetesRequest {
     pub precondition: Option<Precondition>,
 }
 
-/// What it is about, for people: `plural.group/subresource namespace/name`, without the parts that are empty.
+/// Formats the target for people as `plural.group/subresource namespace/name`, omitting empty parts.
 impl fmt::Display for KubernetesRequest {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.is_discovery() {
@@ -509,7 +511,7 @@ impl KubernetesRequest {
             && parts.into_iter().all(String::is_empty)
     }
 
-    /// A request with the protocol's defaults; the kind is left empty.
+    /// Creates a request with the protocol's defaults and an empty kind.
     #[must_use]
     pub fn new(verb: KubernetesVerb, group: &str, version: &str, plural: &str) -> Self {
         Self {
@@ -533,7 +535,7 @@ impl KubernetesRequest {
         }
     }
 
-    /// The object that it is about.
+    /// Returns the key of the target object.
     #[must_use]
     pub fn object_key(&self) -> ObjectKey {
         ObjectKey {
@@ -550,11 +552,11 @@ impl KubernetesRequest {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ConfigRequest {
-    /// Whether the handler wrote it as a `config-transaction`.
+    /// True if the handler wrote the request as a `config-transaction`.
     pub is_transaction: bool,
     /// The operations, in order. Later ones see what earlier ones wrote.
     pub operations: Vec<ConfigOperation>,
-    /// The namespace whose partition is meant. `None`: the Configurator's own partition.
+    /// The namespace whose partition the request targets. The default is the Configurator's own partition.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub partition: Option<String>,
 }
@@ -573,17 +575,17 @@ pub enum ConfigOperation {
     TwoLayers(ConfigTwoLayers),
 }
 
-/// What to do with an entry of the config store.
+/// An operation on an entry of the config store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum ConfigVerb {
-    /// Read it; an absent one is not found.
+    /// Read the entry. A missing entry is reported as not found.
     Get,
-    /// Write it if it is absent; an existing one stays as it is, and is the result.
+    /// Write the entry if it is missing. Otherwise return the existing entry unchanged.
     Create,
-    /// Write it, whether it exists or not. `put` of a plain key is this.
+    /// Write the entry, whether or not it exists. A `put` of a plain key maps to this verb.
     Update,
-    /// Remove it; an absent one is success.
+    /// Delete the entry. Succeeds if the entry is missing.
     Delete,
 }
 
@@ -591,7 +593,7 @@ impl ConfigVerb {
     /// Every verb.
     pub const ALL: [Self; 4] = [Self::Get, Self::Create, Self::Update, Self::Delete];
 
-    /// The name in the protocol and in `capabilities`.
+    /// Returns the name used in the protocol and in `capabilities`.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -602,7 +604,7 @@ impl ConfigVerb {
         }
     }
 
-    /// Whether it may change something.
+    /// Returns whether the verb may change something.
     #[must_use]
     pub const fn is_mutating(self) -> bool {
         match self {
@@ -622,7 +624,7 @@ pub enum ConfigType {
     Node,
     /// A Namespace.
     Namespace,
-    /// A Deployment, StatefulSet and the like.
+    /// A workload, such as a Deployment or StatefulSet.
     Workload,
 }
 
@@ -630,7 +632,7 @@ impl ConfigType {
     /// Every type.
     pub const ALL: [Self; 4] = [Self::Pod, Self::Node, Self::Namespace, Self::Workload];
 
-    /// The name in the protocol and in keys.
+    /// Returns the name used in the protocol and in keys.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -641,7 +643,7 @@ impl ConfigType {
         }
     }
 
-    /// Whether its entries lie under a namespace.
+    /// Returns whether entries of this type are stored under a namespace.
     #[must_use]
     pub const fn is_namespaced(self) -> bool {
         match self {
@@ -657,11 +659,12 @@ impl ConfigType {
 pub struct ConfigResource {
     /// The type of the resource.
     pub config_type: ConfigType,
-    /// What to do.
+    /// The operation to perform.
     pub verb: ConfigVerb,
     /// The resource's name.
     pub name: String,
-    /// A write replaces the entry of another uid and what hangs on it; a `get` finds only this uid.
+    /// The resource's uid. A write replaces an entry with a different uid, including its dependent keys. A `get` finds only an entry with
+    /// this uid.
     pub uid: Option<String>,
     /// For pods and workloads.
     pub namespace: Option<String>,
@@ -675,11 +678,11 @@ pub struct ConfigResource {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ConfigAppConf {
-    /// What to do; never [`ConfigVerb::Get`].
+    /// The operation to perform. Never [`ConfigVerb::Get`].
     pub verb: ConfigVerb,
     /// The pod's name.
     pub pod_name: String,
-    /// `None`: the namespace of the object being handled.
+    /// The pod's namespace. The default is the namespace of the object being handled.
     pub namespace: Option<String>,
     /// The key.
     pub key: String,
@@ -691,7 +694,7 @@ pub struct ConfigAppConf {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ConfigBasic {
-    /// What to do; never [`ConfigVerb::Create`]; `put` is [`ConfigVerb::Update`].
+    /// The operation to perform. Never [`ConfigVerb::Create`]. A `put` maps to [`ConfigVerb::Update`].
     pub verb: ConfigVerb,
     /// The key.
     pub key: String,
@@ -703,7 +706,7 @@ pub struct ConfigBasic {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ConfigTwoLayers {
-    /// What to do.
+    /// The operation to perform.
     pub verb: ConfigVerb,
     /// The upper level.
     pub second_path: String,
@@ -714,7 +717,7 @@ pub struct ConfigTwoLayers {
 }
 
 impl ConfigOperation {
-    /// What it does.
+    /// Returns the verb of the operation.
     #[must_use]
     pub const fn verb(&self) -> ConfigVerb {
         match self {
@@ -725,7 +728,7 @@ impl ConfigOperation {
         }
     }
 
-    /// The same with another verb.
+    /// Returns the same operation with a different verb.
     #[must_use]
     pub fn with_verb(mut self, verb: ConfigVerb) -> Self {
         match &mut self {
@@ -737,7 +740,7 @@ impl ConfigOperation {
         self
     }
 
-    /// The value it writes.
+    /// Returns the value that the operation writes.
     #[must_use]
     pub fn value(&self) -> Option<&str> {
         match self {
@@ -748,24 +751,24 @@ impl ConfigOperation {
         }
     }
 
-    /// Whether it may change something.
+    /// Returns whether the operation may change something.
     #[must_use]
     pub const fn is_mutating(&self) -> bool {
         self.verb().is_mutating()
     }
 }
 
-/// What to do with a secret.
+/// An operation on a secret.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum SecretVerb {
-    /// Read it.
+    /// Read the secret.
     Get,
-    /// Write it if it is absent; an existing one stays as it is, and is the result.
+    /// Write the secret if it is missing. Otherwise return the existing secret unchanged.
     Create,
-    /// Write another value in the place of a version.
+    /// Replace a given version of the secret with a new value.
     Update,
-    /// Remove it; an absent one is success.
+    /// Delete the secret. Succeeds if the secret is missing.
     Delete,
 }
 
@@ -773,7 +776,7 @@ impl SecretVerb {
     /// Every verb.
     pub const ALL: [Self; 4] = [Self::Get, Self::Create, Self::Update, Self::Delete];
 
-    /// The name in the protocol and in `capabilities`.
+    /// Returns the name used in the protocol and in `capabilities`.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -791,14 +794,14 @@ impl SecretVerb {
 pub struct SecretRequest {
     /// The secret's name.
     pub name: String,
-    /// What to do.
+    /// The operation to perform.
     pub verb: SecretVerb,
-    /// For `create` and `update`; without it the host generates a value.
+    /// The value for `create` and `update`. If it is omitted, the host generates one.
     pub value: Option<Document>,
     /// Required for `update`: the version that is stored, or 0 if the secret does not exist.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub version: Option<u64>,
-    /// The namespace whose partition is meant. `None`: the Configurator's own partition.
+    /// The namespace whose partition the request targets. The default is the Configurator's own partition.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub partition: Option<String>,
 }
@@ -826,7 +829,7 @@ pub struct ExtensionRequest {
     pub extension: String,
     /// A verb that the extension defines.
     pub verb: String,
-    /// An address within the extension. Rules of capabilities name it.
+    /// An address within the extension. Capability rules refer to it.
     pub target: String,
     /// A document that the extension reads.
     pub body: Option<Document>,

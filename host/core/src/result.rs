@@ -1,4 +1,4 @@
-//! What the sinks answered.
+//! The results that sinks return.
 
 use crate::document::Document;
 use crate::fault::Fault;
@@ -6,7 +6,7 @@ use crate::request::SinkName;
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
-/// What an HTTP endpoint answered.
+/// The response of an HTTP endpoint.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct HttpResponse {
@@ -19,23 +19,23 @@ pub struct HttpResponse {
     pub body: Vec<u8>,
 }
 
-/// What became of one request.
+/// The result of one request.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct RequestResult {
-    /// The request that this answers.
+    /// The name of the request.
     pub request_name: String,
-    /// The sink that executed it.
+    /// The sink that executed the request.
     pub sink: SinkName,
-    /// As in the request.
+    /// True if the request was declarative.
     pub is_declarative: bool,
-    /// What the server returned: one document for a `get` or a write, one an item for a `list`.
+    /// The documents that the server returned: one for a `get` or a write, and one per item for a `list`.
     pub query_objects: Vec<Document>,
-    /// When the host created the request.
+    /// The time at which the host created the request.
     pub created: Timestamp,
-    /// When it was finished; `None` for a declarative one that is under way.
+    /// The time at which the request finished. `None` for a declarative request that is still in flight.
     pub finished: Option<Timestamp>,
-    /// Set when it failed.
+    /// The fault, if the request failed.
     pub error: Option<Fault>,
     /// For `http`.
     pub http_response: Option<HttpResponse>,
@@ -45,25 +45,25 @@ pub struct RequestResult {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum ResultEntry {
-    /// Of a request without `group-by`.
+    /// The result of a request without `group-by`.
     One(RequestResult),
-    /// Of all requests with this `group-by` key, in request order.
+    /// The results of all requests with this `group-by` key, in request order.
     Group(Vec<RequestResult>),
 }
 
-/// What a sink answers for one request that it executed.
+/// A sink's response to one request that it executed.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Answer {
-    /// What the server returned.
+    /// The documents that the server returned.
     pub query_objects: Vec<Document>,
     /// For `http`.
     pub http_response: Option<HttpResponse>,
-    /// Whether something changed at the server, as far as the sink can tell.
+    /// True if the request changed something on the server, as far as the sink can determine.
     pub changed: bool,
 }
 
 impl Answer {
-    /// Returns the bytes of what the server returned.
+    /// Returns the size of the server's response in bytes.
     #[must_use]
     pub fn size(&self) -> u64 {
         size(&self.query_objects, self.http_response.as_ref())
@@ -71,7 +71,7 @@ impl Answer {
 }
 
 impl RequestResult {
-    /// Returns the bytes of what the server returned.
+    /// Returns the size of the server's response in bytes.
     #[must_use]
     pub fn size(&self) -> u64 {
         size(&self.query_objects, self.http_response.as_ref())
@@ -79,7 +79,7 @@ impl RequestResult {
 }
 
 impl ResultEntry {
-    /// Returns the bytes of what the servers returned.
+    /// Returns the total size of the servers' responses in bytes.
     #[must_use]
     pub fn size(&self) -> u64 {
         match self {

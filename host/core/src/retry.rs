@@ -1,4 +1,4 @@
-//! The retry policy: what follows a failure. Runs, the queue, machines and declarative requests all ask [`decide`].
+//! The retry policy. Runs, the queue, machines and declarative requests all call [`decide`] after a failure.
 
 use std::time::Duration;
 
@@ -6,53 +6,53 @@ use crate::backoff::RetryPolicy;
 use crate::fault::{Fault, FaultKind, Reaction};
 use crate::plan::Failure;
 
-/// How often an object was tried in vain since it last changed or went through.
+/// The unsuccessful attempts for an object since it last changed or succeeded.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Tries {
-    /// Attempts that have failed.
+    /// The number of failed attempts.
     pub failures: u32,
-    /// How often in a row a server has refused it for now, or has not answered. No attempt is charged for it.
+    /// The number of consecutive times that a server temporarily refused the object or did not respond. Refusals consume no attempts.
     pub refusals: u32,
 }
 
-/// What follows a failure.
+/// The action to take after a failure.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Decision {
-    /// Call the same handler again with the same input, after this long.
+    /// Call the same handler again with the same input, after a delay.
     Resend {
-        /// The wait.
+        /// The delay.
         after: Duration,
     },
-    /// Begin again at the root phase with the newest object, after this long.
+    /// Restart at the root phase with the newest object, after a delay.
     Restart {
-        /// The wait.
+        /// The delay.
         after: Duration,
     },
-    /// Rest for so long, and for as long as the server is unavailable.
+    /// Pause for a delay, and for as long as the server is unavailable.
     Park {
-        /// The wait.
+        /// The delay.
         after: Duration,
     },
-    /// Stop trying.
+    /// Stop retrying.
     Fail,
 }
 
-/// A decision, with what is known of the object after the failure.
+/// A decision, with the object's retry state after the failure.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Verdict {
-    /// What follows.
+    /// The action to take.
     pub decision: Decision,
-    /// The failure; [`FaultKind::RetryExceedLimit`] when the attempts are used up.
+    /// The failure. Its kind is [`FaultKind::RetryExceedLimit`] if the attempts are exhausted.
     pub failure: Failure,
-    /// How often it was tried, this time included.
+    /// The unsuccessful attempts, including this one.
     pub tries: Tries,
 }
 
-/// Decides what follows a failure, after so many `tries` before it. `jitter` chooses the wait, so that objects which fail
-/// together do not come back together.
+/// Decides what to do after a failure, given the earlier `tries`. `jitter` varies the delay, so that objects that fail together do not retry
+/// together.
 ///
-/// A failure that parks is a refusal: it counts no attempt, and its waits grow by themselves. A wait that the server or the
-/// handler asked for takes the place of the backoff; after a refusal the longer of the two counts, since nothing ends them.
+/// A failure that parks is a refusal. It consumes no attempt and has its own growing backoff. A delay that the server or the handler
+/// requested replaces the backoff. After a refusal, the longer of the two applies, because refusals are retried without limit.
 #[must_use]
 pub fn decide(failure: Failure, tries: Tries, policy: &RetryPolicy, jitter: u64) -> Verdict {
     let wish = failure.retry_after(policy);
@@ -85,7 +85,7 @@ pub fn decide(failure: Failure, tries: Tries, policy: &RetryPolicy, jitter: u64)
     }
 }
 
-/// The failure of an object whose attempts are used up.
+/// Returns the failure for an object whose attempts are exhausted.
 #[must_use]
 pub(crate) fn exhausted(failure: Failure, failures: u32) -> Failure {
     let attempts = if failures == 1 { "attempt" } else { "attempts" };

@@ -1,12 +1,12 @@
-//! How several hosts share the objects: a fixed number of shards, each under a lease, spread over the hosts that live.
+//! Shares objects among several hosts. A fixed number of shards, each guarded by a lease, is spread over the live hosts.
 //!
-//! Every object belongs to one shard, for ever, by its uid. Who is to have a shard follows from who lives
-//! ([`assign`]: consistent hashing with bounded loads); who has it is what its lease says. [`Ring`] is one host's part: it
-//! gets what the leases say and a time, and says what to write.
+//! The uid of an object permanently determines its shard. The set of live hosts determines which host should hold a shard ([`assign`] uses
+//! consistent hashing with bounded loads). The shard's lease records which host does hold it. [`Ring`] implements one host's part: it takes
+//! the leases and the time, and returns the writes to perform.
 //!
-//! Nobody's clock is compared with anybody else's. A host knows when it sent its own renewal; that of another has run
-//! out when it has not changed for its duration, as seen from here (as Kubernetes' own leader election does it). The time
-//! must be monotonic: milliseconds since some point of this process.
+//! Hosts never compare their clocks. A host knows when it sent its own renewal. Another host's lease has expired once this host has seen no
+//! change to it for its duration, as in Kubernetes leader election. The time must be monotonic, in milliseconds since a fixed point in this
+//! process.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -15,24 +15,24 @@ use sha2::{Digest, Sha256};
 
 use crate::time::Timestamp;
 
-/// The most shards.
+/// The maximum number of shards.
 pub const MAX_SHARDS: u16 = 256;
-/// A lease is renewed this often while it lasts.
+/// The number of renewals per lease duration.
 const RENEWALS: u32 = 5;
-/// The lease of a host that is gone is removed after so many durations.
+/// The number of lease durations after which the lease of a dead host is removed.
 const FORGOTTEN_AFTER: u32 = 10;
 
-/// The shard of the object with this uid. It depends on nothing else.
+/// Returns the shard of the object with this uid. No other property of the object affects it.
 #[must_use]
 pub fn shard_of(uid: &str, shards: u16) -> u16 {
     let number = weight(uid, "") % u64::from(shards.max(1));
     u16::try_from(number).unwrap_or_default()
 }
 
-/// Who is to have each shard: as even as can be, and when a member comes or goes, few shards change hands.
+/// Assigns each shard to a member, as evenly as possible. Few shards move when a member joins or leaves.
 ///
-/// Each shard goes to the member that ranks highest for it (rendezvous hashing) and has not its full share yet.
-/// Nobody has anything without members.
+/// Each shard goes to the highest-ranking member (rendezvous hashing) that does not yet have its full share. Without members, the result is
+/// empty.
 #[must_use]
 pub fn assign<'a>(members: &BTreeSet<&'a str>, shards: u16) -> Vec<&'a str> {
     if members.is_empty() {
@@ -44,7 +44,7 @@ pub fn assign<'a>(members: &BTreeSet<&'a str>, shards: u16) -> Vec<&'a str> {
     (0..shards)
         .filter_map(|shard| {
             let shard = shard.to_string();
-            // Of those that cannot be divided, nobody gets more than one.
+            // No member gets more than one of the remainder shards.
             let most = share + usize::from(remainder > 0);
             let load = |member: &str| loads.get(member).copied().unwrap_or_default();
             let member = members
@@ -68,102 +68,102 @@ fn weight(one: &str, other: &str) -> u64 {
     first.fold(0, |number, byte| number << 8 | u64::from(byte))
 }
 
-/// What a lease is for.
+/// The identity and purpose of a lease.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum LeaseId {
-    /// Says that this host lives.
+    /// The lease that shows that this host is alive.
     Host(String),
-    /// Says who has this shard.
+    /// The lease that names the holder of this shard.
     Shard(u16),
 }
 
-/// A lease as the server has it.
+/// A lease as stored on the server.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Lease {
-    /// Who has it; `None`: nobody, so that it may be taken at once.
+    /// The current holder. If `None`, any host may take the lease at once.
     pub holder: Option<String>,
-    /// Its resourceVersion.
+    /// The `resourceVersion` of the lease.
     pub version: String,
-    /// How long it lasts after each renewal.
+    /// The time for which the lease is valid after each renewal.
     pub duration: Duration,
-    /// How often it changed hands.
+    /// The number of times that the holder has changed.
     pub transitions: u32,
 }
 
-/// What a host is to do.
+/// An action for the host to execute.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum RingAction {
-    /// Write this host's name into a lease, unless it has changed.
+    /// Write this host's name into a lease, unless the lease has changed.
     ///
     /// A renewal compares the version. The claim of a shard that this host does not hold must compare the whole lease,
     /// because a restored server uses its versions again.
     Claim {
-        /// Which.
+        /// The lease to claim.
         lease: LeaseId,
         /// The last known state. `None` creates the lease.
         seen: Option<Lease>,
-        /// How often it will have changed hands.
+        /// The number of holder changes after this claim.
         transitions: u32,
     },
-    /// Write that nobody has the lease, unless it changed since `version`.
+    /// Clear the holder of a lease, unless the lease has changed since `version`.
     Release {
-        /// Which.
+        /// The lease to release.
         lease: LeaseId,
-        /// As it was seen.
+        /// The last seen version.
         version: String,
     },
-    /// Remove a lease that nobody needs, unless it changed since `version`.
+    /// Delete an unused lease, unless it has changed since `version`.
     Remove {
-        /// Which.
+        /// The lease to delete.
         lease: LeaseId,
-        /// As it was seen.
+        /// The last seen version.
         version: String,
     },
-    /// The shard is this host's: its objects may have runs.
+    /// This host now holds the shard, so its objects may run.
     Begin {
-        /// Which.
+        /// The shard.
         shard: u16,
-        /// How often its Lease had changed hands. The number is higher for a later owner.
+        /// The number of holder changes of the shard's Lease. A later owner has a higher number.
         transitions: u32,
     },
-    /// No new runs begin in the shard; say [`Ring::quiet`] when those under way have ended.
+    /// Start no new runs in the shard. Call [`Ring::quiet`] when the runs in progress have ended.
     Drain(u16),
-    /// The shard is another's, or may be: whatever is under way breaks off; say [`Ring::quiet`] when it has.
+    /// Another host holds or may hold the shard. Abort all work in progress, and call [`Ring::quiet`] when it has stopped.
     Lose(u16),
 }
 
-/// What a ring is made of.
+/// The settings of a ring.
 #[derive(Debug, Clone)]
 pub struct RingOptions {
-    /// This host's name; no other process has it, nor ever had.
+    /// This host's name. No other process may ever have used it.
     pub host: String,
-    /// How many shards there are; the same on every host.
+    /// The number of shards. It must be the same on every host.
     pub shards: u16,
-    /// How long a lease lasts after a renewal.
+    /// The time for which a lease is valid after a renewal.
     pub lease: Duration,
-    /// How long a request may be on its way: so long after its end another's lease is respected.
+    /// The maximum time that a request may be in flight. This host respects another host's lease for this long after it expires.
     pub patience: Duration,
 }
 
 #[derive(Debug)]
 struct Known {
     lease: Lease,
-    /// When it was first seen so.
+    /// The time at which this state of the lease was first seen.
     since: Timestamp,
-    /// Its position in the order in which the ring learned of Leases.
+    /// The sequence number at which the ring learned this state of the Lease.
     learned: u64,
 }
 
 #[derive(Debug)]
 struct Held {
-    /// When the renewal was sent that went through last.
+    /// The time at which the last successful renewal was sent.
     renewed: Timestamp,
     is_draining: bool,
-    /// The server went back to an older state of its Lease.
+    /// True if the server rolled the shard's Lease back to an older state.
     is_void: bool,
 }
 
-/// The state of the ring when it asked the server a question.
+/// A marker for the state of the ring at the time of a query to the server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Asked(u64);
 
@@ -173,26 +173,26 @@ pub struct Ring {
     options: RingOptions,
     known: BTreeMap<LeaseId, Known>,
     held: BTreeMap<u16, Held>,
-    /// When this host's own lease was renewed.
+    /// The time at which this host's own lease was last renewed.
     alive: Option<Timestamp>,
     /// Leases that are being written.
     writing: BTreeSet<LeaseId>,
-    /// Shards in which something is still under way here.
+    /// The shards in which this host still has work in progress.
     busy: BTreeSet<u16>,
-    /// A write that failed is not repeated before.
+    /// The earliest time at which each failed write may be retried.
     again: BTreeMap<LeaseId, Timestamp>,
     /// Shards that were claimed since the last [`act`](Self::act).
     begun: Vec<u16>,
-    /// Counts what the ring has learned so far.
+    /// The number of Lease updates that the ring has learned so far.
     learned: u64,
-    /// Leases that the server took back to an older state.
+    /// The Leases that the server rolled back to an older state.
     rolled_back: Vec<LeaseId>,
     is_listed: bool,
     is_leaving: bool,
 }
 
 impl Ring {
-    /// A host that knows nothing yet.
+    /// Creates a ring that knows no leases yet.
     #[must_use]
     pub fn new(options: RingOptions) -> Self {
         Self {
@@ -211,19 +211,20 @@ impl Ring {
         }
     }
 
-    /// Marks that a question about Leases is asked now. Its answer is newer than everything the ring knows, whatever its versions say.
+    /// Returns a marker for a Lease query that is sent now. The response is newer than everything that the ring knows at this point,
+    /// regardless of its versions.
     #[must_use]
     pub const fn asked(&self) -> Asked {
         Asked(self.learned)
     }
 
-    /// Takes in the server's answer to a listing of all Leases.
+    /// Records the server's response to a listing of all Leases.
     pub fn listed(&mut self, leases: Vec<(LeaseId, Lease)>, asked: Asked, now: Timestamp) {
         let there: BTreeSet<LeaseId> = leases.iter().map(|(id, _)| id.clone()).collect();
         self.known
             .retain(|id, known| there.contains(id) || known.learned > asked.0);
         for (id, lease) in leases {
-            // It may have been renewed before the server was restored, and the ring did not hear of it.
+            // The lease may have been renewed before the server was restored, without the ring seeing the renewal.
             if let Some(known) = self.known.get_mut(&id)
                 && matches!(id, LeaseId::Shard(_))
                 && known.lease.version == lease.version
@@ -235,10 +236,11 @@ impl Ring {
         self.is_listed = true;
     }
 
-    /// Takes in the server's answer about one Lease.
+    /// Records the server's response to a read of one Lease.
     ///
-    /// Versions of one server only grow. One that answers with an older version than it had before the question was restored from a
-    /// backup: what it says counts, and a shard that was held under the lease is lost, since others may rely on what it says now.
+    /// The versions of a server only increase. If the response has an older version than the ring knew before the query, the server was
+    /// restored from a backup. The ring then accepts the response. If this host held a shard under the lease, it loses the shard, because
+    /// other hosts may rely on the restored state.
     pub fn found(&mut self, id: LeaseId, lease: Lease, asked: Asked, now: Timestamp) {
         let is_rolled_back = self.known.get(&id).is_some_and(|known| {
             let reuses_version = lease.version == known.lease.version && lease != known.lease;
@@ -257,7 +259,7 @@ impl Ring {
         self.learn(id, lease, now);
     }
 
-    /// Takes in a change of a Lease that a watch has shown. An older version than the known one is ignored: it was delayed.
+    /// Records a Lease change from a watch. Ignores a version that is older than the known one, because that event was delayed.
     pub fn observe(&mut self, id: LeaseId, lease: Lease, now: Timestamp) {
         if let Some(known) = self.known.get(&id)
             && !is_newer(&lease.version, &known.lease.version)
@@ -277,17 +279,17 @@ impl Ring {
         self.known.insert(id, known);
     }
 
-    /// Takes the Leases that the server was found to have taken back to an older state since the last call.
+    /// Takes the Leases that were found to be rolled back to an older state since the last call.
     pub fn take_rolled_back(&mut self) -> Vec<LeaseId> {
         std::mem::take(&mut self.rolled_back)
     }
 
-    /// A lease is gone.
+    /// Records that a lease was deleted.
     pub fn gone(&mut self, id: &LeaseId) {
         self.known.remove(id);
     }
 
-    /// What was sent at this time was written; the lease is now so, or gone.
+    /// Records that the write sent at `sent` succeeded. `lease` is the new state, or `None` if the lease was deleted.
     pub fn wrote(&mut self, id: &LeaseId, lease: Option<Lease>, sent: Timestamp, now: Timestamp) {
         self.writing.remove(id);
         self.again.remove(id);
@@ -318,7 +320,8 @@ impl Ring {
                     self.busy.insert(*shard);
                     self.begun.push(*shard);
                 } else {
-                    // The server has answered with a version that is not newer than the known one. An immediate retry would repeat this forever.
+                    // The server responded with a version that is not newer than the known one. An immediate retry would repeat this
+                    // forever.
                     self.again.insert(id.clone(), now.after(self.tick()));
                 }
             }
@@ -328,23 +331,23 @@ impl Ring {
         }
     }
 
-    /// What was to be written was refused, or may not have been written.
+    /// Records that a write was refused, or that its outcome is unknown.
     pub fn failed(&mut self, id: &LeaseId, now: Timestamp) {
         self.writing.remove(id);
         self.again.insert(id.clone(), now.after(self.tick()));
     }
 
-    /// Nothing is under way in the shard any more.
+    /// Records that the shard has no more work in progress.
     pub fn quiet(&mut self, shard: u16) {
         self.busy.remove(&shard);
     }
 
-    /// The host goes: it takes nothing more, and gives back what it has.
+    /// Starts leaving the ring. The host claims no more shards, and releases the shards that it holds.
     pub fn leave(&mut self) {
         self.is_leaving = true;
     }
 
-    /// Whether nothing is left to give back, or nothing that others would still respect.
+    /// Returns whether the host has left, which means that it holds no lease that other hosts would still respect.
     #[must_use]
     pub fn is_gone(&self, now: Timestamp) -> bool {
         let own = LeaseId::Host(self.options.host.clone());
@@ -355,20 +358,20 @@ impl Ring {
             && (!self.known.contains_key(&own) || self.alive.is_none_or(has_run_out))
     }
 
-    /// How often [`act`](Self::act) is to be asked at least.
+    /// Returns the maximum interval between calls to [`act`](Self::act).
     #[must_use]
     pub fn tick(&self) -> Duration {
         self.options.lease / (2 * RENEWALS)
     }
 
-    /// When the right to a shard ends unless it is renewed.
+    /// Returns the time at which this host's hold on a shard expires unless it is renewed.
     #[must_use]
     pub fn ends(&self, shard: u16) -> Option<Timestamp> {
         let held = self.held.get(&shard)?;
         Some(held.renewed.after(self.options.lease))
     }
 
-    /// What to do now.
+    /// Returns the actions to execute now.
     pub fn act(&mut self, now: Timestamp) -> Vec<RingAction> {
         let mut actions = Vec::new();
         if !self.is_listed {
@@ -403,14 +406,14 @@ impl Ring {
         for shard in lost {
             let is_given_back = !self.busy.contains(&shard);
             self.held.remove(&shard);
-            // What is seen of its new owner may come before the answer to giving it back.
+            // The watch may show the new owner before the response to the release arrives.
             if !is_given_back {
                 actions.push(RingAction::Lose(shard));
             }
         }
     }
 
-    /// The shards that this host is to have.
+    /// Returns the shards that are assigned to this host.
     fn wanted(&self, now: Timestamp) -> BTreeSet<u16> {
         if self.is_leaving || !self.is_alive(&self.options.host, now) {
             return BTreeSet::new();
@@ -422,7 +425,7 @@ impl Ring {
             .collect()
     }
 
-    /// The hosts that live.
+    /// Returns the live hosts.
     #[must_use]
     pub fn members(&self, now: Timestamp) -> BTreeSet<&str> {
         self.known
@@ -479,7 +482,7 @@ impl Ring {
         }
         let (seen, transitions) = match self.known.get(&id) {
             None => (None, 0),
-            // The answer to an earlier claim was lost.
+            // The response to an earlier claim was lost.
             Some(Known { lease, .. }) if is_mine => (Some(lease.clone()), lease.transitions),
             Some(Known { lease, since, .. }) => {
                 let ends = since.after(lease.duration).after(self.options.patience);
@@ -544,7 +547,7 @@ impl Ring {
         }
     }
 
-    /// Whether the lease may be written now; then it is being written.
+    /// Returns whether the lease may be written now. If so, marks it as being written.
     fn may_write(&mut self, id: &LeaseId, now: Timestamp) -> bool {
         if self.again.get(id).is_some_and(|at| now < *at) {
             return false;
@@ -553,7 +556,7 @@ impl Ring {
     }
 }
 
-/// Whether a version is newer than another. Where they are no numbers, whatever differs is.
+/// Returns whether a version is newer than another. For non-numeric versions, any different version counts as newer.
 fn is_newer(version: &str, than: &str) -> bool {
     match (version.parse::<u64>(), than.parse::<u64>()) {
         (Ok(version), Ok(than)) => version > than,

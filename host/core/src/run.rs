@@ -1,7 +1,7 @@
 //! One pass of one object, or of a batch, through the phases of a chain. In a machine, one entry of a leaf of an object's tree.
 //!
-//! A [`Run`] is a state machine. Whoever drives it does what its [`Step`] says and hands back what came of it,
-//! until it has finished. It persists nothing.
+//! A [`Run`] is a state machine. The caller executes each [`Step`] and passes the result back, until the run finishes. A run persists
+//! nothing.
 
 use std::any::Any;
 use std::collections::BTreeSet;
@@ -47,21 +47,21 @@ mod writes;
 /// One object of a run.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Member {
-    /// Names the object.
+    /// The namespace and name of the object.
     pub key: ObjectRef,
-    /// Its identity.
+    /// The uid of the object.
     pub uid: String,
     /// The object, projected.
     pub object: Document,
-    /// Why it is in the run.
+    /// The event that put the object into the run.
     pub event: WatchEvent,
-    /// Of its content when the run began.
+    /// The digest of the object's content when the run started.
     pub content: ContentDigest,
-    /// When its last scheduled resync was due, or when it appeared. `None`: this host has seen neither.
+    /// The time at which the object's last scheduled resync was due, or at which the object appeared. `None` if this host has seen neither.
     pub occasion: Option<Timestamp>,
 }
 
-/// Which chain of phases a run goes through.
+/// The chain of phases that a run passes through.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Chain {
     /// `spec.chain.phases`.
@@ -70,25 +70,25 @@ pub enum Chain {
     Deletion,
 }
 
-/// What a run is made of.
+/// The inputs for starting a run.
 #[derive(Debug, Clone)]
 pub struct RunStart {
-    /// The declaration, as it was when the run began.
+    /// The declaration at the start of the run.
     pub configurator: Arc<Configurator>,
-    /// What others allow at most, as it was when the run began.
+    /// The upper bound that policies place on the capabilities, at the start of the run.
     pub ceiling: Arc<Ceiling>,
-    /// The objects; exactly one unless the Configurator takes batches.
+    /// The objects. Exactly one, unless the Configurator uses batches.
     pub members: Vec<Member>,
     /// The chain.
     pub chain: Chain,
-    /// How often these objects were tried in vain since they last changed.
+    /// The unsuccessful attempts for these objects since they last changed.
     pub tries: Tries,
-    /// The module that its handlers are called in.
+    /// The module whose handlers the run calls.
     pub module: RunModule,
 }
 
 impl RunStart {
-    /// The seed that varies the wait after the next failure. A [`Run`] of these objects has the same one.
+    /// Returns the seed that varies the delay after the next failure. A [`Run`] of these objects uses the same seed.
     #[must_use]
     pub fn jitter(&self) -> u64 {
         let id = run_id(&self.configurator.uid, self.chain, &self.members);
@@ -96,20 +96,20 @@ impl RunStart {
     }
 }
 
-/// What is to be done next.
+/// The next action for the caller to execute.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Step {
-    /// Call the handler; then [`Run::on_call`].
+    /// Call the handler, then call [`Run::on_call`].
     Call(Box<Call>),
-    /// Execute the requests; then [`Run::on_results`].
+    /// Execute the requests, then call [`Run::on_results`].
     Execute(Arc<Plan>),
-    /// Create, update and delete members of the object's set until nothing more can be done at the moment; then [`Run::on_set`].
+    /// Create, update and delete members of the object's set as far as currently possible, then call [`Run::on_set`].
     Reconcile(Arc<SetRequest>),
-    /// Delete the members of the object's set until nothing more can be done at the moment; then [`Run::on_set`].
+    /// Delete the members of the object's set as far as currently possible, then call [`Run::on_set`].
     Dismantle,
-    /// Keep the run, without a slot, until this is over; then [`Run::resume`].
+    /// Keep the run without a place until the pause ends, then call [`Run::resume`].
     Pause(Pause),
-    /// Nothing more; the run is over.
+    /// The run has finished.
     Finish(Finish),
 }
 
@@ -120,7 +120,7 @@ pub struct SetRequest {
     pub set: DesiredSet,
     /// The names of the requests and groups of the same output.
     pub taken: Vec<String>,
-    /// Whether the next handler sees the members.
+    /// True if the next handler receives the members as results.
     pub needs_results: bool,
     /// True if a pipeline stopped before its last step. The set lacks the entries of the skipped steps, so the host deletes no member.
     pub is_partial: bool,
@@ -131,11 +131,11 @@ pub struct SetRequest {
 pub struct Call {
     /// The handler's name.
     pub handler: String,
-    /// What it sees.
+    /// The handler's input.
     pub input: Arc<HandlerInput>,
 }
 
-/// What handlers said about the objects, beside their requests.
+/// The statuses and Events that handlers returned for the objects.
 #[derive(Debug, Clone, Default)]
 struct Effects {
     statuses: Vec<StatusUpdate>,
@@ -157,7 +157,7 @@ pub struct Run {
     args: Vec<(String, Document)>,
     next_args: Vec<(String, Document)>,
     plan: Option<Arc<Plan>>,
-    /// Whether the rest of the plan waits for objects to become ready.
+    /// `Some` while the rest of the plan waits for objects to become ready.
     waiting: Option<unready::Waiting>,
     kept: Kept,
     applied: Applied,
@@ -175,28 +175,27 @@ pub struct Run {
     writes: BTreeSet<String>,
 }
 
-/// How far a run has come with the object's set.
+/// The progress of a run with the object's set.
 #[derive(Debug, Clone, Default)]
 enum SetProgress {
     /// No handler has returned a set.
     #[default]
     None,
-    /// The handler of the phase that the run is in returned this one. Its requests go first.
+    /// The handler of the current phase returned this set. The handler's requests execute first.
     Returned(Arc<SetRequest>),
-    /// The members are being brought to what it says. The results are those of the requests.
+    /// The host is reconciling the members with the set. Also holds the results of the requests.
     Reconciling(Arc<SetRequest>, Vec<(String, ResultEntry)>),
-    /// The members are as the handler of this phase wants them. No other phase may return a set.
+    /// The members match the set that the named phase returned. No other phase may return a set.
     Ready(String),
-    /// The members of a deleted object are gone.
+    /// All members of a deleted object have been deleted.
     Dismantled,
 }
 
-/// A value of the host that goes with a run.
+/// A value that the host attaches to a run.
 pub type Attachment = Arc<dyn Any + Send + Sync>;
 
 impl Run {
-    /// Begins a run. The first step is always a call of the chain's first handler; an empty chain, or no members,
-    /// has succeeded at once.
+    /// Starts a run. The first step is a call of the chain's first handler. A run with an empty chain or without members succeeds at once.
     #[must_use]
     pub fn start(start: RunStart, now: Timestamp) -> (Self, Step) {
         let id = run_id(&start.configurator.uid, start.chain, &start.members);
@@ -245,50 +244,50 @@ impl Run {
         }
     }
 
-    /// The same for the same objects with the same content, also after a restart of the host; for a leaf, as long as its
-    /// phase does not begin anew.
+    /// Returns the run's id. The id is the same for the same objects with the same content, even after a host restart. For a leaf, it stays
+    /// the same until the phase restarts.
     #[must_use]
     pub fn id(&self) -> &str {
         &self.id
     }
 
-    /// The module that its handlers are called in, from its beginning to its end.
+    /// Returns the module whose handlers the run calls. It never changes during the run.
     #[must_use]
     pub fn module(&self) -> &RunModule {
         &self.module
     }
 
-    /// The declaration that the run follows.
+    /// Returns the declaration that the run follows.
     #[must_use]
     pub fn configurator(&self) -> &Arc<Configurator> {
         &self.configurator
     }
 
-    /// The objects that are still in the run.
+    /// Returns the objects that are still in the run.
     #[must_use]
     pub fn members(&self) -> &[Member] {
         &self.members
     }
 
-    /// Which chain it goes through.
+    /// Returns the chain that the run passes through.
     #[must_use]
     pub fn chain(&self) -> Chain {
         self.chain
     }
 
-    /// How many attempts have failed.
+    /// Returns the number of failed attempts.
     #[must_use]
     pub fn failures(&self) -> u32 {
         self.tries.failures
     }
 
-    /// How often its objects were tried in vain.
+    /// Returns the unsuccessful attempts for the run's objects.
     #[must_use]
     pub fn tries(&self) -> Tries {
         self.tries
     }
 
-    /// The name of the phase that the run is in; of the last one when it has finished. For a leaf, the path of its node.
+    /// Returns the name of the current phase, or of the last phase if the run has finished. For a leaf, returns the path of its node.
     #[must_use]
     pub fn phase(&self) -> &str {
         self.phases()
@@ -297,13 +296,13 @@ impl Run {
             .map_or("", |phase| phase.name.as_str())
     }
 
-    /// The number of the entry: see [`Context::entry`](crate::handler::Context::entry).
+    /// Returns the entry number. See [`Context::entry`](crate::handler::Context::entry).
     #[must_use]
     pub fn entry(&self) -> u32 {
         self.leaf.as_ref().map_or(1, |leaf| leaf.entry.entry)
     }
 
-    /// Identifies the entry that the run is in.
+    /// Returns the identity of the current entry.
     #[must_use]
     pub fn entry_id(&self) -> EntryId<'_> {
         EntryId {
@@ -313,29 +312,29 @@ impl Run {
         }
     }
 
-    /// Objects that have left the batch since the last call of this.
+    /// Takes the objects that have left the batch since the last call.
     pub fn take_departed(&mut self) -> Vec<Departed> {
         std::mem::take(&mut self.departed)
     }
 
-    /// Events that the handlers of settled phases returned since the last call of this.
+    /// Takes the Events that the handlers of settled phases have returned since the last call.
     pub fn take_events(&mut self) -> Vec<Event> {
         std::mem::take(&mut self.effects.events)
     }
 
-    /// The statuses that the handlers of settled phases returned, for the end of the run: those of one run are one
-    /// apply, so they are not taken before.
+    /// Takes the statuses that the handlers of settled phases returned. Call this only at the end of the run, because all statuses of a run
+    /// form a single apply.
     pub fn take_statuses(&mut self) -> Vec<StatusUpdate> {
         std::mem::take(&mut self.effects.statuses)
     }
 
-    /// What the secret store has answered in this run, each answer once, so that it can be kept out of what is shown.
+    /// Returns the distinct responses of the secret store in this run, so that the host can redact them from its output.
     #[must_use]
     pub fn secrets(&self) -> &[Document] {
         &self.secrets
     }
 
-    /// The handler may have been told these by runs before this one.
+    /// Adds secrets that the handler may have received in earlier runs.
     pub fn know_secrets(&mut self, secrets: &[Document]) {
         for secret in secrets {
             if !self.secrets.contains(secret) {
@@ -344,12 +343,12 @@ impl Run {
         }
     }
 
-    /// Takes in what the secret store has answered.
+    /// Records the responses of the secret store.
     fn learn_secrets<'a>(&mut self, results: impl IntoIterator<Item = &'a RequestResult>) {
         let results = results.into_iter();
         let answers = results.filter(|result| result.sink == SinkName::Secretstore);
         for answer in answers.flat_map(|result| &result.query_objects) {
-            // A run that rests reads the same secrets again, as often as the outage is long.
+            // Deduplicate, because a paused run reads the same secrets again on every retry during an outage.
             if !self.secrets.contains(answer) {
                 self.secrets.push(answer.clone());
             }
@@ -363,8 +362,8 @@ impl Run {
         Some(&phase.handler)
     }
 
-    /// Returns the bytes of the answers that a run keeps while it rests: those that the handler is called with, those that are not asked for
-    /// again, and secrets.
+    /// Returns the size in bytes of the responses that a paused run keeps: the handler's input results, the results that are reused, and
+    /// secrets.
     #[must_use]
     pub fn size_of_answers(&self) -> u64 {
         let results = self.results.iter().map(|(_, entry)| entry.size());
@@ -374,18 +373,18 @@ impl Run {
         results.chain(kept).chain(secrets).chain(of_plan).sum()
     }
 
-    /// Has a value go with the run, in place of the last one. It is dropped with the run.
+    /// Attaches a value to the run, replacing the previous one. The value is dropped with the run.
     pub fn attach(&mut self, value: Attachment) {
         self.attached = Some(value);
     }
 
-    /// Takes the value that goes with the run.
+    /// Takes the attached value.
     pub fn detach(&mut self) -> Option<Attachment> {
         self.attached.take()
     }
 
-    /// Goes on after a [`Step::Pause`]: with the members of the set or the rest of the plan if the run waits for objects, and with another call
-    /// of the handler with the same input otherwise.
+    /// Continues after a [`Step::Pause`]. If the run was waiting for objects, it continues with the members of the set or the rest of the
+    /// plan. Otherwise it calls the handler again with the same input.
     pub fn resume(&mut self) -> Step {
         match (&self.set, self.unready_plan()) {
             (SetProgress::Reconciling(request, _), _) => Step::Reconcile(request.clone()),
@@ -394,7 +393,7 @@ impl Run {
         }
     }
 
-    /// What the call came to.
+    /// Continues with the result of a handler call.
     pub fn on_call(&mut self, called: Result<HandlerOutput, CallFault>, now: Timestamp) -> Step {
         match called {
             Err(fault) => self.on_call_fault(&fault),
@@ -489,13 +488,13 @@ impl Run {
         }
     }
 
-    /// What the requests came to: one result for each, in order.
+    /// Continues with the results of the requests. `results` holds one result for each request, in order.
     pub fn on_results(&mut self, results: Vec<RequestResult>, now: Timestamp) -> Step {
         let Some(plan) = self.plan.take() else {
             let fault = Fault::new(FaultKind::ResourceGeneric, "results came without requests");
             return self.react(host_failure(fault, Reaction::Fail));
         };
-        // Without a failure, the entry of this phase is over, and nothing of it is sent again.
+        // Without a failure, this phase's entry is complete, and its requests are never sent again.
         if results.iter().any(|result| result.error.is_some()) {
             plan::keep_successes(&plan, &results, &mut self.kept);
         }
@@ -504,7 +503,7 @@ impl Run {
         if self.pipeline.is_some() {
             return self.on_reads(&plan, results);
         }
-        // Whoever is entered after a leaf sees what it has caught.
+        // The next leaf sees errors caught here.
         let is_last = self.leaf.is_none() && self.position + 1 >= self.phases().len();
         let mut concluded = plan::conclude(&plan, results, is_last, self.is_batch());
         self.spare_the_whole(&mut concluded);
@@ -526,7 +525,7 @@ impl Run {
             return Step::Finish(Finish::Succeeded);
         }
         if concluded.is_incomplete && concluded.failure.is_none() {
-            // What failed is charged to others, but some of these objects' requests were not sent.
+            // The failures belong to other objects, but some requests of the remaining objects were not sent.
             let failure = concluded.charged.into_values().next();
             let nobody = || host_failure(plan::not_sent(""), Reaction::Restart);
             return Step::Finish(Finish::Split {
@@ -551,7 +550,7 @@ impl Run {
         self.leave(concluded.entries, now)
     }
 
-    /// Goes on with the next phase, which gets these results.
+    /// Continues with the next phase, which receives these results.
     fn leave(&mut self, results: Vec<(String, ResultEntry)>, now: Timestamp) -> Step {
         self.settle_effects();
         self.position += 1;
@@ -561,8 +560,8 @@ impl Run {
         self.enter()
     }
 
-    /// Takes in the outcome of a [`Step::Reconcile`] or a [`Step::Dismantle`]. Statuses and Events of the handler are published whatever the
-    /// outcome is.
+    /// Continues with the outcome of a [`Step::Reconcile`] or a [`Step::Dismantle`]. The handler's statuses and Events are published
+    /// regardless of the outcome.
     pub fn on_set(&mut self, outcome: SetOutcome, now: Timestamp) -> Step {
         self.settle_effects();
         match outcome {
@@ -588,7 +587,7 @@ impl Run {
         }
     }
 
-    /// Whether the handler of the phase that the run is in may return a set.
+    /// Returns the rule that determines whether the handler of the current phase may return a set.
     fn set_rule(&self) -> SetRule<'_> {
         let leaf = self.leaf.as_ref().map(|leaf| &leaf.entry);
         match &self.set {
@@ -601,7 +600,7 @@ impl Run {
         }
     }
 
-    /// Where every object of a batch is refused for now, the batch waits as a whole.
+    /// Makes the batch wait as a whole if a server temporarily refused every one of its objects.
     fn spare_the_whole(&self, concluded: &mut Conclusion) {
         let charged = &mut concluded.charged;
         let parks = |member: &Member| {

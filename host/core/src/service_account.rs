@@ -5,20 +5,20 @@ use std::fmt;
 /// A ServiceAccount of Kubernetes.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ServiceAccount {
-    /// Its namespace.
+    /// The namespace of the ServiceAccount.
     pub namespace: String,
-    /// Its name.
+    /// The name of the ServiceAccount.
     pub name: String,
 }
 
 impl ServiceAccount {
-    /// The name of its user in Kubernetes, which is what a host impersonates.
+    /// Returns the Kubernetes user name, which a host impersonates.
     #[must_use]
     pub fn user(&self) -> String {
         format!("system:serviceaccount:{}:{}", self.namespace, self.name)
     }
 
-    /// The groups of its user. No others are added when a ServiceAccount is impersonated.
+    /// Returns the groups of the user. Impersonating a ServiceAccount adds no other groups.
     #[must_use]
     pub fn groups(&self) -> [String; 3] {
         [

@@ -1,9 +1,9 @@
-//! Text of modules in messages for people.
+//! Quotes text from modules in human-readable messages.
 
-/// The most bytes of a quoted text, since messages end up in conditions and Events.
+/// The maximum length of quoted text, in characters. The limit exists because messages end up in conditions and Events.
 const MAX_QUOTED: usize = 80;
 
-/// Quotes what a module wrote; of a long text the beginning.
+/// Quotes text from a module, and truncates it if it is long.
 pub(crate) fn quoted(text: &str) -> String {
     let short = format!("{text:.MAX_QUOTED$}");
     let dots = if short.len() < text.len() { "…" } else { "" };

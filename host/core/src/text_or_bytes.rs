@@ -1,4 +1,4 @@
-//! Bytes in JSON: as a text where they are one, else as a list of numbers.
+//! Serializes bytes in JSON as a string if they are valid UTF-8, and otherwise as a list of numbers.
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
@@ -35,7 +35,7 @@ pub(crate) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<
     Ok(Either::deserialize(deserializer)?.bytes())
 }
 
-/// As above, of bytes that there may be.
+/// The same encoding for optional bytes.
 pub(crate) mod optional {
     use super::{Deserialize, Deserializer, Either, Serialize, Serializer};
 

@@ -1,4 +1,4 @@
-//! Points and spans of time. There is no clock in this crate: every `now` is an argument.
+//! Timestamps and durations. This crate never reads a clock, and takes every `now` as an argument.
 
 use std::fmt;
 use std::time::Duration;
@@ -7,24 +7,24 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 /// A point in time, in milliseconds since 1970-01-01T00:00:00Z.
 ///
-/// Its text is RFC 3339 in UTC with milliseconds: `2026-01-31T08:00:00.000Z`.
+/// The text form is RFC 3339 in UTC with milliseconds, such as `2026-01-31T08:00:00.000Z`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct Timestamp(i64);
 
 impl Timestamp {
-    /// The point `millis` milliseconds after the epoch.
+    /// Creates the timestamp `millis` milliseconds after the epoch.
     #[must_use]
     pub const fn from_millis(millis: i64) -> Self {
         Self(millis)
     }
 
-    /// Milliseconds since the epoch.
+    /// Returns the milliseconds since the epoch.
     #[must_use]
     pub const fn as_millis(self) -> i64 {
         self.0
     }
 
-    /// This point and a span; saturates.
+    /// Adds a duration, saturating on overflow.
     #[must_use]
     pub fn after(self, span: Duration) -> Self {
         Self(
@@ -33,7 +33,7 @@ impl Timestamp {
         )
     }
 
-    /// The span from `earlier` to this point; zero when it lies later.
+    /// Returns the duration since `earlier`, or zero if `earlier` is later than this timestamp.
     #[must_use]
     pub fn since(self, earlier: Self) -> Duration {
         Duration::from_millis(u64::try_from(self.0.saturating_sub(earlier.0)).unwrap_or(0))

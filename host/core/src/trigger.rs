@@ -8,14 +8,13 @@ use crate::time::Timestamp;
 /// the same trigger.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Trigger {
-    /// Distinguishes runs of one object that may be under way at the same time: by chain, or by the node of a leaf. It is a valid
-    /// segment of a key.
+    /// A key segment that distinguishes concurrent runs of one object, by chain or by the node of a leaf.
     pub scope: String,
     /// For a chain, a digest of the object's content, the parameters and the module. The deletion chain leaves the content out, since
     /// an object is deleted once. For a leaf, a digest of the visit to its phase and the entry.
     pub digest: String,
-    /// When the last scheduled resync of the object was due, or when it appeared. `None`: this host has seen neither, so nothing follows
-    /// from it.
+    /// The time at which the object's last scheduled resync was due, or at which the object appeared. `None` if this host has seen neither,
+    /// in which case comparisons ignore it.
     pub occasion: Option<Timestamp>,
 }
 
@@ -45,7 +44,7 @@ impl Trigger {
         }
     }
 
-    /// Returns whether this is still the known trigger with this `digest` and `occasion`: nothing has happened since.
+    /// Returns whether this trigger equals the known trigger with this `digest` and `occasion`, which means that nothing has happened since.
     #[must_use]
     pub fn is_same(&self, digest: &str, occasion: Option<Timestamp>) -> bool {
         self.digest == digest && (self.occasion.is_none() || self.occasion == occasion)
@@ -99,7 +98,7 @@ mod tests {
         assert!(!second.is_same(&first.digest, first.occasion));
         assert!(second.is_same(&second.digest, second.occasion));
         assert!(!next.is_same(&second.digest, second.occasion));
-        // A host that has just started does not know of the resync, whose effects may be under way.
+        // A host that has just started does not know about the resync, whose effects may be in progress.
         assert!(first.is_same(&second.digest, second.occasion));
     }
 

@@ -1,4 +1,4 @@
-//! What keeps the core pure: it can do no I/O with what it depends on.
+//! Keeps the core pure by checking that its dependencies cannot perform I/O.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,
@@ -7,7 +7,7 @@
     reason = "tests"
 )]
 
-/// Formats, maps, digests, and errors. None of these opens a file or a socket, reads a clock, spawns or awaits.
+/// The allowed crates, for formats, maps, digests and errors. They do not open files or sockets, read a clock, spawn tasks or await.
 const ALLOWED: [&str; 9] = [
     "serde",
     "serde_json",
@@ -20,7 +20,7 @@ const ALLOWED: [&str; 9] = [
     "thiserror",
 ];
 
-/// The names in the tables that end up in the library: `[dependencies]`, and the same for one target.
+/// Returns the dependencies that are linked into the library: those in `[dependencies]` and in its target-specific variants.
 fn dependencies(manifest: &str) -> Vec<&str> {
     let mut is_inside = false;
     let mut names = Vec::new();

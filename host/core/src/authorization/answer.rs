@@ -1,4 +1,4 @@
-//! What a handler sees of an answer.
+//! Filters an answer down to the parts that a handler may see.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,8 +7,8 @@ use crate::document::Document;
 use crate::result::Answer;
 
 impl AuthorizedOperation {
-    /// The answer without what no rule lets the handler read: of an object its type, name, namespace, uid and resource version; of a
-    /// secret its name and version; of an entry of the config store its key and uid.
+    /// Returns the answer without the parts that the handler may not read. An unreadable object keeps its type, name, namespace, uid and
+    /// resource version. A secret keeps its name and version. A config store entry keeps its key and uid.
     #[must_use]
     pub fn visible(&self, answer: Answer) -> Answer {
         let reduce = |at: usize, object: Document| match &self.readable {
@@ -24,7 +24,7 @@ impl AuthorizedOperation {
     }
 }
 
-/// The fields of an answer that say which object it is and which version of it.
+/// The fields of an answer that identify the object and its version.
 #[derive(Deserialize, Serialize)]
 #[serde(rename_all = "camelCase")]
 struct Identity {
@@ -57,7 +57,7 @@ struct Metadata {
     resource_version: Option<String>,
 }
 
-/// An answer of another shape has nothing to show.
+/// Returns only the identity fields of an object. An answer of another shape yields an empty object.
 fn identity_of(object: &Document) -> Document {
     let identity = object.read::<Identity>().ok();
     identity

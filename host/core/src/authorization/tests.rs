@@ -20,7 +20,7 @@ fn rule(names: &[&str], verbs: &[KubernetesVerb]) -> Capabilities {
     }
 }
 
-/// What of this answer is seen under these rules, or why the operation is not sent.
+/// Returns the part of this answer that is visible under these rules, or the reason why the operation is denied.
 fn seen(operation: &Operation, rules: &Capabilities, answer: &[&str]) -> String {
     let unlimited = Ceiling::unlimited();
     match authorize(operation, Caller::default(), rules, &unlimited) {

@@ -1,18 +1,18 @@
-//! Whether rules allow all that other rules do.
+//! Checks whether one set of rules allows everything that another set allows.
 
 use super::{
     Capabilities, ConfigstoreRule, ExtensionRule, SecretstoreRule, any, is_for, namespaces_of,
 };
 use crate::request::{ConfigVerb, KubernetesVerb, SecretVerb};
 
-/// How many combinations one rule may have; a module that says more is told to say it in other words.
+/// The maximum number of combinations in one rule. A module that declares more must rewrite the rule.
 const MAX_COMBINATIONS: usize = 10_000;
 
 impl Capabilities {
-    /// A rule that `wanted` has and these do not allow, as it would be written; `None` where everything is allowed.
+    /// Returns the text of a rule in `wanted` that these capabilities do not allow, or `None` if they allow everything.
     ///
-    /// Each combination must be allowed by one rule: for every group, resource and verb there is one that has them all. What is wanted by a pattern
-    /// is allowed by a pattern that has it: `pod-*` by `pod-*`, `p*` and `*`.
+    /// A single rule must allow each combination of group, resource and verb. A wanted pattern is allowed by any pattern that includes it.
+    /// For example, `pod-*`, `p*` and `*` all allow `pod-*`.
     #[must_use]
     pub fn lacking(&self, wanted: &Self) -> Option<String> {
         self.lacking_kubernetes(wanted)
@@ -71,7 +71,7 @@ impl Capabilities {
         None
     }
 
-    /// Whether one rule allows the verb there; without a verb, to wait for a change.
+    /// Returns whether a single rule allows the verb on `place`. If `verb` is `None`, checks the permission to watch.
     fn has(&self, place: &Place<'_>, verb: Option<KubernetesVerb>) -> bool {
         self.kubernetes.iter().any(|rule| {
             let Place {
@@ -163,7 +163,7 @@ impl Capabilities {
     }
 }
 
-/// Returns the first partition, text and verb of a rule for a store that `is` holds for. The texts are prefixes of keys, or names.
+/// Returns the first partition, text and verb of a store rule that satisfy `is`. The texts are key prefixes or secret names.
 fn first<'r, V>(
     namespaces: &'r [String],
     texts: &'r [String],
@@ -178,14 +178,14 @@ fn first<'r, V>(
     })
 }
 
-/// Returns the partitions that a rule for these namespaces is for.
+/// Returns the partitions that a rule with these namespaces covers.
 fn partitions(namespaces: &[String]) -> impl Iterator<Item = Option<&str>> {
     let own = namespaces.is_empty().then_some(None);
     own.into_iter()
         .chain(namespaces.iter().map(|namespace| Some(namespace.as_str())))
 }
 
-/// Some objects of the Kubernetes API, by patterns.
+/// A selection of Kubernetes objects, given as patterns.
 struct Place<'p> {
     group: &'p str,
     resource: &'p str,
@@ -206,7 +206,7 @@ impl Place<'_> {
         let subresource = subresource.unwrap_or_default();
         let namespace = self.namespace;
         let name = match self.name {
-            // What `names` is if a rule leaves it out.
+            // `*` is the default of `names`, so the text omits it.
             "*" => String::new(),
             name => format!(", names: [{name:?}]"),
         };

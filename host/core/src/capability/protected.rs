@@ -1,8 +1,9 @@
-//! Kinds that no pattern matches: whoever may change them can extend rights, or act as somebody else. A rule must name them in full.
+//! Protected kinds, which wildcards never match. Write access to them allows privilege escalation or impersonation, so a rule must name them
+//! in full.
 
 use super::KubernetesRule;
 
-/// The API groups that no pattern matches: those of rights, of the definitions of kinds, and of this project.
+/// The API groups that wildcards never match: the groups for permissions, for API definitions and for this project.
 pub const GROUPS: [&str; 6] = [
     "admissionregistration.k8s.io",
     "apiextensions.k8s.io",
@@ -12,7 +13,7 @@ pub const GROUPS: [&str; 6] = [
     "rbac.authorization.k8s.io",
 ];
 
-/// Resources and subresources of the core group that give tokens, or a way into a container or through a server.
+/// The core resources and subresources that issue tokens, give access to a container, or proxy through a server.
 pub(super) const SUBRESOURCES: [(&str, &str); 8] = [
     ("nodes", "proxy"),
     ("pods", "attach"),
@@ -25,7 +26,7 @@ pub(super) const SUBRESOURCES: [(&str, &str); 8] = [
 ];
 
 impl KubernetesRule {
-    /// Whether the kind is no protected one, or the rule names it in full.
+    /// Returns whether the kind is unprotected or the rule names it in full.
     pub(super) fn names_protected(
         &self,
         group: &str,

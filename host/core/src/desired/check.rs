@@ -1,4 +1,4 @@
-//! The check of a desired set, before anything of it is written.
+//! Validates a desired set before any of it is written.
 
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
@@ -27,32 +27,32 @@ pub struct Owner<'a> {
     pub group: &'a str,
     /// The kind.
     pub kind: &'a str,
-    /// Empty for a cluster-scoped object.
+    /// The namespace. Empty for a cluster-scoped object.
     pub namespace: &'a str,
     /// The name.
     pub name: &'a str,
 }
 
-/// The names that entries and requests leave out.
+/// The defaults for names that entries and requests omit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Defaults<'a> {
     /// The namespace of the owner; empty if it has none.
     pub namespace: &'a str,
-    /// The namespace whose partition of the stores is meant where none is named; empty for that of cluster-scoped Configurators.
+    /// The namespace of the default store partition. Empty for the partition of cluster-scoped Configurators.
     pub partition: &'a str,
 }
 
-/// The surroundings of a set that decide whether it is valid.
+/// The context in which a set is validated.
 #[derive(Clone, Copy)]
 #[expect(missing_debug_implementations, reason = "it has a function")]
 pub struct SetRules<'a> {
     /// The object that the set belongs to.
     pub owner: Owner<'a>,
-    /// The namespace whose partition of the stores is meant where an entry names none; empty for that of cluster-scoped Configurators.
+    /// The namespace of the store partition for entries that name no partition. Empty for the partition of cluster-scoped Configurators.
     pub partition: &'a str,
     /// Names of the requests and groups of the same output.
     pub taken: &'a [&'a str],
-    /// Tells whether the server has objects of a group and kind in namespaces. `None`: the server does not know the kind.
+    /// Returns whether a group and kind is namespaced on the server, or `None` if the server does not know the kind.
     pub is_namespaced: &'a dyn Fn(&str, &str) -> Option<bool>,
 }
 
@@ -61,20 +61,20 @@ pub struct SetRules<'a> {
 pub struct CheckedSet {
     /// The set as the handler returned it.
     pub set: DesiredSet,
-    /// The entries, with their members and in order. The index of an entry is the same as in the set.
+    /// The dependency graph of the entries and their members. Each entry has the same index as in the set.
     pub graph: Graph,
 }
 
-/// Kinds whose objects may carry no finalizer of a host, so they cannot own a set.
+/// The kinds that cannot own a set, because the host may not put finalizers on their objects.
 const NO_OWNERS: [&str; 3] = ["Pod", "Node", "Namespace"];
 
 impl DesiredSet {
-    /// Checks the set and orders its entries. The time is linear in entries and dependencies but for a logarithm. Expressions are not compiled, and
-    /// rights are not checked.
+    /// Validates the set and orders its entries. The time is linear in entries and dependencies, up to a logarithmic factor. This does not
+    /// compile expressions or check permissions.
     ///
     /// # Errors
-    /// The first thing that is wrong, with the names of the entries. [`FaultKind::ResourceNotFound`] for an object of a kind that neither the
-    /// server nor the set has, which may appear later; [`FaultKind::ResourceGeneric`] for everything else.
+    /// Fails on the first problem and names the entries involved. The fault is [`FaultKind::ResourceNotFound`] if neither the server nor the
+    /// set defines an object's kind, because the kind may appear later. All other faults are [`FaultKind::ResourceGeneric`].
     pub fn check(self, rules: SetRules<'_>) -> Result<CheckedSet, Fault> {
         let Owner { group, kind, .. } = rules.owner;
         if group.is_empty() && NO_OWNERS.contains(&kind) {
@@ -130,7 +130,7 @@ impl DesiredSet {
         }
     }
 
-    /// Entries and requests share one space of names.
+    /// Checks the names of entries and requests, which must be unique across both.
     fn check_names(&self, taken: &[&str]) -> Result<(), Fault> {
         let requests = self.pre_terminate.iter().map(|request| &*request.name);
         let mut names: HashSet<&str> = taken.iter().copied().collect();
@@ -181,13 +181,13 @@ impl DesiredSet {
             .map_err(|error| invalid(format!("`pre-terminate`: {error}")))
     }
 
-    /// Gives objects of namespaced kinds that name no namespace that of the owner.
+    /// Assigns the owner's namespace to namespaced objects that omit a namespace.
     fn fill_namespaces(
         &self,
         described: &mut [Described],
         rules: SetRules<'_>,
     ) -> Result<(), Fault> {
-        // A set has many objects of few kinds, so the server is asked once for each kind that the set does not define.
+        // A set has many objects of few kinds, so query the server only once for each kind that the set does not define.
         let mut known = defined_kinds(described);
         for (entry, described) in self.entries.iter().zip(described) {
             let MemberKey::Kubernetes {
@@ -230,11 +230,11 @@ impl DesiredSet {
     }
 }
 
-/// An entry as it was read.
+/// A parsed entry.
 struct Described {
     key: MemberKey,
     provides: Option<Provides>,
-    /// Of a CustomResourceDefinition: whether the objects of its kind are in namespaces.
+    /// True if the entry is a CustomResourceDefinition for a namespaced kind.
     defines_namespaced: bool,
 }
 
@@ -248,7 +248,7 @@ impl Described {
     }
 }
 
-/// The kinds that CustomResourceDefinitions of a set define, and whether their objects are in namespaces.
+/// Returns the kinds that the set's CustomResourceDefinitions define, and whether each is namespaced.
 fn defined_kinds(described: &[Described]) -> HashMap<(String, String), Option<bool>> {
     let kinds = described.iter().filter_map(|one| match &one.provides {
         Some(Provides::Kind { group, kind }) => {
@@ -277,7 +277,7 @@ fn describe(entry: &DesiredEntry, defaults: Defaults<'_>) -> Result<Described, F
     }
 }
 
-/// The member that an entry for the config store has.
+/// Returns the member key of a config store entry.
 pub(super) fn config_key(
     config: &ConfigContent,
     defaults: Defaults<'_>,
@@ -288,7 +288,7 @@ pub(super) fn config_key(
     Ok(MemberKey::Config { partition, key })
 }
 
-/// The member that an entry for the secret store has.
+/// Returns the member key of a secret store entry.
 pub(super) fn secret_key(
     secret: &SecretContent,
     defaults: Defaults<'_>,
@@ -317,7 +317,7 @@ fn describe_object(object: &Value) -> Result<Described, Fault> {
     })
 }
 
-/// The namespace whose partition an entry means.
+/// Returns the namespace of the partition that an entry targets.
 fn partition_of(named: Option<&str>, defaults: Defaults<'_>) -> Result<String, Fault> {
     if let Some(namespace) = named {
         partition::check_name(namespace).map_err(invalid)?;
@@ -332,7 +332,8 @@ fn check_path(field: &str, path: &str) -> Result<(), Fault> {
 }
 
 impl Owner<'_> {
-    /// Refuses a member without which the owner could not exist: its deletion would delete the owner, and the owner's would wait for it.
+    /// Rejects a member that the owner needs in order to exist. Deleting that member would delete the owner, and the owner's deletion would
+    /// wait for the member.
     fn check_member(&self, key: &MemberKey, provides: Option<&Provides>) -> Result<(), Fault> {
         let MemberKey::Kubernetes {
             group,

@@ -1,20 +1,20 @@
-//! Whether an object has what an entry describes.
+//! Compares a live object with the content that an entry describes.
 
 use serde_json::Value;
 
-/// Returns the path of the first field of `desired` that `live` lacks or has with another value, such as `.spec.replicas`. `None`: a write would
-/// change nothing.
+/// Returns the path of the first field of `desired` that is missing or different in `live`, such as `.spec.replicas`. Returns `None` if a
+/// write would change nothing.
 ///
-/// Fields that only `live` has do not count: defaults, and what others own. Lists must have the same length, because an item more may be a
-/// change: a rule in a Role, an argument of a container. Values that the server writes in another form, such as quantities, differ: the
-/// caller finds out by a write that they do not.
+/// Fields that exist only in `live`, such as defaults and fields of other managers, are ignored. Lists must have the same length, because an
+/// extra item can matter, such as a rule in a Role or an argument of a container. Values that the server normalizes, such as quantities,
+/// count as different. The caller discovers that they are equal by writing them.
 #[must_use]
 pub fn difference(desired: &Value, live: &Value) -> Option<String> {
     let mut path = String::new();
     differs(desired, live, &mut path).then_some(path)
 }
 
-/// Leaves the path of the difference in `path`, or `path` as it was.
+/// Returns whether the values differ. If they do, `path` holds the path of the difference. Otherwise `path` is unchanged.
 fn differs(desired: &Value, live: &Value, path: &mut String) -> bool {
     use std::fmt::Write as _;
     let length = path.len();

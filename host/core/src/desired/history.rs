@@ -9,15 +9,15 @@ use super::DesiredSet;
 use crate::digest::digest_of;
 use crate::graph::entry::OnExisting;
 
-/// The most requests that a revision names.
+/// The maximum number of requests that a revision lists.
 pub const MAX_REQUESTS: usize = 20;
 
 /// The limits of a history.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct UndoOptions {
-    /// The most revisions before the latest one.
+    /// The maximum number of revisions before the latest one.
     pub keep: usize,
-    /// The most bytes of all revisions together, as JSON.
+    /// The maximum total size of all revisions, in bytes of JSON.
     pub max_bytes: usize,
 }
 
@@ -52,18 +52,18 @@ impl fmt::Display for Undo {
     }
 }
 
-/// A set that a handler returned, with its circumstances.
+/// A set that a handler returned, with the context of its run.
 #[derive(Debug, Clone, Copy)]
 pub struct Returned<'a> {
     /// `None`: a pipeline stopped early, so the set is incomplete.
     pub set: Option<&'a DesiredSet>,
-    /// The requests that the run has sent to change something.
+    /// The mutating requests that the run has sent.
     pub requests: &'a BTreeSet<String>,
     /// The texts that the run redacts.
     pub secrets: &'a BTreeSet<String>,
     /// A digest of the owner's content, the parameters and the modules. A hold ends when it changes.
     pub inputs: &'a str,
-    /// The request of the owner's annotation. The caller must authenticate it.
+    /// The undo request from the owner's annotation. The caller must authenticate it.
     pub undo: Option<Undo>,
 }
 
@@ -79,7 +79,7 @@ pub struct History {
 struct Revision {
     number: u64,
     digest: String,
-    /// `None`: it exceeded the limit.
+    /// The set. `None` if it exceeded the size limit.
     set: Option<DesiredSet>,
     was_ready: bool,
     /// The requests since the revision before it in the history.
@@ -95,7 +95,7 @@ struct Hold {
 }
 
 impl History {
-    /// Returns the number of the latest revision, or 0 if there is none.
+    /// Returns the number of the latest revision, or 0 if the history is empty.
     #[must_use]
     pub const fn latest(&self) -> u64 {
         self.latest.number
@@ -154,7 +154,7 @@ impl History {
             });
             return;
         }
-        // The restored set becomes a revision of its own. That also voids the annotation for good.
+        // The restored set becomes a revision of its own. That also voids the annotation permanently.
         if let Some(restored) = self
             .hold
             .take()

@@ -1,12 +1,12 @@
 //! The fields of an object that a field manager owns, as `metadata.managedFields` lists them.
 //!
-//! The form of a set of fields is that of the structured-merge-diff library: `f:NAME` is a field, `k:{…}` the item of a list that has these
-//! values, `v:VALUE` the item that is this value, `i:N` the item at a place, and `.` the thing itself.
+//! Field sets use the format of the structured-merge-diff library. `f:NAME` is a field, `k:{…}` is the list item with these key values,
+//! `v:VALUE` is the item with this value, `i:N` is the item at this index, and `.` is the element itself.
 
 use serde_json::{Map, Value};
 
-/// Returns the parts of an object that a manager owns by server-side apply, with the object's identity. What it would apply to go on owning
-/// exactly these. Subresources do not count.
+/// Returns the parts of an object that a manager owns through server-side apply, plus the object's identity. Applying the result keeps the
+/// manager's ownership of exactly these fields. Subresources are ignored.
 #[must_use]
 pub fn owned_by(manager: &str, object: &Value) -> Value {
     let mut owned = Value::Object(Map::new());
@@ -39,11 +39,11 @@ pub fn owned_by(manager: &str, object: &Value) -> Value {
     owned
 }
 
-/// Returns `metadata.managedFields` after some managers have handed their fields over to another one, which owns them by server-side apply
-/// from then on. `None`: they have none.
+/// Returns `metadata.managedFields` after transferring the fields of the `from` managers to `to`, which then owns them through server-side
+/// apply. Returns `None` if those managers own no fields.
 ///
-/// Fields are named in a version of the kind. Where these managers have written in several versions, what they wrote last counts; fields in
-/// other versions are nobody's afterwards. Subresources are left alone.
+/// Field names depend on the API version. If the managers have written in several versions, the version of the latest write is used. Fields
+/// in other versions become unowned. Subresources are unchanged.
 #[must_use]
 pub fn handed_over(object: &Value, from: impl Fn(&str) -> bool, to: &str) -> Option<Value> {
     let entries = object.pointer("/metadata/managedFields")?.as_array()?;
@@ -85,7 +85,7 @@ fn text_of<'a>(entry: &'a Value, field: &str) -> &'a str {
     entry.get(field).and_then(Value::as_str).unwrap_or_default()
 }
 
-/// The part of a value that a set of fields names. `None`: the value has nothing of it.
+/// Returns the part of a value that a field set selects, or `None` if the value has no such part.
 fn part_of(value: &Value, fields: &Map<String, Value>) -> Option<Value> {
     let below = |fields: &Value| match fields {
         Value::Object(fields) if fields.keys().any(|name| name != ".") => Some(fields.clone()),
@@ -114,7 +114,7 @@ fn part_of(value: &Value, fields: &Map<String, Value>) -> Option<Value> {
                 let mut fields = fields.iter();
                 let (name, fields) = fields.find(|(name, _)| is_named(index, item, name))?;
                 let mut owned = part(item, fields)?;
-                // The keys of an item say which one it is.
+                // The keys of an item identify it, so keep them.
                 if let (Some(keys), Value::Object(owned)) = (name.strip_prefix("k:"), &mut owned) {
                     let keys: Map<String, Value> = serde_json::from_str(keys).ok()?;
                     owned.extend(keys);
@@ -135,7 +135,7 @@ fn has_keys(item: &Value, keys: &str) -> bool {
             .all(|(name, value)| item.get(name) == Some(value))
 }
 
-/// Lays `over` on `base`. Lists are replaced.
+/// Merges `over` into `base`. Lists are replaced.
 fn merge(base: &mut Value, over: Value) {
     match (base, over) {
         (Value::Object(base), Value::Object(over)) => {
@@ -253,7 +253,7 @@ mod tests {
             new Apply v1 3 {"f:data":{".":{},"f:a":{},"f:b":{},"f:own":{}}}
         "#]]
         .assert_eq(&hand_over(&entries));
-        // What was written last says in which version the fields are.
+        // The latest write determines the API version of the fields.
         let entries = [
             entry(
                 "old-a",

@@ -14,40 +14,40 @@ use crate::field;
 use crate::graph::observation::MemberOwner;
 use crate::request::ObjectRef;
 
-/// The label with the id of the set. `kubectl apply --applyset` uses the same label, and leaves members of the sets of others alone.
+/// The label with the ID of the set. `kubectl apply --applyset` uses the same label and does not touch members of other sets.
 pub const PART_OF: &str = "applyset.kubernetes.io/part-of";
-/// The label with the uid of the Configurator, which its watches select.
+/// The label with the uid of the Configurator. The Configurator's watches select on it.
 pub const CONFIGURATOR: &str = "configurator.dev/configurator";
-/// The annotation with the namespace and name of the set's `ObjectSet`, for people.
+/// The informational annotation with the namespace and name of the set's `ObjectSet`.
 pub const OBJECT_SET: &str = "configurator.dev/object-set";
-/// The annotation with the text that proves which record of the inventory the member has.
+/// The annotation with the nonce that ties the member to its inventory record.
 pub const NONCE: &str = "configurator.dev/nonce";
 /// The annotation with the digest of the entry that was applied last.
 pub const DIGEST: &str = "configurator.dev/digest";
 /// The annotation that is put on members before they are pruned.
 pub const PRUNING: &str = "configurator.dev/pruning";
 
-/// The annotation of an owner that suspends its set: with the value `true`, the host neither writes nor deletes members.
+/// The owner annotation that suspends the set. With the value `true`, the host neither writes nor deletes members.
 pub const SUSPEND: &str = "configurator.dev/suspend-set";
 
-/// The annotation of an owner that skips its `pre-terminate`: with the value `true`, the host deletes the members without sending these
-/// requests.
+/// The owner annotation that skips `pre-terminate`. With the value `true`, the host deletes the members without sending those requests.
 pub const SKIP_PRE_TERMINATE: &str = "configurator.dev/skip-pre-terminate";
 
-/// The annotation of an owner that allows one change to delete more members than `maxPrunePercent` says. Its value names the change, as the
-/// status of the set has it.
+/// The owner annotation that allows one change to delete more members than `maxPrunePercent` permits. Its value identifies the change, as
+/// shown in the set's status.
 pub const CONFIRM_PRUNE: &str = "configurator.dev/confirm-prune";
 
-/// The annotation of an owner that gives up its set: the host deletes the inventory, and leaves the members alone. Its value is the reason.
+/// The owner annotation that abandons the set. The host deletes the inventory and does not touch the members. The value is the reason.
 pub const ABANDON: &str = "configurator.dev/abandon-set";
 
-/// The annotation of an owner that restores an earlier revision of its set. Its value is an [`Undo`](super::history::Undo), a colon, and a token of the host.
+/// The owner annotation that restores an earlier revision of the set. Its value is an [`Undo`](super::history::Undo), a colon, and a token
+/// from the host.
 pub const UNDO: &str = "configurator.dev/undo";
 
 /// Labels and annotations that entries may not have.
 pub const RESERVED: [&str; 6] = [PART_OF, CONFIGURATOR, OBJECT_SET, NONCE, DIGEST, PRUNING];
 
-/// Takes the marks out of an object. Where no label or no annotation is left, the field goes.
+/// Removes the marks from an object. Also removes `labels` or `annotations` if that field becomes empty.
 pub fn remove(object: &mut Value) {
     let Some(metadata) = object.get_mut("metadata").and_then(Value::as_object_mut) else {
         return;
@@ -63,12 +63,12 @@ pub fn remove(object: &mut Value) {
     }
 }
 
-/// The id of a set: the one that the specification of ApplySets (KEP-3659) gives to the set's `ObjectSet`.
+/// The ID of a set, derived from its `ObjectSet` according to the ApplySet specification (KEP-3659).
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct SetId(String);
 
 impl SetId {
-    /// Returns the id of the set whose inventory this `ObjectSet` is.
+    /// Returns the ID of the set whose inventory is stored in this `ObjectSet`.
     #[must_use]
     pub fn of(object_set: &ObjectRef) -> Self {
         use base64::Engine as _;
@@ -78,7 +78,7 @@ impl SetId {
         Self(format!("applyset-{}-v1", URL_SAFE_NO_PAD.encode(digest)))
     }
 
-    /// The id as labels have it.
+    /// Returns the ID as it appears in labels.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
@@ -115,17 +115,18 @@ pub struct Marks<'a> {
     pub object_set: &'a ObjectRef,
     /// The uid of the Configurator.
     pub configurator: &'a str,
-    /// The text that the inventory records for the member.
+    /// The nonce that the inventory records for the member.
     pub nonce: &'a str,
     /// The digest of the entry.
     pub digest: &'a str,
 }
 
 impl Marks<'_> {
-    /// Returns an object with the marks, and with a `resourceVersion` if one is given. The values of all other fields stay as they were written.
+    /// Returns the object with the marks added, and with a `resourceVersion` if one is given. All other fields keep their values exactly as
+    /// written.
     ///
     /// # Errors
-    /// When the document is not a JSON object.
+    /// Fails if the document is not a JSON object.
     pub fn put_on(
         &self,
         object: &Document,
@@ -159,7 +160,7 @@ impl Marks<'_> {
     }
 }
 
-/// A field of a JSON object that is parsed only as deep as it is changed.
+/// A field of a JSON object, parsed only as deeply as a change requires.
 #[derive(Serialize)]
 #[serde(untagged)]
 enum Field<'a> {
@@ -177,7 +178,7 @@ impl<'a> Field<'a> {
         Ok(fields.map(|(name, raw)| (name, Self::Raw(raw))).collect())
     }
 
-    /// Removes a field and returns its fields. Any value other than an object has none.
+    /// Removes a field and returns its nested fields. The result is empty unless the value is an object.
     fn take_object(fields: &mut Fields<'a>, name: &str) -> Fields<'a> {
         match fields.remove(name) {
             Some(Self::Raw(raw)) => Self::parse(raw.get()).unwrap_or_default(),
@@ -186,26 +187,26 @@ impl<'a> Field<'a> {
     }
 }
 
-/// Returns the reserved label or annotation that an object has.
+/// Returns the first reserved label or annotation on an object, if any.
 #[must_use]
 pub fn reserved_in(object: &Value) -> Option<&'static str> {
     let has = |name: &&str| label(object, name).is_some() || annotation(object, name).is_some();
     RESERVED.into_iter().find(has)
 }
 
-/// Whether an object carries the mark of members that are about to be pruned.
+/// Returns whether an object is marked as about to be pruned.
 #[must_use]
 pub fn is_pruning(object: &Value) -> bool {
     annotation(object, PRUNING).is_some()
 }
 
-/// The digest of the entry that was applied last.
+/// Returns the digest of the entry that was applied last.
 #[must_use]
 pub fn digest_of(object: &Value) -> Option<&str> {
     annotation(object, DIGEST)
 }
 
-/// The id of the set that an object belongs to, whichever it is.
+/// Returns the ID of the set that an object belongs to, if any.
 #[must_use]
 pub fn set_of(object: &Value) -> Option<&str> {
     label(object, PART_OF)
@@ -215,7 +216,7 @@ fn label<'v>(object: &'v Value, name: &str) -> Option<&'v str> {
     object.get("metadata")?.get("labels")?.get(name)?.as_str()
 }
 
-/// The annotation of an object with this name.
+/// Returns the value of an object's annotation.
 #[must_use]
 pub fn annotation<'v>(object: &'v Value, name: &str) -> Option<&'v str> {
     object
@@ -225,13 +226,13 @@ pub fn annotation<'v>(object: &'v Value, name: &str) -> Option<&'v str> {
         .as_str()
 }
 
-/// Whether an object has this annotation with the value `true`.
+/// Returns whether an object has this annotation with the value `true`.
 #[must_use]
 pub fn is_true(object: &Value, name: &str) -> bool {
     annotation(object, name) == Some("true")
 }
 
-/// The kind and name of an object's controller.
+/// Returns the kind and name of an object's controller.
 fn controller_of(object: &Value) -> Option<String> {
     let owners = field::at(object, "/metadata/ownerReferences")?.as_array()?;
     let controller = owners

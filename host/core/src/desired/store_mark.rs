@@ -1,5 +1,5 @@
-//! The marks of members in the config store and the secret store. A mark is a key of the config store, in the partition of the member. No request
-//! can name it.
+//! The marks of members in the config store and the secret store. A mark is a config store key in the member's partition. Requests cannot
+//! address it.
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
@@ -8,7 +8,7 @@ use super::marks::{DIGEST, NONCE, OBJECT_SET, PART_OF, PRUNING};
 use crate::field;
 use crate::graph::member::MemberKey;
 
-/// The prefix of the keys of marks, within a partition.
+/// The key prefix of marks within a partition.
 pub const PREFIX: &str = "members/";
 
 /// The mark of one member. It claims the key or the name of the member for a set.
@@ -17,20 +17,20 @@ pub const PREFIX: &str = "members/";
 pub struct StoreMark {
     /// The id of the set.
     pub set: String,
-    /// The namespace and name of the set's `ObjectSet`, for people.
+    /// The namespace and name of the set's `ObjectSet`, for information only.
     pub object_set: String,
-    /// The text that proves which record of the inventory the member has.
+    /// The nonce that ties the member to its inventory record.
     pub nonce: String,
     /// The digest of the entry that was applied last.
     pub digest: String,
-    /// The keyed digest of the value that the host has written last.
+    /// The keyed digest of the value that the host last wrote.
     pub value: String,
     /// The version of the set that is about to prune the member.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pruning: Option<u64>,
 }
 
-/// Returns the key of a member's mark within the partition of the member. `None`: the member is a Kubernetes object, which carries its marks.
+/// Returns the key of a member's mark within the member's partition. Returns `None` for a Kubernetes object, which carries its own marks.
 #[must_use]
 pub fn key_of(member: &MemberKey) -> Option<String> {
     match member {
@@ -40,8 +40,8 @@ pub fn key_of(member: &MemberKey) -> Option<String> {
     }
 }
 
-/// Returns a member of a store in the form of an object: `fields`, and the mark as labels and annotations. The uid is the nonce of the mark.
-/// `is_changed`: the member does not have the value that the host has written last.
+/// Represents a store member as an object that has `fields`, plus the mark as labels and annotations. The uid is the mark's nonce.
+/// `is_changed` means that the member's value differs from the value that the host last wrote.
 #[must_use]
 pub fn object_of(
     mark: Option<&StoreMark>,
@@ -69,7 +69,7 @@ pub fn object_of(
     Value::Object(fields)
 }
 
-/// Whether a member of a store does not have the value that the host has written last.
+/// Returns whether a store member's value differs from the value that the host last wrote.
 #[must_use]
 pub fn is_changed(object: &Value) -> bool {
     field::at(object, "/metadata/changed").is_some()

@@ -1,4 +1,4 @@
-//! Requests that would write members of a set.
+//! Detects requests that would write members of a set.
 
 use std::collections::HashMap;
 
@@ -11,11 +11,12 @@ use crate::graph::object;
 use crate::layers;
 use crate::request::{ConfigRequest, KubernetesRequest, Operation, Request};
 
-/// Refuses requests that write a member of the set which the same output returns: each would undo the other's changes. Writes of a subresource, as of
-/// `status`, are allowed. A request for another version of the member's kind is one for the member.
+/// Rejects requests that write a member of the set in the same output, because the request and the set would undo each other's changes.
+/// Writes to a subresource such as `status` are allowed. A request that uses another API version of the member's kind still targets the
+/// member.
 ///
 /// # Errors
-/// The first entry whose member a request writes, with the names of both.
+/// Fails on the first entry whose member a request writes, and names both the entry and the request.
 pub fn check_writes(
     set: &DesiredSet,
     requests: &[Request],
@@ -44,8 +45,8 @@ pub fn check_writes(
     Ok(())
 }
 
-/// The members that an entry may have: two for an object without a namespace, because it is not known here whether its kind has namespaces. None: the
-/// entry is not valid, which its own check says.
+/// Returns the possible member keys of an entry. An object without a namespace has two, because this code does not know whether its kind is
+/// namespaced. The result is empty for an invalid entry, which the set's own check reports.
 fn members_of(entry: &DesiredEntry, defaults: Defaults<'_>) -> Vec<MemberKey> {
     let in_store = match &entry.content {
         Content::Kubernetes(document) => return objects_of(&document.to_value(), defaults),
@@ -68,7 +69,7 @@ fn objects_of(object: &Value, defaults: Defaults<'_>) -> Vec<MemberKey> {
     vec![described.key, with_namespace]
 }
 
-/// What an operation writes that could be a member.
+/// Returns the keys of the potential members that an operation writes.
 fn written_by(operation: &Operation, defaults: Defaults<'_>) -> Vec<MemberKey> {
     if !operation.is_mutating() {
         return Vec::new();

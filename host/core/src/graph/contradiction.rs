@@ -1,24 +1,24 @@
-//! Orders that contradict one another while a set changes.
+//! Resolves deadlocks between contradictory orders while a set changes.
 //!
-//! Each order has no cycle, but two of them together can: `a` is provisioned before `b`, and updated after it. When `b` is new and `a` differs, the
-//! creation of `b` waits for the update of `a`, which waits for `b`. Then the creation goes first.
+//! Each order is acyclic, but two orders together can form a cycle. For example, `a` is provisioned before `b` but updated after it. If `b`
+//! is new and `a` differs, the creation of `b` waits for the update of `a`, which waits for `b`. In that case the creation runs first.
 
 use super::Graph;
 
-/// An entry that waits for others, or does not.
+/// The wait state of an entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Wait {
-    /// Its member is to be created.
+    /// The entry's member needs to be created.
     Create,
-    /// Its member is to be updated or recreated.
+    /// The entry's member needs to be updated or recreated.
     Update,
-    /// It is ready.
+    /// The entry is ready.
     Ready,
-    /// It is not ready, and waits for no other entry.
+    /// The entry is not ready, but does not wait for another entry.
     Other,
 }
 
-/// Returns the creations that wait for updates which wait for them, directly or through others, and for nothing else.
+/// Returns the creations that are blocked only by updates that in turn wait for them, directly or indirectly.
 pub(super) fn freed(graph: &Graph, waits: &[Wait]) -> Vec<usize> {
     let unready = |index: usize| {
         let order = match waits.get(index) {
@@ -46,12 +46,12 @@ pub(super) fn freed(graph: &Graph, waits: &[Wait]) -> Vec<usize> {
         }
     }
     let mut is_left: Vec<bool> = (0..waits.len()).map(|index| is_waiting(&index)).collect();
-    // These go on by themselves, and so does everything that waits for them.
+    // These entries can progress without help, and so can everything that waits for them.
     peel(&mut is_left, &backward, |index| {
         let mut dependencies = forward.get(index).into_iter().flatten().peekable();
         dependencies.peek().is_none() || dependencies.any(|index| !is_waiting(index))
     });
-    // Entries that nothing waits for are only behind a contradiction.
+    // An entry that nothing waits for may be blocked by a cycle, but is not part of it.
     let mut dependents = vec![0usize; waits.len()];
     for index in all
         .iter()
@@ -88,7 +88,7 @@ pub(super) fn freed(graph: &Graph, waits: &[Wait]) -> Vec<usize> {
         .collect()
 }
 
-/// Removes the entries that match, and all that wait for one that was removed.
+/// Removes the matching entries and, transitively, all entries that wait for a removed entry.
 fn peel(is_left: &mut [bool], backward: &[Vec<usize>], matches: impl Fn(usize) -> bool) {
     let mut removed: Vec<usize> = (is_left.iter().enumerate())
         .filter(|(index, is_left)| **is_left && matches(*index))

@@ -9,10 +9,10 @@ use super::removal::Removal;
 pub use super::removal::RemovalState;
 use crate::time::Timestamp;
 
-/// The fate of members when their owner is deleted.
+/// The policy for members when their owner is deleted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub enum TerminationPolicy {
-    /// The owner stays, and so does everything else.
+    /// The owner and all members remain.
     DoNotTerminate,
     /// Volumes, volume claims and snapshots are released, and everything else is deleted.
     KeepVolumes,
@@ -28,13 +28,13 @@ pub enum TerminationPolicy {
 pub struct DeletionInput<'a> {
     /// The members of the set.
     pub members: &'a Members,
-    /// The policy that the owner states now.
+    /// The policy that the owner currently specifies.
     pub policy: TerminationPolicy,
-    /// Whether requests that come before the deletion have succeeded or were skipped.
+    /// True if the pre-terminate requests have succeeded or were skipped.
     pub is_prepared: bool,
-    /// The most actions at servers at one time, those under way included.
+    /// The maximum number of concurrent server actions, including those in flight.
     pub parallel: usize,
-    /// The time.
+    /// The current time.
     pub now: Timestamp,
 }
 
@@ -43,33 +43,34 @@ pub struct DeletionInput<'a> {
 pub enum DeletionState {
     /// The policy is [`TerminationPolicy::DoNotTerminate`]: nothing changes.
     Refused,
-    /// The requests that come before the deletion are next.
+    /// The pre-terminate requests must run next.
     Preparing,
     /// Members are being deleted or released.
     Progressing,
-    /// The server rejected the deletion of a member, and nothing else can be done before it is gone.
+    /// The server rejected the deletion of a member, and nothing else can proceed until that member is deleted.
     Failed,
-    /// No member is left: the owner may go.
+    /// No members remain, so the owner can be deleted.
     Complete,
 }
 
 /// The next actions, and the state of members.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Deletion {
-    /// The actions that may run now, side by side.
+    /// The actions that may now run concurrently.
     pub actions: Vec<Action>,
     /// The members, in the order of their deletion.
     pub members: Vec<(MemberKey, RemovalState)>,
     /// The state of the deletion.
     pub state: DeletionState,
-    /// The time at which to plan again though nothing was observed.
+    /// The time at which to plan again even without a new observation.
     pub wake_at: Option<Timestamp>,
 }
 
 /// Plans the next actions of a deletion.
 ///
-/// Members that stay are released at once. The others are deleted wave by wave, each wave after the one before it is absent. A member is
-/// deleted only if its uid and its nonce prove that it belongs to the set; otherwise it is forgotten and left alone.
+/// Retained members are released immediately. The others are deleted in waves, and each wave starts when the previous wave is absent. A
+/// member is deleted only if its uid and nonce prove that it belongs to the set. Otherwise it is dropped from the inventory and left
+/// untouched.
 #[must_use]
 pub fn delete(input: &DeletionInput<'_>) -> Deletion {
     let mut removal = Removal::new(input.policy, input.now, false);

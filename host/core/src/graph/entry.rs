@@ -9,17 +9,17 @@ use super::member::MemberKey;
 /// One entry of a desired set. The host keeps its content by the entry's index.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Entry {
-    /// Unique within the set. Names the entry in dependencies, results and messages.
+    /// The name, which is unique within the set. Dependencies, results and messages refer to it.
     pub name: String,
     /// The member that the entry describes.
     pub key: MemberKey,
     /// The names of entries that must be ready first.
     pub depends_on: Vec<String>,
-    /// The treatment of a member that exists and belongs to no set.
+    /// The policy for a member that already exists and belongs to no set.
     pub on_existing: OnExisting,
-    /// The treatment of a change that the server rejects because a field is immutable.
+    /// The policy for a change that the server rejects because a field is immutable.
     pub on_immutable: OnImmutable,
-    /// The fate of the member when its owner is deleted.
+    /// The policy for the member when its owner is deleted.
     pub on_delete: OnDelete,
     /// The longest time from a write, or from the loss of readiness, until the entry counts as failed. `None`: no limit.
     pub timeout: Option<Duration>,
@@ -27,20 +27,20 @@ pub struct Entry {
     pub provides: Option<Provides>,
 }
 
-/// The treatment of a member that exists and belongs to no set.
+/// The policy for a member that already exists and belongs to no set.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum OnExisting {
     /// The entry fails.
     #[default]
     Refuse,
-    /// The set takes it over.
+    /// The set adopts the member.
     Adopt,
-    /// The set creates the member if it is absent, and never changes it afterwards, whoever created it.
+    /// The set creates the member if it is absent. It never changes an existing member, regardless of who created it.
     CreateOnly,
 }
 
-/// The treatment of a change that the server rejects because a field is immutable.
+/// The policy for a change that the server rejects because a field is immutable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum OnImmutable {
@@ -51,14 +51,14 @@ pub enum OnImmutable {
     Recreate,
 }
 
-/// The fate of a member when its owner is deleted, or when the set no longer has an entry for it.
+/// The policy for a member when its owner is deleted, or when the set no longer has an entry for it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum OnDelete {
     /// The host deletes it.
     #[default]
     WithOwner,
-    /// The host releases it: it stays, and belongs to no set any more.
+    /// The host releases it. The member remains but no longer belongs to a set.
     Retain,
     /// The host deletes it under [`TerminationPolicy::WipeOut`](super::deletion::TerminationPolicy::WipeOut) and releases it otherwise.
     OnlyUnderWipeOut,
@@ -74,7 +74,7 @@ pub enum Provides {
         /// The kind.
         kind: String,
     },
-    /// A Namespace provides room for objects.
+    /// A Namespace provides the namespace with this name.
     Namespace(String),
 }
 
@@ -92,7 +92,7 @@ pub struct Orders {
 }
 
 impl Orders {
-    /// Whether no order changes anything.
+    /// Returns whether all orders are empty.
     #[must_use]
     pub const fn is_empty(&self) -> bool {
         self.provision.is_empty() && self.update.is_empty() && self.terminate.is_empty()

@@ -1,20 +1,21 @@
-//! The reason that an entry is not ready, for people.
+//! Human-readable reasons why an entry is not ready.
 
 use super::Graph;
 use super::plan::{EntryState, Plan};
 
-/// The most names of entries in a reason. Of a longer path, those in the middle are left out.
+/// The maximum number of entry names in a reason. A longer path is shortened in the middle.
 const MAX_NAMES: usize = 6;
 
 impl Plan {
-    /// Returns why an entry is not ready. `None`: it is ready, or has no such index.
+    /// Returns why an entry is not ready, or `None` if it is ready or the index is out of range.
     ///
-    /// An entry that waits for others names them up to the one that holds up the rest: `waits for web → db: 1 of 3 replicas are ready`.
+    /// For a blocked entry, the reason lists the chain of entries up to the one that blocks the rest:
+    /// `waits for web → db: 1 of 3 replicas are ready`.
     #[must_use]
     pub fn reason(&self, graph: &Graph, index: usize) -> Option<String> {
         let mut names = Vec::new();
         let mut index = index;
-        // No path is longer.
+        // A path cannot be longer than the number of entries.
         for _ in 0..=self.entries.len() {
             let reason = match self.entries.get(index)? {
                 EntryState::Blocked { by } => {

@@ -1,12 +1,12 @@
-//! The health of Kubernetes objects, by their status.
+//! Derives the health of Kubernetes objects from their status.
 //!
-//! The rules are those of kstatus (`sigs.k8s.io/cli-utils/pkg/kstatus`), which kubectl, Flux and others use, with these differences:
-//! - a Job is ready when it is complete, not when it has started: entries that depend on a migration need its end;
-//! - a Pod that cannot be scheduled is waited for, since a node may be added; set a timeout to give up;
-//! - an APIService is ready when it is available.
+//! The rules follow kstatus (`sigs.k8s.io/cli-utils/pkg/kstatus`), which kubectl, Flux and others use, with these differences:
+//! - A Job is ready when it is complete, not when it has started. Entries that depend on a migration need it to finish.
+//! - An unschedulable Pod counts as waiting, because a node may be added. Set a timeout to limit the wait.
+//! - An APIService is ready when it is available.
 //!
-//! A PersistentVolumeClaim is ready when it is bound. One whose StorageClass waits for its first consumer is never bound before a Pod uses it,
-//! so an entry for it needs the readiness `exists`.
+//! A PersistentVolumeClaim is ready when it is bound. If its StorageClass waits for the first consumer, the claim is not bound until a Pod
+//! uses it, so its entry needs the readiness `exists`.
 
 use serde_json::Value;
 
@@ -16,8 +16,8 @@ use crate::request::group_of;
 
 /// Returns the health of an object.
 ///
-/// `is_status_older`: the object's status has not changed since the host's last write that changed its generation. It counts for objects
-/// without `status.observedGeneration` whose conditions would otherwise describe the state before that write.
+/// `is_status_older` means that the object's status has not changed since the host's last write that changed its generation. It matters for
+/// objects without `status.observedGeneration`, whose conditions may still describe the state before that write.
 #[must_use]
 pub fn health(object: &Value, is_status_older: bool) -> Health {
     if let Some(health) = unobserved(object).or_else(|| declared(object)) {
@@ -56,7 +56,7 @@ fn unobserved(object: &Value) -> Option<Health> {
     })
 }
 
-/// The conditions by which controllers state their progress whatever the kind.
+/// Returns the health according to the generic `Stalled` and `Reconciling` conditions, which apply to every kind.
 fn declared(object: &Value) -> Option<Health> {
     let stalled = condition(object, "Stalled").filter(|condition| condition.is("True"));
     let reconciling = condition(object, "Reconciling").filter(|condition| condition.is("True"));
@@ -78,7 +78,7 @@ impl Condition<'_> {
         text(self.0, "/reason")
     }
 
-    /// `Available: MinimumReplicasUnavailable: Deployment does not have minimum availability.`
+    /// Formats the condition, for example `Available: MinimumReplicasUnavailable: Deployment does not have minimum availability.`
     fn message(&self) -> String {
         let parts = ["/type", "/reason", "/message"].map(|path| text(self.0, path));
         let parts: Vec<&str> = parts.into_iter().filter(|part| !part.is_empty()).collect();
@@ -102,7 +102,7 @@ fn status(object: &Value, field: &str) -> i64 {
     number(object, &format!("/status/{field}")).unwrap_or(0)
 }
 
-/// Returns a wait if fewer than all replicas have reached a stage.
+/// Returns `Health::Waiting` if fewer than all replicas have reached a stage.
 fn behind(reached: i64, wanted: i64, stage: &str) -> Option<Health> {
     (reached < wanted)
         .then(|| Health::Waiting(format!("{reached} of {wanted} replicas are {stage}")))
@@ -208,7 +208,7 @@ fn deployment(object: &Value) -> Health {
         .or_else(|| behind(status(object, "availableReplicas"), updated, "available"))
         .or_else(|| behind(status(object, "readyReplicas"), wanted, "ready"))
         .or_else(|| {
-            // Without a deadline there is no such condition.
+            // The `Progressing` condition exists only if the Deployment has a progress deadline.
             let is_new = progressing
                 .as_ref()
                 .is_some_and(|progressing| progressing.reason() != "NewReplicaSetAvailable");

@@ -1,4 +1,4 @@
-//! Members of a set, as the inventory has them.
+//! The inventory records for the members of a set.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::entry::OnDelete;
 
-/// The identity of a member. It does not change with the API version that an author writes.
+/// The identity of a member. It is independent of the API version that an author uses.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub enum MemberKey {
@@ -39,7 +39,7 @@ pub enum MemberKey {
 }
 
 impl MemberKey {
-    /// The namespace whose partition of a store the member is in. `None`: it is a Kubernetes object.
+    /// Returns the namespace of the member's store partition, or `None` for a Kubernetes object.
     #[must_use]
     pub fn partition(&self) -> Option<&str> {
         match self {
@@ -48,7 +48,7 @@ impl MemberKey {
         }
     }
 
-    /// The name of the object or the secret, or the key in the config store.
+    /// Returns the name of the object or secret, or the config store key.
     #[must_use]
     pub fn name(&self) -> &str {
         match self {
@@ -57,7 +57,7 @@ impl MemberKey {
         }
     }
 
-    /// Whether the member holds data that outlives the workload which uses it: volumes, volume claims and their snapshots.
+    /// Returns whether the member is a volume, a volume claim or a snapshot. These hold data that outlives the workload.
     #[must_use]
     pub fn is_volume(&self) -> bool {
         const VOLUMES: [(&str, &str); 4] = [
@@ -70,8 +70,8 @@ impl MemberKey {
     }
 }
 
-/// `Deployment.apps shop/web`, as kubectl names objects; `config-store key shop/basic/limits` and `secret-store secret shop/password` for stores: the
-/// namespace of the partition comes first.
+/// Formats an object like kubectl does: `Deployment.apps shop/web`. Store members start with the partition's namespace:
+/// `config-store key shop/basic/limits` and `secret-store secret shop/password`.
 impl fmt::Display for MemberKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -109,30 +109,30 @@ impl fmt::Display for MemberKey {
 pub struct Member {
     /// The facts that pruning and deletion need when the member's entry is gone.
     pub facts: MemberFacts,
-    /// The version of the set that has no entry for it any more. `None` while the set has one.
+    /// The version of the set that removed the member's entry. `None` while the entry exists.
     pub removed_in: Option<u64>,
-    /// A random text that the host also writes to the member itself. It proves that this set created or adopted the member, even where the
-    /// answer to the write was lost.
+    /// A random string that the host also writes to the member itself. It proves that this set created or adopted the member, even if the
+    /// response to the write was lost.
     pub nonce: String,
     /// The uid at the server. `None` until the host has seen the member after a write.
     pub uid: Option<String>,
 }
 
-/// The facts about a member that the set states.
+/// The facts that the set declares about a member.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct MemberFacts {
-    /// The name of the entry that described it last.
+    /// The name of the entry that last described the member.
     pub entry: String,
-    /// The wave in which it is deleted, from 0. `None`, for an inventory that was rebuilt, comes last.
+    /// The wave in which the member is deleted, starting at 0. `None` occurs in a rebuilt inventory and sorts last.
     pub wave: Option<u32>,
-    /// Its fate when its owner or its entry is gone.
+    /// The policy for the member when its owner or its entry is deleted.
     pub on_delete: OnDelete,
 }
 
 impl Member {
-    /// The position in the order of deletion. Members that an earlier version of the set removed come first: nothing that a later version
-    /// has depends on them. Then waves count.
+    /// Returns the position in the deletion order. Members that an earlier version of the set removed come first, because nothing in a later
+    /// version depends on them. Ties are ordered by wave.
     pub(super) fn rank(&self) -> (u64, u32) {
         (
             self.removed_in.unwrap_or(u64::MAX),
@@ -141,5 +141,5 @@ impl Member {
     }
 }
 
-/// The members that a set has, or may have: a member is recorded before it is created and forgotten after it is gone.
+/// The members that a set has or may have. A member is recorded before it is created, and its record is dropped after it is deleted.
 pub type Inventory = BTreeMap<MemberKey, Member>;

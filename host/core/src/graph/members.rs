@@ -1,4 +1,4 @@
-//! The members of a set, as the host knows them.
+//! The host's view of the members of a set.
 
 use std::sync::Arc;
 
@@ -12,22 +12,22 @@ use super::member::{Inventory, Member, MemberKey};
 use super::observation::{Observation, Observations};
 use super::plan::Action;
 
-/// The inventory of a set, and what was observed of its members.
+/// The inventory of a set, and the observations of its members.
 ///
-/// The members that entries describe come first, in the order of the entries, so that a plan looks up none of them.
+/// Members with an entry come first, in entry order, so that a plan needs no lookups for them.
 #[derive(Debug, Clone, Default)]
 pub struct Members {
     known: IndexMap<MemberKey, KnownMember>,
     /// The number of entries that the members were arranged for.
     entries: usize,
-    /// The identity of the graph that they were arranged for. `None`: they were not.
+    /// The identity of the graph that the members were arranged for. `None` if they are not arranged.
     arranged_for: Option<Arc<()>>,
 }
 
-/// A member, as the host knows it.
+/// The host's view of one member.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct KnownMember {
-    /// The inventory's record. `None`: the inventory does not have it.
+    /// The inventory record. `None` if the member is not in the inventory.
     pub member: Option<Member>,
     /// The state that was observed last.
     pub observation: Observation,
@@ -48,31 +48,31 @@ impl Members {
         members
     }
 
-    /// The members of the inventory, in no particular order.
+    /// Returns the members of the inventory, in no particular order.
     pub fn inventory(&self) -> impl Iterator<Item = (&MemberKey, &Member)> {
         let known = self.known.iter();
         known.filter_map(|(key, known)| Some((key, known.member.as_ref()?)))
     }
 
-    /// The number of members in the inventory.
+    /// Returns the number of members in the inventory.
     #[must_use]
     pub fn len(&self) -> usize {
         self.inventory().count()
     }
 
-    /// Whether the inventory has no member.
+    /// Returns whether the inventory is empty.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.inventory().next().is_none()
     }
 
-    /// Returns what is known of a member. `None`: nothing.
+    /// Returns a member's record and observation, or `None` if the member is unknown.
     #[must_use]
     pub fn get(&self, key: &MemberKey) -> Option<&KnownMember> {
         self.known.get(key)
     }
 
-    /// Returns what is known of a member, to change it. A member that was not known is from now on.
+    /// Returns a member's record and observation for modification. Inserts the member if it is unknown.
     pub fn get_mut(&mut self, key: &MemberKey) -> &mut KnownMember {
         match self.known.raw_entry_mut_v1().from_key(key) {
             RawEntryMut::Occupied(known) => known.into_mut(),
@@ -80,12 +80,12 @@ impl Members {
         }
     }
 
-    /// All members that the host knows, with or without a record in the inventory.
+    /// Returns all known members, with or without a record in the inventory.
     pub fn iter(&self) -> impl Iterator<Item = (&MemberKey, &KnownMember)> {
         self.known.iter()
     }
 
-    /// Has every member of the inventory stay whatever becomes of its owner.
+    /// Sets every member of the inventory to `OnDelete::Retain`, so that it outlives its owner.
     pub fn retain_all(&mut self) {
         for known in self.known.values_mut() {
             if let Some(member) = &mut known.member {
@@ -94,8 +94,8 @@ impl Members {
         }
     }
 
-    /// Carries out an action that changes the inventory only; all others change nothing. `nonce` is for a member that the inventory does not
-    /// have yet.
+    /// Executes an action that only changes the inventory, and ignores all other actions. `nonce` supplies the nonce for a member that is
+    /// new to the inventory.
     pub fn record(&mut self, action: Action, nonce: impl FnOnce() -> String) {
         match action {
             Action::Record(key, facts) => {
@@ -134,10 +134,10 @@ impl Members {
         }
     }
 
-    /// Arranges the members for the entries of a graph, and drops all others that the inventory does not have. The time is linear; where the
-    /// members are arranged for this graph already, it is that of the members without an entry.
+    /// Arranges the members in the order of a graph's entries, and drops members that have neither an entry nor an inventory record. The
+    /// time is linear in all members. If they are already arranged for this graph, it is linear in the members without an entry.
     pub fn arrange(&mut self, graph: &Graph) {
-        // Members that were added since then came after those of the entries.
+        // Members added since the last arrangement already follow the members with entries.
         if !(self.arranged_for.as_ref()).is_some_and(|known| Arc::ptr_eq(known, &graph.identity)) {
             self.put_first(graph);
         }
@@ -149,7 +149,7 @@ impl Members {
         }
     }
 
-    /// Brings the members of the entries to the places of the entries.
+    /// Moves each entry's member to the index of that entry.
     fn put_first(&mut self, graph: &Graph) {
         let entries = graph.entries();
         for (index, entry) in entries.iter().enumerate() {
@@ -171,22 +171,22 @@ impl Members {
         self.arranged_for = Some(graph.identity.clone());
     }
 
-    /// The members that entries describe, in the order of the entries, for members that were arranged.
+    /// Returns the members with an entry, in entry order. The members must be arranged.
     pub(super) fn of_entries(&self) -> impl Iterator<Item = &KnownMember> {
         self.known.values().take(self.entries)
     }
 
-    /// The members of the inventory without an entry, for members that were arranged.
+    /// Returns the inventory members without an entry. The members must be arranged.
     pub(super) fn without_entry(&self) -> impl Iterator<Item = (&MemberKey, &KnownMember)> {
         self.known.iter().skip(self.entries)
     }
 
-    /// All members that the host knows.
+    /// Returns all known members.
     pub(super) fn all(&self) -> impl Iterator<Item = (&MemberKey, &KnownMember)> {
         self.known.iter()
     }
 
-    /// The number of actions under way.
+    /// Returns the number of actions in flight.
     pub(super) fn busy(&self) -> usize {
         let known = self.known.values();
         known.filter(|known| known.observation.is_busy).count()

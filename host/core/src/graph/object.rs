@@ -14,7 +14,7 @@ use crate::request::group_of;
 pub struct DescribedObject {
     /// The member that the object describes.
     pub key: MemberKey,
-    /// A CustomResourceDefinition provides its kind, a Namespace provides room for objects.
+    /// The kind that a CustomResourceDefinition provides, or the namespace that a Namespace provides.
     pub provides: Option<Provides>,
 }
 
@@ -23,7 +23,7 @@ pub struct DescribedObject {
 pub enum ObjectError {
     /// A field that identifies the object is missing, empty or of another type.
     Missing(&'static str),
-    /// The object asks the server for a name. A set must find it again.
+    /// The object uses a server-generated name, so the set could not find it again.
     GeneratedName,
     /// The document is a list of objects, such as a `RoleList`.
     List {
@@ -48,11 +48,10 @@ impl fmt::Display for ObjectError {
     }
 }
 
-/// Reads the identity of an object. A namespace that the object leaves out is the empty one: the host fills it in where the kind is
-/// namespaced.
+/// Reads the identity of an object. An omitted namespace is returned as empty. The host fills it in if the kind is namespaced.
 ///
 /// # Errors
-/// The first thing that is missing or not allowed.
+/// Fails on the first field that is missing or not allowed.
 pub fn describe(object: &Value) -> Result<DescribedObject, ObjectError> {
     let text = |path: &str| field::text(object, path);
     let needed = |path: &str, field| match text(path) {

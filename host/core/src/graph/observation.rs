@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use super::member::{Member, MemberKey};
 use crate::time::Timestamp;
 
-/// Observations by member. A member without one has not been read yet.
+/// The observation of each member. A member without an observation has not been read yet.
 pub type Observations = HashMap<MemberKey, Observation>;
 
 /// The state of a member.
@@ -13,7 +13,7 @@ pub type Observations = HashMap<MemberKey, Observation>;
 pub struct Observation {
     /// The state at the server.
     pub found: Found,
-    /// Whether an action for this member is under way.
+    /// True if an action for this member is in flight.
     pub is_busy: bool,
     /// The answer to the last action, if the server rejected it. The host drops it when the entry or the member changes.
     pub rejection: Option<Rejection>,
@@ -38,15 +38,15 @@ pub enum Found {
 pub struct Present {
     /// The server's uid.
     pub uid: String,
-    /// The set that it belongs to, as its labels and annotations say.
+    /// The set that the member belongs to, according to its labels and annotations.
     pub owner: MemberOwner,
-    /// Whether its deletion has begun.
+    /// True if the member's deletion has started.
     pub is_terminating: bool,
-    /// Whether it carries the mark that is put on members before they are pruned.
+    /// True if the member is marked as about to be pruned.
     pub is_marked: bool,
-    /// Whether it differs from its entry, so that a write would change it.
+    /// True if the member differs from its entry, so that a write would change it.
     pub differs: bool,
-    /// Whether others may go on. A member that this plan has written counts by a status newer than the write.
+    /// The health, which decides whether dependents may proceed. After this plan writes a member, only a status newer than the write counts.
     pub health: Health,
     /// The time of the last write or, if later, the time at which it lost its readiness.
     pub unready_since: Timestamp,
@@ -66,45 +66,45 @@ pub enum MemberOwner {
     Other(String),
 }
 
-/// Whether a member is ready.
+/// The readiness of a member.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Health {
-    /// Others may go on.
+    /// The member is ready, and dependents may proceed.
     Ready,
-    /// It may become ready. The text says what is missing.
+    /// The member may become ready. The text describes what is missing.
     Waiting(String),
-    /// It will not become ready without a change. The text says why.
+    /// The member will not become ready without a change. The text gives the reason.
     Failed(String),
 }
 
 /// A rejected action.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Rejection {
-    /// Whether and how to go on.
+    /// The kind of rejection, which determines the next step.
     pub kind: RejectionKind,
-    /// The server's words, for a person.
+    /// The server's human-readable message.
     pub message: String,
 }
 
-/// Whether and how to go on after a rejection.
+/// The kind of a rejection, which determines the next step.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RejectionKind {
     /// Retry at this time.
     RetryAt(Timestamp),
     /// A field is immutable.
     Immutable,
-    /// Without a change the answer will be the same.
+    /// A retry gets the same answer unless something changes.
     Permanent,
 }
 
-/// Whether a rejection still counts.
+/// The current retry status of a rejected action.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Standing {
-    /// The action may be tried again.
+    /// The action may be retried now.
     Over,
-    /// The action may be tried again at this time.
+    /// The action may be retried at this time.
     Until(Timestamp),
-    /// Trying again does not help.
+    /// A retry cannot succeed.
     Final,
 }
 
@@ -119,7 +119,7 @@ impl Rejection {
 }
 
 impl Present {
-    /// Whether the nonce proves that a member of the inventory is this object.
+    /// Returns whether this object carries the nonce of an inventory member, which proves that it is that member.
     pub(super) fn carries_nonce_of(&self, member: &Member) -> bool {
         matches!(&self.owner, MemberOwner::ThisSet { nonce } if *nonce == member.nonce)
     }

@@ -1,7 +1,6 @@
-//! In which order nodes that depend on one another come.
+//! Topological ordering of nodes that depend on one another.
 //!
-//! The order depends on nothing but the nodes: those that could come side by side come as they were given. Libraries of graphs promise no
-//! such order.
+//! The order depends only on the nodes, and ties keep their input order. Graph libraries do not guarantee this.
 
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, HashMap};
@@ -12,13 +11,13 @@ use super::positions::Positions;
 /// A name, and the names that must come before it.
 #[derive(Debug, Clone, Copy)]
 pub struct Node<'a> {
-    /// No other node has it.
+    /// The node's unique name.
     pub name: &'a str,
-    /// Names of other nodes. One that is named twice counts once.
+    /// The names of the nodes that it depends on. Duplicates count once.
     pub depends_on: &'a [String],
 }
 
-/// Why nodes have no order.
+/// The reason why nodes cannot be ordered.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum OrderError {
     /// Two nodes have the same name.
@@ -33,9 +32,9 @@ pub enum OrderError {
         /// The name that it depends on.
         dependency: String,
     },
-    /// Nodes depend on one another in a circle.
+    /// The dependencies form a cycle.
     Cycle {
-        /// Each depends on the next, and the last on the first.
+        /// The nodes of the cycle. Each depends on the next, and the last depends on the first.
         path: Vec<String>,
     },
 }
@@ -60,7 +59,7 @@ impl fmt::Display for OrderError {
     }
 }
 
-/// Writes the path of a cycle, which ends where it began.
+/// Writes the path of a cycle, repeating the first node at the end.
 pub(super) fn write_cycle(f: &mut fmt::Formatter<'_>, path: &[String]) -> fmt::Result {
     for name in path {
         write!(f, "{name:?} → ")?;
@@ -69,21 +68,21 @@ pub(super) fn write_cycle(f: &mut fmt::Formatter<'_>, path: &[String]) -> fmt::R
     write!(f, "{first:?}")
 }
 
-/// An order of nodes, each named by its index among those that were given.
+/// An order of nodes, each identified by its index in the input.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Order {
     /// The nodes that each node depends on, in ascending order.
     dependencies: Neighbours,
     /// The nodes that depend on each node, in ascending order.
     dependents: Neighbours,
-    /// Every node after those that it depends on.
+    /// All nodes, each after its dependencies.
     sorted: Vec<usize>,
 }
 
-/// The neighbours of every node, one after another in one list.
+/// The neighbors of all nodes, concatenated in one list.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Neighbours {
-    /// The place after the last neighbour of each node.
+    /// The index after the last neighbor of each node.
     ends: Vec<usize>,
     nodes: Vec<usize>,
 }
@@ -96,13 +95,13 @@ impl Neighbours {
         }
     }
 
-    /// Adds a node with these neighbours.
+    /// Adds a node with these neighbors.
     fn push(&mut self, neighbours: &[usize]) {
         self.nodes.extend_from_slice(neighbours);
         self.ends.push(self.nodes.len());
     }
 
-    /// The number of nodes.
+    /// Returns the number of nodes.
     const fn len(&self) -> usize {
         self.ends.len()
     }
@@ -121,7 +120,7 @@ impl Neighbours {
         (0..self.len()).map(|index| self.of(index))
     }
 
-    /// The nodes whose neighbour each node is. A neighbour that is no node is left out.
+    /// Returns the lists with every edge reversed. Neighbors that are out of range are skipped.
     fn reversed(&self) -> Self {
         let mut places = vec![0_usize; self.len()];
         for neighbour in &self.nodes {
@@ -154,10 +153,10 @@ impl Neighbours {
 }
 
 impl Order {
-    /// Orders nodes, in a time that is linear in nodes and dependencies but for a logarithm.
+    /// Orders nodes. The time is linear in nodes and dependencies, up to a logarithmic factor.
     ///
     /// # Errors
-    /// The first that is found: names, then dependencies, then cycles.
+    /// Fails on the first error. Checks names, then dependencies, then cycles.
     pub fn of<'a>(nodes: impl IntoIterator<Item = Node<'a>>) -> Result<Self, OrderError> {
         let nodes: Vec<Node<'a>> = nodes.into_iter().collect();
         let names = Positions::of(nodes.iter().map(|node| node.name)).map_err(|(index, _)| {
@@ -189,10 +188,10 @@ impl Order {
         })
     }
 
-    /// Orders nodes by the indexes that each depends on, which must be those of nodes.
+    /// Orders nodes, given the indexes that each node depends on. Every index must refer to a node.
     ///
     /// # Errors
-    /// A circle, as indexes: each depends on the next, and the last on the first.
+    /// Fails with the indexes of a cycle. Each depends on the next, and the last depends on the first.
     pub fn of_indexes(dependencies: &[Vec<usize>]) -> Result<Self, Vec<usize>> {
         let number = dependencies.iter().map(Vec::len).sum();
         let mut neighbours = Neighbours::with_capacity(dependencies.len(), number);
@@ -215,48 +214,48 @@ impl Order {
         })
     }
 
-    /// Every node after those that it depends on.
+    /// Returns all nodes, each after its dependencies.
     #[must_use]
     pub fn sorted(&self) -> &[usize] {
         &self.sorted
     }
 
-    /// The nodes that a node depends on, in ascending order.
+    /// Returns the nodes that a node depends on, in ascending order.
     #[must_use]
     pub fn dependencies(&self, index: usize) -> &[usize] {
         self.dependencies.of(index)
     }
 
-    /// The nodes that depend on a node, in ascending order.
+    /// Returns the nodes that depend on a node, in ascending order.
     #[must_use]
     pub fn dependents(&self, index: usize) -> &[usize] {
         self.dependents.of(index)
     }
 
-    /// The waves in which nodes can be made: each node as early as what it depends on allows.
+    /// Returns the waves in which nodes can be created. Each node is as early as its dependencies allow.
     #[must_use]
     pub fn waves(&self) -> Vec<Vec<usize>> {
         waves(&self.wave_of_each())
     }
 
-    /// The waves in which nodes can be deleted: each node as early as what depends on it allows.
+    /// Returns the waves in which nodes can be deleted. Each node is as early as its dependents allow.
     #[must_use]
     pub fn deletion_waves(&self) -> Vec<Vec<usize>> {
         waves(&self.deletion_wave_of_each())
     }
 
-    /// The wave in which each node can be made.
+    /// Returns the creation wave of each node.
     pub(super) fn wave_of_each(&self) -> Vec<u32> {
         layers(self.sorted.iter().copied(), &self.dependencies)
     }
 
-    /// The wave in which each node can be deleted.
+    /// Returns the deletion wave of each node.
     pub(super) fn deletion_wave_of_each(&self) -> Vec<u32> {
         layers(self.sorted.iter().rev().copied(), &self.dependents)
     }
 }
 
-/// Puts the nodes in order. If several may come next, the one that was given first does. Nodes on a circle, or behind one, are left out.
+/// Sorts the nodes topologically. Ties keep their input order. Omits nodes that are in a cycle or depend on one.
 fn sorted(dependencies: &Neighbours, dependents: &Neighbours) -> Vec<usize> {
     let mut missing: Vec<usize> = dependencies.iter().map(<[usize]>::len).collect();
     let free = missing
@@ -279,8 +278,8 @@ fn sorted(dependencies: &Neighbours, dependents: &Neighbours) -> Vec<usize> {
     sorted
 }
 
-/// A circle among the nodes that have no place in the order. Each of them depends on another one of them, so whoever follows that comes
-/// back to where it was.
+/// Finds a cycle among the unsorted nodes. Each of them depends on another unsorted node, so following the dependencies always leads to a
+/// cycle.
 fn circle(dependencies: &Neighbours, sorted: &[usize]) -> Vec<usize> {
     let mut is_sorted = vec![false; dependencies.len()];
     for index in sorted {
@@ -308,7 +307,7 @@ fn circle(dependencies: &Neighbours, sorted: &[usize]) -> Vec<usize> {
     path
 }
 
-/// The first layer of each node that is after those of all nodes that come `before` it; `sorted` names these first.
+/// Returns the earliest layer of each node that follows the layers of all its `before` nodes. `sorted` must list those nodes first.
 fn layers(sorted: impl Iterator<Item = usize>, before: &Neighbours) -> Vec<u32> {
     let mut layer_of = vec![0; before.len()];
     for index in sorted {
@@ -324,7 +323,7 @@ fn layers(sorted: impl Iterator<Item = usize>, before: &Neighbours) -> Vec<u32> 
     layer_of
 }
 
-/// The nodes of each wave, in ascending order.
+/// Returns the nodes of each wave, in ascending order.
 fn waves(wave_of_each: &[u32]) -> Vec<Vec<usize>> {
     let mut waves: Vec<Vec<usize>> = Vec::new();
     for (index, wave) in wave_of_each.iter().enumerate() {

@@ -1,4 +1,4 @@
-//! The next actions for the set of an owner that lives.
+//! Plans the next actions for the set of an owner that is not being deleted.
 
 use std::time::Duration;
 
@@ -19,35 +19,36 @@ use crate::time::Timestamp;
 pub struct PlanInput<'a> {
     /// The desired set.
     pub graph: &'a Graph,
-    /// The version of the desired set: a later set has a higher one.
+    /// The version of the desired set. Later sets have higher versions.
     pub version: u64,
     /// The policy of the owner, for members that only [`TerminationPolicy::WipeOut`] deletes.
     pub policy: TerminationPolicy,
-    /// The most actions at servers at one time, those under way included.
+    /// The maximum number of concurrent server actions, including those in flight.
     pub parallel: usize,
-    /// How much may be deleted.
+    /// The limit on deletions.
     pub pruning: Pruning,
-    /// The time.
+    /// The current time.
     pub now: Timestamp,
 }
 
-/// How much a plan may delete.
+/// The limit on the deletions of a plan.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Pruning {
-    /// Up to a percentage of the members if there are at least so many to prune.
+    /// Prunes up to a percentage of the members. The limit applies only if at least `from` members would be pruned.
     UpTo {
         /// The percentage of the members in the inventory.
         percent: u8,
-        /// Fewer members than this are always pruned.
+        /// The number of pruned members from which the limit applies. Pruning fewer is always allowed.
         from: usize,
     },
-    /// Everything: a person confirmed it.
+    /// No limit, because a person confirmed the prune.
     Confirmed,
-    /// Nothing, and nothing is recreated: the set comes from a canary, or from a pipeline that stopped early. A set is ready although members are left that have no entry.
+    /// Nothing is pruned or recreated, because the set comes from a canary or from a pipeline that stopped early. The set can be ready even
+    /// though members without an entry remain.
     Suspended,
 }
 
-/// An action that may run now. All actions of one plan may run side by side.
+/// An action that may run now. All actions of one plan may run concurrently.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Action {
     /// Read the member, and watch it.
@@ -56,7 +57,7 @@ pub enum Action {
     Record(MemberKey, MemberFacts),
     /// Write the member's uid to the inventory.
     Confirm(MemberKey, String),
-    /// Write to the inventory that the set has no entry for the member since this version.
+    /// Record in the inventory that the set has had no entry for the member since this version.
     Remove(MemberKey, u64),
     /// Drop the member from the inventory.
     Forget(MemberKey),
@@ -64,19 +65,19 @@ pub enum Action {
     Apply {
         /// The entry's index.
         entry: usize,
-        /// The uid of the member that is changed. `None`: it must be absent.
+        /// The uid of the member to change. `None`: the member must be absent.
         uid: Option<String>,
     },
     /// Mark the member with this uid as about to be pruned.
     Mark(MemberKey, String),
     /// Delete the member with this uid.
     Delete(MemberKey, String),
-    /// Take the set's labels, references and finalizers off the member with this uid.
+    /// Remove the set's labels, references and finalizers from the member with this uid.
     Release(MemberKey, String),
 }
 
 impl Action {
-    /// Whether it writes to the inventory only. The host writes all of these in one transaction, and plans again after it.
+    /// Returns whether the action writes only to the inventory. The host executes all such actions in one transaction and then plans again.
     #[must_use]
     pub const fn is_inventory_write(&self) -> bool {
         matches!(
@@ -91,25 +92,25 @@ impl Action {
 pub enum EntryState {
     /// The host has not read its member yet.
     Unknown,
-    /// Its member is to be written after another entry is ready.
+    /// The member cannot be written until another entry is ready.
     Blocked {
-        /// The index of the first such entry.
+        /// The index of the first blocking entry.
         by: usize,
     },
     /// Its member is being written, or is about to be.
     Writing,
-    /// Its member may become ready without another action. The text says what is missing.
+    /// The member may become ready without another action. The text describes what is missing.
     Waiting(String),
-    /// Its member is as described, and others may go on.
+    /// The member matches the entry, and dependents may proceed.
     Ready,
-    /// A person, or a change, has to help. The text says why and what to do.
+    /// The entry needs a manual fix or a change. The text explains why and what to do.
     Failed(String),
 }
 
 /// The state of a set.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SetState {
-    /// Something is still going on, or being waited for.
+    /// Actions are in progress, or the set is waiting.
     Progressing,
     /// All entries are ready, and all other members are gone.
     Ready,
@@ -124,7 +125,7 @@ pub enum SetState {
     },
 }
 
-/// The next actions, and the state of everything.
+/// The next actions, and the state of the set, its entries and its removals.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Plan {
     /// The actions that may run now.
@@ -135,20 +136,20 @@ pub struct Plan {
     pub removals: Vec<(MemberKey, RemovalState)>,
     /// The state of the set.
     pub state: SetState,
-    /// The time at which to plan again though nothing was observed.
+    /// The time at which to plan again even without a new observation.
     pub wake_at: Option<Timestamp>,
 }
 
-/// Plans the next actions. The time is linear in entries, dependencies and members but for a logarithm.
+/// Plans the next actions. The time is linear in entries, dependencies and members, up to a logarithmic factor.
 ///
-/// - A member is recorded before it is created, and read before either.
-/// - An entry is written after the entries that it depends on are ready. An entry that needs no write keeps its state, whatever becomes of
-///   its dependencies. Where orders contradict one another, a creation goes before an update.
-/// - A failed entry stops the entries that depend on it and all pruning, and nothing else.
-/// - Members without an entry are deleted after all entries are ready, wave by wave, each wave after the one before it is absent.
+/// - A member is read first, then recorded, and then created.
+/// - An entry is written after its dependencies are ready. An entry that needs no write keeps its state, regardless of its dependencies. If
+///   orders contradict each other, a creation runs before an update.
+/// - A failed entry blocks its dependents and all pruning, but nothing else.
+/// - Members without an entry are deleted in waves after all entries are ready. Each wave starts when the previous wave is absent.
 /// - A member is written or deleted only if its uid or nonce proves that it belongs to this set. Deletion needs both.
 ///
-/// The members are [arranged](Members::arrange) for the graph.
+/// This function also [arranges](Members::arrange) the members for the graph.
 #[must_use]
 pub fn plan(input: &PlanInput<'_>, members: &mut Members) -> Plan {
     let graph = input.graph;
@@ -288,7 +289,7 @@ impl Pruning {
     }
 }
 
-/// Actions at servers that may still begin.
+/// The number of server actions that may still start.
 #[derive(Debug)]
 pub(super) struct Budget(usize);
 
@@ -297,7 +298,7 @@ impl Budget {
         Self(parallel.saturating_sub(members.busy()))
     }
 
-    /// Adds an action if one may still begin.
+    /// Adds an action if the budget allows another.
     pub(super) fn spend(&mut self, actions: &mut Vec<Action>, action: impl FnOnce() -> Action) {
         if let Some(left) = self.0.checked_sub(1) {
             self.0 = left;
@@ -323,7 +324,7 @@ impl Wake {
 enum Step {
     Unknown,
     Busy,
-    /// The inventory must have the member first.
+    /// The member must be recorded in the inventory first.
     Record,
     Write {
         uid: Option<String>,
@@ -348,9 +349,9 @@ impl Step {
     }
 }
 
-/// Whether a member that exists belongs to the set.
+/// The ownership of an existing member, relative to this set.
 enum Claim {
-    /// `is_labelled`: its labels say so too.
+    /// The member belongs to this set. `is_labelled` is true if it also carries the set's labels.
     Ours {
         is_labelled: bool,
     },
@@ -378,7 +379,7 @@ fn claim(entry: &Entry, member: Option<&Member>, present: &Present) -> Claim {
     }
 }
 
-/// Brings the inventory up to date with an entry and with what was observed.
+/// Adds the actions that update the inventory to match an entry and its observation.
 fn update_inventory(
     graph: &Graph,
     (index, entry): (usize, &Entry),
@@ -486,7 +487,8 @@ fn without_kind(entry: &Entry, graph: &Graph) -> Step {
     }
 }
 
-/// Returns what follows from the rejection of the last write. `None`: write. Only a member with the set's labels is recreated.
+/// Returns the step that follows a rejection of the last write, or `None` if the write may proceed. A member is recreated only if it has the
+/// set's labels.
 fn rejected(
     entry: &Entry,
     observation: &Observation,

@@ -19,7 +19,7 @@ impl<'a, T: Hash + Eq + ?Sized> Positions<'a, T> {
     /// Indexes a list.
     ///
     /// # Errors
-    /// The two positions of the first value that is repeated.
+    /// Fails with both positions of the first duplicate value.
     pub(super) fn of(values: impl Iterator<Item = &'a T>) -> Result<Self, (usize, usize)> {
         let hasher = RandomState::new();
         let values = Vec::from_iter(values.map(|value| (hasher.hash_one(value), value)));

@@ -8,29 +8,29 @@ use super::observation::{Found, Observation, Standing};
 use super::plan::{Action, Budget, Wake};
 use crate::time::Timestamp;
 
-/// The state of a member that is to go.
+/// The state of a member that is being removed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum RemovalState {
-    /// It stays until all entries are ready, or until a person or a promotion allows more.
+    /// The member remains until all entries are ready, or until a confirmation or a promotion allows more pruning.
     Held,
-    /// An action for it is under way, or about to begin.
+    /// An action for the member is in flight or about to start.
     Busy,
-    /// It goes after another member is gone.
+    /// The member is deleted after another member is gone.
     Blocked {
-        /// The first such member.
+        /// The first blocking member.
         by: MemberKey,
     },
-    /// It waits for something else. The text says for what.
+    /// The member waits for another reason, which the text describes.
     Waiting(String),
-    /// The server rejected its deletion. The text has the server's words.
+    /// The server rejected the deletion. The text is the server's message.
     Failed(String),
 }
 
-/// Members that are to go.
+/// The members to remove.
 pub(super) struct Removal<'a> {
     policy: TerminationPolicy,
     now: Timestamp,
-    /// Whether members are marked before they are deleted.
+    /// True if members are marked before they are deleted.
     marks: bool,
     members: Vec<(&'a MemberKey, &'a Member, &'a Observation)>,
 }
@@ -52,7 +52,7 @@ impl<'a> Removal<'a> {
         }
     }
 
-    /// Returns the writes that record in the inventory that members have no entry any more, in the order of their keys.
+    /// Returns the inventory writes that record which members no longer have an entry, in key order.
     pub(super) fn records(&self, version: u64) -> Vec<Action> {
         let members = self.members.iter();
         let mut keys: Vec<&MemberKey> = members
@@ -68,7 +68,7 @@ impl<'a> Removal<'a> {
         self.members.len()
     }
 
-    /// Returns all members, untouched.
+    /// Returns all members as held, without any action.
     pub(super) fn hold(mut self) -> Vec<(MemberKey, RemovalState)> {
         self.sort();
         let members = self.members.iter();
@@ -77,7 +77,7 @@ impl<'a> Removal<'a> {
             .collect()
     }
 
-    /// Adds the next actions: releases of members that stay, and the deletion of the first wave of the others.
+    /// Adds the next actions, which release retained members and delete the first wave of the others.
     pub(super) fn run(
         mut self,
         actions: &mut Vec<Action>,
@@ -126,7 +126,7 @@ impl<'a> Removal<'a> {
                 return RemovalState::Busy;
             }
             Found::Present(present) if present.carries_nonce_of(member) => present,
-            // Someone else's object may have its name by now.
+            // An unrelated object may have taken the name by now.
             Found::NoKind | Found::Absent | Found::Present(_) => {
                 actions.push(Action::Forget(key.clone()));
                 return RemovalState::Busy;
@@ -162,7 +162,7 @@ impl<'a> Removal<'a> {
     }
 }
 
-/// Whether a member stays when its owner or its entry is gone.
+/// Returns whether a member is retained when its owner or its entry is deleted.
 fn is_kept(key: &MemberKey, on_delete: OnDelete, policy: TerminationPolicy) -> bool {
     match on_delete {
         OnDelete::Retain => true,

@@ -1,4 +1,4 @@
-//! Sets against a small server, action by action.
+//! Tests that apply sets to a small fake server, action by action.
 
 mod histories;
 mod members;

@@ -9,15 +9,15 @@ use super::{generated_name, precondition_fields};
 use crate::request::{KubernetesRequest, api_version};
 use crate::text::quoted;
 
-/// The fields that say what an object is.
+/// The top-level fields that identify an object.
 pub(super) const TYPE: [&str; 3] = ["apiVersion", "kind", "metadata"];
-/// The fields of `metadata` that say which one it is.
+/// The `metadata` fields that name an object.
 pub(super) const NAME: [&str; 3] = ["name", "namespace", "generateName"];
 
 /// Returns the body, with the type and the name of the request filled in where they are missing.
 ///
 /// # Errors
-/// Names the field in which the body differs from the request.
+/// Fails if the body differs from the request. The message names the field.
 pub(super) fn complete(request: &KubernetesRequest) -> Result<Arc<str>, String> {
     let body = request
         .body
@@ -73,7 +73,7 @@ pub(super) fn complete(request: &KubernetesRequest) -> Result<Arc<str>, String> 
 /// Returns whether the field is present. An empty field counts as missing.
 ///
 /// # Errors
-/// Describes the difference if the field has another value than `wanted`.
+/// Fails if the field has a value other than `wanted`. The message describes the difference.
 fn agrees(fields: &Fields<'_>, field: &str, wanted: &str) -> Result<bool, String> {
     let Some(text) = fields.get(field) else {
         return Ok(false);
@@ -105,7 +105,7 @@ fn check_generate_name(metadata: &Fields<'_>, request: &KubernetesRequest) -> Re
     }
 }
 
-/// Takes the metadata out of an object; empty where it has none.
+/// Removes and returns an object's metadata. Returns an empty map if the metadata is missing.
 pub(super) fn take_metadata(object: &mut Map<String, Value>) -> Map<String, Value> {
     match object.remove("metadata") {
         Some(Value::Object(metadata)) => metadata,

@@ -13,11 +13,11 @@ pub(super) struct Fields<'a>(Vec<(Cow<'a, str>, &'a RawValue)>);
 impl<'a> Fields<'a> {
     /// Reads the fields of `text`. The names in `identity` must be unambiguous.
     ///
-    /// Servers read duplicate fields and differences in case in different ways: some use the first of two fields with one name,
-    /// others the last, and some ignore case. An object in which that could change the identity is refused.
+    /// Servers differ in how they treat duplicate fields and case. Some use the first duplicate, others use the last, and some ignore case.
+    /// An object is rejected if these differences could change its identity.
     ///
     /// # Errors
-    /// Describes the ambiguity. `what` names the object in the message.
+    /// Fails if `text` is not a JSON object or a name is ambiguous. `what` names the object in the message.
     pub(super) fn of(text: &'a str, what: &str, identity: &[&str]) -> Result<Self, String> {
         let fields: Self =
             serde_json::from_str(text).map_err(|_| format!("{what} must be a JSON object"))?;
@@ -60,13 +60,13 @@ impl<'a> Fields<'a> {
         found.map(|(_, value)| value.get())
     }
 
-    /// Whether the field is a string with this value. An absent field is not.
+    /// Returns whether the field is present and is a string with this value.
     pub(super) fn is(&self, name: &str, value: &str) -> bool {
         let own = self.raw(name).map(serde_json::from_str::<Name<'_>>);
         matches!(own, Some(Ok(Name(own))) if own == value)
     }
 
-    /// The value of a field that is a string.
+    /// Returns the value of a string field.
     pub(super) fn string(&self, name: &str) -> Option<String> {
         serde_json::from_str(self.raw(name)?).ok()
     }
@@ -103,7 +103,7 @@ impl<'de: 'a, 'a> Deserialize<'de> for Fields<'a> {
 #[derive(Deserialize)]
 struct Name<'a>(#[serde(borrow)] Cow<'a, str>);
 
-/// Folds case as decoders do that ignore it. Two characters outside ASCII fold to an ASCII letter.
+/// Folds case like case-insensitive decoders do. Two non-ASCII characters fold to an ASCII letter.
 pub(super) fn folded(name: &str) -> String {
     name.chars()
         .map(|character| match character {

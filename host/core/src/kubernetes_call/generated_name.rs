@@ -1,4 +1,4 @@
-//! Names of objects that a handler leaves to the host: `metadata.generateName`.
+//! Generates object names from `metadata.generateName`.
 
 use sha2::{Digest as _, Sha256};
 
@@ -7,20 +7,20 @@ use super::fields::Fields;
 use crate::document::Document;
 use crate::request::{KubernetesRequest, KubernetesVerb};
 
-/// What Kubernetes makes such names of: no vowels, and nothing that is read as something else.
+/// The alphabet that Kubernetes uses for generated names. It has no vowels and no easily confused characters.
 const LETTERS: &[u8; 27] = b"bcdfghjklmnpqrstvwxz2456789";
-/// Letters after the prefix.
+/// The number of characters after the prefix.
 const SUFFIX: usize = 10;
-/// The longest name of many kinds, in bytes.
+/// The name length limit of many kinds, in bytes.
 const MAX_NAME: usize = 63;
 
-/// The name of a `create` that has only a prefix; `None` where the request has a name itself, or no prefix.
+/// Returns the generated name for a `create` that has only a prefix. Returns `None` if the request has a name or has no prefix.
 ///
-/// The name is made of the prefix and of `effect`, so it is the same on each attempt: a retry finds what an attempt before has
-/// created.
+/// The name derives from the prefix and `effect`, so it is the same on each attempt. A retry therefore finds the object that an earlier
+/// attempt created.
 ///
 /// # Errors
-/// When the body has a name of its own beside the prefix.
+/// Fails if the body has both a name and a prefix.
 pub(super) fn of(request: &KubernetesRequest, effect: &str) -> Result<Option<String>, String> {
     let is_open = request.verb == KubernetesVerb::Create
         && request.name.is_empty()
@@ -55,7 +55,7 @@ pub(super) fn of(request: &KubernetesRequest, effect: &str) -> Result<Option<Str
     Ok(Some(name))
 }
 
-/// What a name keeps of its prefix.
+/// Returns the part of the prefix that fits into a generated name.
 pub(super) fn truncated(prefix: &str) -> &str {
     let end = prefix.floor_char_boundary(MAX_NAME - SUFFIX);
     prefix.get(..end).unwrap_or(prefix)

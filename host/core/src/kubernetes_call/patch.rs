@@ -13,13 +13,13 @@ use super::precondition_fields;
 use crate::request::{KubernetesRequest, PatchType, api_version};
 use crate::text::quoted;
 
-/// Directives of a strategic merge patch that replace or delete what they stand in.
+/// The strategic merge patch directives that replace or delete their enclosing object.
 const DIRECTIVES: [&str; 2] = ["$patch", "$retainKeys"];
 
 /// Returns the body of a patch, with the preconditions in the form of its patch type.
 ///
 /// # Errors
-/// Describes why the body is not a patch of its type, or how it changes `apiVersion`, `kind` or the name.
+/// Fails if the body is not a valid patch of its type, or if it changes `apiVersion`, `kind` or the name.
 pub(super) fn checked(request: &KubernetesRequest) -> Result<Arc<str>, String> {
     let body = request
         .body
@@ -44,7 +44,7 @@ fn merge(body: &str, request: &KubernetesRequest) -> Result<Arc<str>, String> {
         }
     }
     let api_version = api_version(&request.group, &request.version);
-    // Of a subresource, the type is its own.
+    // A subresource has its own `apiVersion` and `kind`.
     if request.subresource.is_none() {
         unchanged(&fields, "apiVersion", &api_version)?;
         unchanged(&fields, "kind", &request.kind)?;
@@ -119,7 +119,7 @@ fn operations(body: &str, request: &KubernetesRequest) -> Result<Arc<str>, Strin
             .into_iter()
             .flatten()
         {
-            // Some servers ignore what stands before the first slash.
+            // Some servers ignore the text before the first slash.
             if !pointer.is_empty() && !pointer.starts_with('/') {
                 return Err(format!(
                     "the patch has a path without a slash at its beginning: {}",

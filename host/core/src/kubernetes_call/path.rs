@@ -6,15 +6,15 @@ use crate::partition::is_namespace;
 use crate::request::{KubernetesRequest, KubernetesVerb};
 use crate::text::quoted;
 
-/// What a segment keeps as it is.
+/// The characters to percent-encode in a segment: all except letters, digits, `-`, `.`, `_` and `~`.
 const SEGMENT: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'-')
     .remove(b'.')
     .remove(b'_')
     .remove(b'~');
-/// The longest segment, in bytes: that of a name in Kubernetes.
+/// The maximum length of a segment in bytes, which is the Kubernetes limit for names.
 const MAX_SEGMENT: usize = 253;
-/// What a server reads as a verb where a resource is expected.
+/// The words that a server interprets as a verb when they appear in place of a resource.
 const SPECIAL_VERBS: [&str; 2] = ["watch", "proxy"];
 /// The subresources of a Namespace. Any other segment after its name is a resource in it.
 const NAMESPACE_SUBRESOURCES: [&str; 2] = ["status", "finalize"];
@@ -22,7 +22,7 @@ const NAMESPACE_SUBRESOURCES: [&str; 2] = ["status", "finalize"];
 /// Checks each part of the path, and that the parts together address what the request names.
 ///
 /// # Errors
-/// What is wrong, naming the field.
+/// Fails if a part is missing or invalid. The message names the field.
 pub(crate) fn check(request: &KubernetesRequest) -> Result<(), String> {
     let KubernetesRequest {
         group,
@@ -109,13 +109,13 @@ fn refused(field: &str, value: &str) -> String {
     format!("`{field}` cannot be part of a path: {}", quoted(value))
 }
 
-/// Letters, digits, `-`, `_` and `.`, and neither `.` nor `..`.
+/// Returns whether `text` contains only letters, digits, `-`, `_` and `.`, is not too long, and is neither `.` nor `..`.
 fn is_segment(text: &str) -> bool {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_' | b'.');
     text.len() <= MAX_SEGMENT && text != "." && text != ".." && text.bytes().all(is_plain)
 }
 
-/// What Kubernetes calls a path segment name: some kinds, as those of RBAC, have names with a colon.
+/// Returns whether `text` is a valid Kubernetes path segment name. Some kinds, such as the RBAC kinds, allow colons in names.
 fn is_name(text: &str) -> bool {
     text.len() <= MAX_SEGMENT
         && text != "."
@@ -125,9 +125,9 @@ fn is_name(text: &str) -> bool {
             .any(|character| matches!(character, '/' | '%' | '?' | '#') || character.is_control())
 }
 
-/// The path of the request's group and version.
+/// Returns the path of the request's group and version.
 pub(super) fn root(request: &KubernetesRequest) -> String {
-    // Most URLs fit, with their query.
+    // This capacity fits most URLs, including the query.
     let mut path = String::with_capacity(256);
     match request.group.as_str() {
         "" => path.extend(["/api/", &request.version]),
@@ -136,7 +136,7 @@ pub(super) fn root(request: &KubernetesRequest) -> String {
     path
 }
 
-/// The path of all objects of the request's resource, in its namespace where it names one.
+/// Returns the collection path of the request's resource, within its namespace if it names one.
 pub(super) fn collection(request: &KubernetesRequest) -> String {
     let mut path = root(request);
     if !request.namespace.is_empty() {
@@ -146,7 +146,7 @@ pub(super) fn collection(request: &KubernetesRequest) -> String {
     path
 }
 
-/// The path of the object, or of its subresource.
+/// Returns the path of the object or of its subresource.
 pub(super) fn object(request: &KubernetesRequest) -> String {
     let mut path = collection(request);
     path.push('/');

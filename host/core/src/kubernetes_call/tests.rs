@@ -7,7 +7,7 @@ fn prepare(request: &KubernetesRequest) -> Result<KubernetesCall, String> {
     KubernetesCall::prepare(request, "cfgr/c", "effect")
 }
 
-/// The call as it is sent, or why it cannot be.
+/// Formats the call as it is sent, or the reason why it is refused.
 fn shown(request: &KubernetesRequest) -> String {
     match prepare(request) {
         Ok(call) => {
@@ -23,7 +23,7 @@ fn shown(request: &KubernetesRequest) -> String {
     }
 }
 
-/// One line for each case: what it is, and the call.
+/// Checks one line per case, with the case's description and its call.
 #[track_caller]
 fn check_table<What: AsRef<str>>(
     cases: impl IntoIterator<Item = (What, KubernetesRequest)>,
@@ -35,14 +35,14 @@ fn check_table<What: AsRef<str>>(
     expected.assert_eq(&lines.collect::<String>());
 }
 
-/// A request for the ConfigMap `x` in the namespace `ns`.
+/// Returns a request for the ConfigMap `x` in the namespace `ns`.
 fn with(verb: KubernetesVerb, change: impl FnOnce(&mut KubernetesRequest)) -> KubernetesRequest {
     let mut request = kubernetes(verb, "x");
     change(&mut request);
     request
 }
 
-/// The same, with this body.
+/// Returns the same request as `with`, with this body.
 fn body(verb: KubernetesVerb, text: &str) -> KubernetesRequest {
     with(verb, |request| request.body = Some(document(text)))
 }

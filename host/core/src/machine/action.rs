@@ -1,4 +1,4 @@
-//! What is to be done for a machine.
+//! The actions that a machine asks its caller to execute.
 
 use std::time::Duration;
 
@@ -9,75 +9,75 @@ use crate::handler::{Cause, HandlerState};
 use crate::pipeline::HandlerRef;
 use crate::time::Timestamp;
 
-/// What is to be done, in this order.
+/// An action for the caller to execute. The caller must execute actions in the order in which they are returned.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Action {
-    /// Drop this entry: nobody waits for its end.
+    /// Drop this entry. The machine no longer waits for its result.
     Abandon {
-        /// That of the entry.
+        /// The token of the entry.
         token: u64,
     },
-    /// Store the state. What follows must not be done before it is stored.
+    /// Store the state. Later actions must not start until the state is stored.
     Persist,
-    /// Tell whoever wants to know.
+    /// Publish this notice.
     Tell(Notice),
-    /// Call a handler and carry out its requests; then [`Event::Ended`](super::event::Event::Ended).
+    /// Call a handler and execute its requests, then report [`Event::Ended`](super::event::Event::Ended).
     Enter(Box<Entry>),
-    /// Find out whether this check of the phase is so; then [`Event::Checked`](super::event::Event::Checked).
+    /// Evaluate this check of the phase, then report [`Event::Checked`](super::event::Event::Checked).
     Check {
-        /// Names the answer.
+        /// The token that identifies the result.
         token: u64,
-        /// Which of the phase's checks.
+        /// The index of the check among the phase's checks.
         index: usize,
     },
 }
 
-/// A turn of a handler.
+/// The description of a handler call that the machine requests.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Entry {
-    /// Names the end.
+    /// The token that identifies this entry when its result is reported.
     pub token: u64,
-    /// The part that the handler has in the phase.
+    /// The role of the handler in the phase.
     pub role: Role,
-    /// Path of its node.
+    /// The path of the entry's node.
     pub path: String,
-    /// How often any phase had begun from its first step when this one did: tells turns of the same leaf apart.
+    /// The number of times that any phase had started from its first step when this phase started. It distinguishes visits to the same leaf.
     pub visit: u64,
     /// The handler or the pipeline.
     pub handler: HandlerRef,
-    /// Counts from 1.
+    /// The entry number, starting at 1.
     pub entry: u32,
-    /// Counts from 1 within an entry.
+    /// The attempt number within the entry, starting at 1.
     pub attempt: u32,
-    /// Why it is entered.
+    /// The reason why the handler is entered.
     pub cause: Cause,
-    /// What it left behind when it was entered before.
+    /// The state that the handler's previous entry left.
     pub last: Option<HandlerState>,
-    /// What earlier steps of the same flow left, by path within the flow.
+    /// The outputs of earlier steps of the same flow, by path within the flow.
     pub outputs: Vec<(String, Document)>,
-    /// What the leaf before it passed on.
+    /// The arguments that the previous leaf passed on.
     pub args: Vec<(String, Document)>,
-    /// Parameters of the nodes down to the leaf's own, each laid over those before.
+    /// The parameters of each node from the root down to the leaf. Later ones override earlier ones.
     pub parameters: Vec<Document>,
-    /// Whether [`Event::Sending`](super::event::Event::Sending) must come before its requests are sent.
+    /// True if the caller must report [`Event::Sending`](super::event::Event::Sending) before it sends the entry's requests.
     pub once: bool,
-    /// When it has failed by its timeout, or that of a node above.
+    /// The time at which the entry fails because its own timeout, or that of an ancestor node, expires.
     pub deadline: Option<Timestamp>,
 }
 
-/// The part that a handler has in a phase.
+/// The role of a handler in a phase.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Role {
-    /// It is a leaf of the tree, or a remedy in its place.
+    /// A leaf of the tree, or a remedy that runs in its place.
     Node,
-    /// It says whether a [`Check`](super::phase::Check) is so.
+    /// A handler that evaluates a [`Check`](super::phase::Check).
     Check,
-    /// It is the [upkeep](super::phase::Phase::upkeep).
+    /// The [upkeep](super::phase::Phase::upkeep) handler.
     Upkeep,
 }
 
 impl Entry {
-    /// The entry of a handler that belongs to a phase without work. It knows nothing of earlier ones.
+    /// Creates the entry for a handler that belongs to a phase without a tree. The entry carries no state from earlier entries.
     #[must_use]
     pub fn of_phase(
         role: Role,
@@ -109,104 +109,104 @@ impl Entry {
     }
 }
 
-/// Something that is worth telling.
+/// A notification about the progress of a machine.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Notice {
-    /// The object is in another phase.
+    /// The object entered a phase.
     PhaseEntered {
-        /// Where it was; empty at the beginning.
+        /// The previous phase. Empty for the first phase.
         from: String,
-        /// Where it is.
+        /// The new phase.
         to: String,
     },
-    /// A flow has begun.
+    /// A flow started.
     FlowStarted {
-        /// Its name.
+        /// The name of the flow.
         flow: String,
     },
-    /// A flow is done.
+    /// A flow completed.
     FlowCompleted {
-        /// Its name.
+        /// The name of the flow.
         flow: String,
     },
-    /// A flow was broken off.
+    /// A flow failed or was interrupted.
     FlowFailed {
-        /// Its name.
+        /// The name of the flow.
         flow: String,
-        /// Why.
+        /// The reason.
         message: String,
     },
-    /// A flow goes on.
+    /// A flow resumed.
     FlowResumed {
-        /// Its name.
+        /// The name of the flow.
         flow: String,
-        /// Where.
+        /// The point from which the flow resumes.
         from: RecoverFrom,
     },
-    /// A flow did not begin, because another has not finished.
+    /// A flow did not start because another flow is unfinished.
     FlowRefused {
-        /// Its name.
+        /// The name of the refused flow.
         flow: String,
-        /// The phase of the other.
+        /// The phase of the unfinished flow.
         unfinished: String,
     },
     /// A leaf is entered for the first time.
     StepStarted {
-        /// Its path.
+        /// The path of the leaf.
         path: String,
     },
-    /// A leaf is done, was skipped, or has failed for good.
+    /// A leaf completed, was skipped, or failed permanently.
     StepEnded {
-        /// Its path.
+        /// The path of the leaf.
         path: String,
-        /// What it failed with.
+        /// The error, if the leaf failed.
         error: Option<String>,
-        /// For how long it was at it.
+        /// The time that the leaf took.
         took: Duration,
     },
-    /// A leaf failed and is tried again.
+    /// A leaf failed and will be retried.
     StepFailed {
-        /// Its path.
+        /// The path of the leaf.
         path: String,
-        /// What it failed with.
+        /// The error message.
         error: String,
-        /// How many failures in a row that makes.
+        /// The number of consecutive failures, including this one.
         failures: u32,
     },
     /// A person must act.
     ActionNeeded {
         /// The path of the leaf.
         path: String,
-        /// The code of its error.
+        /// The error code.
         code: String,
-        /// What to do, in Markdown.
+        /// Instructions for the person, in Markdown.
         guidance: String,
     },
-    /// Nobody knows what became of requests that may be sent but once.
+    /// The outcome of at-most-once requests is unknown.
     OutcomeUnknown {
         /// The path of the leaf.
         path: String,
     },
-    /// A command was not carried out.
+    /// A command was refused.
     CommandRefused {
-        /// Its uid.
+        /// The uid of the command.
         uid: String,
-        /// Why.
+        /// The reason.
         why: String,
     },
-    /// A command was carried out.
+    /// A command was executed.
     CommandDone {
-        /// Its uid.
+        /// The uid of the command.
         uid: String,
     },
-    /// The state names a phase that the machine does not have: nothing is done.
+    /// The state names a phase that the machine does not have. The machine takes no action.
     UnknownPhase {
         /// The phase.
         phase: String,
     },
-    /// Phases that have no work follow one another without end.
+    /// Phases without work follow one another in an endless loop.
     PhasesInCircle {
-        /// The phase where it was stopped.
+        /// The phase in which the machine halted.
         phase: String,
     },
 }

@@ -1,4 +1,4 @@
-//! What follows from an event.
+//! The transition function of a machine.
 
 mod commands;
 mod ends;
@@ -15,12 +15,12 @@ use super::tree::Node;
 use crate::request::ObjectKey;
 use crate::time::Timestamp;
 
-/// What an event makes of a state, and what is to be done about it.
+/// Applies an event to a state. Returns the new state and the actions to execute.
 ///
 /// # Guarantees
-/// - A leaf that is done is not entered again, unless its phase or flow begins anew.
-/// - At most one entry of a leaf is under way, and only its own end counts.
-/// - Where what is done depends on it, the new state is stored first: see [`Action::Persist`].
+/// - A completed leaf is not entered again unless its phase or flow restarts.
+/// - A leaf has at most one entry in progress, and only the result of that entry counts.
+/// - The new state is stored before any action that depends on it. See [`Action::Persist`].
 /// - Time and work are bounded by the size of the tree and the number of phases.
 #[must_use]
 pub fn apply(
@@ -43,7 +43,7 @@ pub fn apply(
     engine.into_parts()
 }
 
-/// When [`Event::Tick`] is next worth telling; `None`: something else happens first.
+/// Returns the time at which the next [`Event::Tick`] is due, or `None` if only another event can advance the machine.
 #[must_use]
 pub fn deadline(machine: &Machine, state: &State) -> Option<Timestamp> {
     if state.is_halted {
@@ -53,7 +53,7 @@ pub fn deadline(machine: &Machine, state: &State) -> Option<Timestamp> {
     root.deadline(machine.tree_of(&state.phase, Some(root))?)
 }
 
-/// Objects that leaves wait for, each with the version that the leaf was last told of. To be told of another wakes the leaf.
+/// Returns the objects that leaves wait for, each with the version that the leaf last saw. Reporting a different version wakes the leaf.
 #[must_use]
 pub fn awaited<'s>(machine: &Machine, state: &'s State) -> Vec<(&'s ObjectKey, Option<&'s str>)> {
     let mut objects = Vec::new();
@@ -110,12 +110,12 @@ impl<'m> Engine<'m> {
         }
     }
 
-    /// The tree of a phase: the one that it has begun with, where that is a flow's.
+    /// Returns the tree of a phase. If the tree has a flow, this is the tree that the phase started with.
     fn tree(&self, phase: &str) -> Option<&'m Node> {
         self.machine.tree_of(phase, self.state.nodes.get(phase))
     }
 
-    /// Does something with the tree of the phase, and what it has come to.
+    /// Calls `act` with the tree of the current phase and the state of that tree.
     fn in_tree(&mut self, act: impl FnOnce(&mut Self, &'m Node, &mut NodeState)) {
         let Some(tree) = self.tree(&self.state.phase) else {
             return;

@@ -1,18 +1,18 @@
-//! What a person, or another controller, can tell a machine to do.
+//! The Commands that a person or another controller can send to a machine.
 
 use std::fmt;
 
 use super::tree::RecoverFrom;
 use crate::handler::Signal;
 
-/// An order. It acts once, however often it is told.
+/// A Command. It takes effect once, even if it is delivered several times.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Command {
-    /// Its identity.
+    /// The unique identifier of the Command.
     pub uid: String,
-    /// Who made the request.
+    /// The user who made the request.
     pub requester: Requester,
-    /// What to do.
+    /// The requested operation.
     pub verb: Verb,
 }
 
@@ -21,7 +21,7 @@ pub struct Command {
 pub struct Requester {
     /// The name of the user.
     pub name: String,
-    /// Whether an admission policy checked that the user has this name, and may make such a request.
+    /// True if an admission policy verified that the user has this name and is allowed to make the request.
     pub is_verified: bool,
 }
 
@@ -39,26 +39,26 @@ impl fmt::Display for Requester {
 /// The signal that an approval sends.
 pub const APPROVED: &str = "approved";
 
-/// What to do.
+/// The operation that a Command requests.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Verb {
-    /// Wake those who wait for the signal [`APPROVED`], and tell them who made the request. Refused if nobody waits for it, so that an
-    /// approval never counts for a later step.
+    /// Wakes the leaves that wait for the signal [`APPROVED`], and passes them the requester. Refused if no leaf waits for the signal, so
+    /// that an approval never counts for a later step.
     Approve,
-    /// Break off the phase; what follows is its `on_error`.
+    /// Interrupts the phase and moves to its `on_error` phase.
     Cancel,
-    /// Go on with the phase that was broken off or has failed.
+    /// Resumes the phase that was interrupted or has failed.
     Resume(Option<RecoverFrom>),
-    /// Begin the phase that was broken off, has failed or is under way anew; in a terminal phase, or without a state, begin at the
-    /// initial one.
+    /// Restarts the phase that was interrupted, has failed, or is in progress. In a terminal phase, or without a state, starts the initial
+    /// phase.
     Restart,
-    /// Wake those who wait for it; if nobody does, keep it for who will.
+    /// Wakes the leaves that wait for this signal. If no leaf waits, keeps the signal for a later wait.
     Signal(Signal),
-    /// Take a node of the phase that is under way, was broken off or has failed for done.
+    /// Marks a node as done. Its phase must be in progress, interrupted, or failed.
     Skip {
-        /// Its path: `InFlight/attach/bind-eips`.
+        /// The path of the node, such as `InFlight/attach/bind-eips`.
         node: String,
-        /// Why.
+        /// The reason for skipping the node.
         reason: String,
     },
 }

@@ -1,4 +1,4 @@
-//! What happens to a machine.
+//! The events that drive a machine.
 
 use std::time::Duration;
 
@@ -7,90 +7,90 @@ use super::state::{NodeError, Seen};
 use crate::document::Document;
 use crate::handler::{Outcome, Progress};
 
-/// What has happened.
+/// An input to a machine.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Event {
-    /// The object was seen.
+    /// The object was observed.
     Observed {
-        /// Whether its content is new.
+        /// True if the object's content changed.
         is_changed: bool,
-        /// Whether it is marked as cancelled.
+        /// True if the object is marked as canceled.
         is_cancelled: bool,
     },
-    /// The object goes.
+    /// The object is being deleted.
     Deleted,
-    /// Whoever carried out the actions has gone, and what was under way is lost.
+    /// The process that executed the actions has stopped, and all work in progress is lost.
     Recovered,
-    /// The requests of an entry that may be sent but once are about to be.
+    /// An entry is about to send its at-most-once requests.
     Sending {
-        /// That of the [`Entry`](super::action::Entry).
+        /// The token of the [`Entry`](super::action::Entry).
         token: u64,
     },
     /// An entry has ended.
     Ended {
-        /// That of the [`Entry`](super::action::Entry).
+        /// The token of the [`Entry`](super::action::Entry).
         token: u64,
-        /// How.
+        /// The result of the entry.
         end: End,
     },
-    /// An entry was dropped that waited for objects, because the object or the module has changed since it began. The handler is entered
-    /// again. What was sent and may be sent but once goes on.
+    /// An entry that was waiting for objects was dropped, because the object or the module changed after the entry started. The machine
+    /// enters the handler again. An entry that has already sent at-most-once requests continues.
     Renewed {
-        /// That of the [`Entry`](super::action::Entry).
+        /// The token of the [`Entry`](super::action::Entry).
         token: u64,
     },
-    /// A [`Check`](super::phase::Check) was made.
+    /// A [`Check`](super::phase::Check) was evaluated.
     Checked {
-        /// That of the [`Action::Check`](super::action::Action::Check).
+        /// The token of the [`Action::Check`](super::action::Action::Check).
         token: u64,
-        /// Whether it is so.
+        /// True if the check passed.
         is_so: bool,
     },
     /// Time has passed.
     Tick,
-    /// An object that a leaf waits for is now of this version. Who was told so before is not told again.
+    /// An object that a leaf waits for now has this version. A leaf that has already seen this version is not woken again.
     Changed(Seen),
-    /// An order.
+    /// A Command was received.
     Command(Command),
 }
 
-/// How an entry ended.
+/// The result of an entry.
 #[derive(Debug, Clone, PartialEq)]
 pub enum End {
-    /// The handler returned an output, and its requests went well.
+    /// The handler returned an output, and its requests succeeded.
     Output(Box<LeafOutput>),
-    /// The handler, or a request of it, failed.
+    /// The handler or one of its requests failed.
     Failed(LeafFailure),
 }
 
-/// What a handler said, beside its requests.
+/// The output of a handler, apart from its requests.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct LeafOutput {
-    /// How the call ended.
+    /// The outcome of the call.
     pub outcome: Outcome,
-    /// Go to this phase whatever the transitions say.
+    /// The phase to move to, overriding the declared transitions.
     pub next: Option<String>,
-    /// The handler's own notes.
+    /// The handler's private data.
     pub data: Option<Document>,
-    /// How far it has come.
+    /// The progress of the leaf.
     pub progress: Option<Progress>,
-    /// For later steps of the flow.
+    /// The output for later steps of the flow.
     pub output: Option<Document>,
-    /// What a person sees.
+    /// Details to display to a person.
     pub details: Option<Document>,
-    /// What the next leaf gets.
+    /// The arguments for the next leaf.
     pub args: Vec<(String, Document)>,
 }
 
-/// How an entry failed.
+/// The failure of an entry.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LeafFailure {
-    /// What happened.
+    /// The error.
     pub error: NodeError,
-    /// Whether there is no use in another attempt.
+    /// True if another attempt cannot succeed.
     pub is_fatal: bool,
-    /// Whether nobody knows what became of requests that may be sent but once.
+    /// True if the outcome of at-most-once requests is unknown.
     pub is_unknown: bool,
-    /// The wait before the next attempt that was asked for.
+    /// The requested delay before the next attempt.
     pub retry_after: Option<Duration>,
 }

@@ -1,12 +1,12 @@
 //! The stored form of a state.
 //!
-//! What people and other programs read has the shape of the document that the phase machine comes from: the phase, and by phase a node
-//! `{done, startTime, endTime, failed, error, fatal, state}`, whose `state` has the nodes below by name. It is made of texts and truth
-//! values, which every server gives back as they were. What only the engine reads is a text of its own, since handlers' notes must come
-//! back byte for byte.
+//! The public part, for people and other programs, has the shape used by the document on which the phase machine is based. It holds the
+//! phase and, for each phase, a node `{done, startTime, endTime, failed, error, fatal, state}`, where `state` maps names to child nodes. It
+//! consists of strings and booleans, which every server returns unchanged. The engine's private part is a separate string, because handler
+//! data must round-trip byte for byte.
 //!
-//! A node also has, for people, its `description`, `view`, `progress` and `details`, and the `guidance` for its failure. They are made
-//! anew each time, and not read.
+//! A node also has display-only fields: `description`, `view`, `progress`, `details`, and the `guidance` for its failure. The engine
+//! regenerates them on each write and never reads them.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +19,7 @@ use super::tree::Node;
 use crate::document::{Document, DocumentError};
 use crate::handler::View;
 
-/// Fields of a node that are for people only.
+/// The display-only fields of a node.
 const SHOWN: [&str; 5] = ["description", "view", "progress", "details", "guidance"];
 
 /// A state as it is stored.
@@ -27,26 +27,26 @@ const SHOWN: [&str; 5] = ["description", "view", "progress", "details", "guidanc
 pub struct Memento {
     /// The phase.
     pub phase: String,
-    /// By phase, what its tree has come to, with what people want to see beside it.
+    /// The state of each phase's tree, by phase, including the display-only fields.
     pub nodes: Value,
-    /// What only the engine reads; to be stored as a text.
+    /// The engine's private state. Store it as a string.
     pub engine: Document,
 }
 
-/// What only the engine reads.
+/// The engine's private state.
 #[derive(Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 struct Engine {
     machine: State,
-    /// By path.
+    /// The state of each leaf, by path.
     leaves: BTreeMap<String, LeafState>,
-    /// By phase, the digest of the tree that it began with.
+    /// The digest of the tree that each phase started with, by phase.
     trees: BTreeMap<String, String>,
-    /// By phase, the digest of the module that it began with.
+    /// The digest of the module that each phase started with, by phase.
     modules: BTreeMap<String, String>,
 }
 
-/// An [`Engine`] that is somebody else's.
+/// A borrowed [`Engine`], for serialization.
 #[derive(Serialize)]
 struct EngineOf<'s> {
     machine: &'s State,
@@ -57,21 +57,21 @@ struct EngineOf<'s> {
     modules: BTreeMap<&'s str, &'s str>,
 }
 
-/// Why a stored state cannot be read.
+/// The error returned when a stored state cannot be read.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("the stored {part} cannot be read: {message}")]
 pub struct MementoError {
-    /// Which part: `nodes` or `engine`.
+    /// The unreadable part: `nodes` or `engine`.
     pub part: &'static str,
-    /// What is wrong with it.
+    /// The description of the problem.
     pub message: String,
 }
 
 impl Memento {
-    /// The stored form of a state of this machine, and [what a seal of it is about](Self::sealed_nodes).
+    /// Returns the stored form of a state of this machine, and [the nodes that its seal covers](Self::sealed_nodes).
     ///
     /// # Errors
-    /// When trees are nested so deep that no document can hold them.
+    /// Fails if the trees are nested too deeply for a document.
     pub fn of(machine: &Machine, state: &State) -> Result<(Self, Document), DocumentError> {
         let mut leaves = BTreeMap::new();
         for (phase, root) in &state.nodes {
@@ -97,18 +97,18 @@ impl Memento {
         Ok((memento, sealed))
     }
 
-    /// What a seal of a state is about, beside its phase and [`engine`](Self::engine): the nodes without what is for people only.
+    /// Returns the nodes without their display-only fields. The seal of a state covers these nodes, the phase and [`engine`](Self::engine).
     ///
     /// # Errors
-    /// When trees are nested so deep that no document can hold them.
+    /// Fails if the trees are nested too deeply for a document.
     pub fn sealed_nodes(state: &State) -> Result<Document, DocumentError> {
         Document::of(&state.nodes)
     }
 
-    /// The state.
+    /// Restores the state.
     ///
     /// # Errors
-    /// When it is not the stored form of any.
+    /// Fails if the memento is not a valid stored state.
     pub fn into_state(self) -> Result<State, MementoError> {
         let wrong = |part: &'static str| {
             move |error: serde_json::Error| MementoError {
@@ -154,7 +154,7 @@ fn take_leaves<'s>(node: &'s NodeState, path: &str, leaves: &mut BTreeMap<String
     }
 }
 
-/// Adds what is for people.
+/// Adds the display-only fields.
 fn show_all(machine: &Machine, state: &State, nodes: &mut Value) {
     for (phase, root) in &state.nodes {
         if let Some(tree) = machine.tree_of(phase, Some(root))
@@ -202,7 +202,7 @@ fn show(machine: &Machine, node: &Node, state: &NodeState, fields: &mut Map<Stri
     }
 }
 
-/// Takes away what is for people only, from nodes by name.
+/// Removes the display-only fields from a map of nodes by name.
 fn bare(nodes: &mut Value) {
     let Value::Object(nodes) = nodes else {
         return;

@@ -1,4 +1,4 @@
-//! The phases of a machine, and which follows which.
+//! The phases of a machine and the transitions between them.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -9,67 +9,69 @@ use super::tree::{Node, NodeKind};
 use crate::document::Document;
 use crate::pipeline::{HandlerName, HandlerRef};
 
-/// A checked declaration: the phases that it names exist.
+/// A validated machine declaration. Every phase that it references exists.
 ///
-/// A flow keeps the tree that it has begun with, whatever is declared meanwhile, until a person resumes it: the tree of a phase that has
-/// a flow is noted, by its digest, with what it comes to. Where another is declared by now, it is one that was [remembered](Self::remember).
+/// A flow keeps the tree that it started with until a person resumes it, even if the declaration changes. For this purpose, the state of a
+/// phase with a flow records the digest of its tree. If the declaration has changed since, the machine uses a [remembered](Self::remember)
+/// tree.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Machine {
-    /// Where an object begins.
+    /// The phase in which an object starts.
     pub initial: String,
-    /// The wait before a failure that is not fatal is tried again.
+    /// The delay before a non-fatal failure is retried.
     pub requeue_after: Duration,
-    /// No two share a name.
+    /// The phases. Their names are unique.
     pub phases: Vec<Phase>,
-    /// What is done about errors of handlers, by their code.
+    /// The rules for handler errors, by error code.
     pub error_codes: BTreeMap<String, ErrorCode>,
-    /// By phase, the digest of its tree, where that has a flow.
+    /// The digest of each tree that has a flow, by phase.
     digests: BTreeMap<String, String>,
-    /// Trees that were declared earlier, by their digest.
+    /// The trees of earlier declarations, by digest.
     earlier: BTreeMap<String, Arc<Node>>,
 }
 
 /// A stage of an object's life.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Phase {
-    /// Its name.
+    /// The name of the phase.
     pub name: String,
-    /// What happens in it.
+    /// The kind of the phase.
     pub kind: PhaseKind,
-    /// The parameters of checks and of the upkeep, laid over those of the Configurator. A tree has its own.
+    /// The parameters for checks and the upkeep handler. They override those of the Configurator. A tree has its own parameters.
     pub parameters: Option<Document>,
-    /// The handler that returns the object's set while nothing is done in the phase. `None`: what others do to members is only told.
+    /// The handler that returns the object's desired set while the phase is idle. If `None`, external changes to members are only reported.
     pub upkeep: Option<HandlerRef>,
 }
 
-/// What happens in a phase.
+/// The kind of a phase.
 #[derive(Debug, Clone, PartialEq)]
 pub enum PhaseKind {
-    /// Work is done.
+    /// A phase that runs a tree of handlers.
     Active {
-        /// The work. A phase without any has failed.
+        /// The tree to run. An active phase without a tree fails.
         tree: Option<Node>,
-        /// What follows when it is done. `None`: it stays.
+        /// The next phase after the tree completes. If `None`, the object stays in this phase.
         on_done: Option<String>,
-        /// What follows when it has failed for good, or is cancelled. `None`: it stays until somebody does something.
+        /// The next phase after the tree fails permanently or is canceled. If `None`, the object stays in this phase until a person
+        /// intervenes.
         on_error: Option<String>,
     },
-    /// Nothing is done until one of these is so; the first of them counts.
+    /// A phase that is idle until one of these checks passes. The first match wins.
     Stable(Vec<Check>),
-    /// The end.
+    /// A final phase.
     Terminal,
 }
 
-/// What makes an object leave a stable phase.
+/// A conditional transition out of a stable phase.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Check {
-    /// What must be so.
+    /// The condition.
     pub when: When,
     /// The phase that follows.
     pub to: String,
 }
 
-/// What must be so.
+/// The condition of a check.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum When {
     /// A CEL expression over `object` is true.
@@ -78,31 +80,31 @@ pub enum When {
     Handler(String),
 }
 
-/// What is done about an error of this code.
+/// The rule for errors with a given code.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ErrorCode {
-    /// For the person who is to act, in Markdown.
+    /// Instructions for the person who must act, in Markdown.
     pub guidance: String,
-    /// Who acts.
+    /// The remedy for the error.
     pub remedy: Remedy,
 }
 
-/// Who acts on an error.
+/// The way in which an error is remedied.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Remedy {
-    /// A person: the failure is fatal, whatever the handler says.
+    /// A person must act. The failure is fatal, regardless of what the handler reports.
     Manual,
-    /// A handler, after which the one that failed is entered again.
+    /// A remedy handler runs, and then the failed handler is entered again.
     Handler {
-        /// Its name in the module.
+        /// The name of the handler in the module.
         handler: String,
-        /// How often in all it may run for one leaf. Past that, the failure is fatal.
+        /// The maximum total number of runs for one leaf. After that, the failure is fatal.
         attempts: u32,
     },
 }
 
 impl Machine {
-    /// One that knows of no earlier declaration.
+    /// Creates a machine that knows no earlier declarations.
     #[must_use]
     pub fn new(
         initial: String,
@@ -125,30 +127,30 @@ impl Machine {
         machine
     }
 
-    /// What must be stored before an object enters a phase: the phases whose trees have a flow, with the digest and the
-    /// [stored form](Node::stored) of the tree.
+    /// Returns each phase whose tree has a flow, with the digest and the [stored form](Node::stored) of the tree. These trees must be stored
+    /// before an object enters a phase.
     pub fn kept(&self) -> impl Iterator<Item = (&str, String, Document)> {
         self.phases.iter().filter_map(|phase| {
             let tree = self.tree(&phase.name)?;
             tree.flow()?;
-            // None is nested so deep: a declaration that is goes past its own limit first.
+            // No tree is nested too deeply to store, because its declaration would exceed its own depth limit first.
             let (digest, document) = tree.stored().ok()?;
             Some((phase.name.as_str(), digest, document))
         })
     }
 
-    /// Whether a phase has an [upkeep](Phase::upkeep).
+    /// Returns whether any phase has an [upkeep](Phase::upkeep) handler.
     #[must_use]
     pub fn has_upkeep(&self) -> bool {
         self.phases.iter().any(|phase| phase.upkeep.is_some())
     }
 
-    /// Makes a tree of an earlier declaration known.
+    /// Registers a tree from an earlier declaration.
     pub fn remember(&mut self, digest: String, tree: Node) {
         self.earlier.insert(digest, Arc::new(tree));
     }
 
-    /// The digest of the tree that this phase of a state has begun with, where nothing is known of that tree.
+    /// Returns the digest of the tree that this phase started with, if the machine does not know that tree.
     #[must_use]
     pub fn lacks<'s>(&self, phase: &str, root: &'s NodeState) -> Option<&'s str> {
         let digest = root.tree.as_deref()?;
@@ -157,18 +159,18 @@ impl Machine {
         (!is_known).then_some(digest)
     }
 
-    /// The digest of the tree that this phase begins with.
+    /// Returns the digest of the tree that is currently declared for this phase.
     pub(super) fn digest(&self, phase: &str) -> Option<&str> {
         self.digests.get(phase).map(String::as_str)
     }
 
-    /// The phase of this name.
+    /// Returns the phase with this name.
     #[must_use]
     pub fn phase(&self, name: &str) -> Option<&Phase> {
         self.phases.iter().find(|phase| phase.name == name)
     }
 
-    /// Every handler that is named, with where it is, for a message: of trees, checks, upkeep and remedies.
+    /// Returns every handler that trees, checks, upkeep and remedies reference, each with its location for use in messages.
     #[must_use]
     pub fn handlers(&self) -> Vec<(String, HandlerName<'_>)> {
         let mut handlers = Vec::new();
@@ -204,7 +206,7 @@ impl Machine {
         handlers
     }
 
-    /// The tree of a phase that has come to this: the one that it has begun with, where that is a flow's.
+    /// Returns the tree of a phase whose state is `root`. If the tree has a flow, this is the tree that the phase started with.
     #[must_use]
     pub fn tree_of(&self, phase: &str, root: Option<&NodeState>) -> Option<&Node> {
         match root.and_then(|root| root.tree.as_deref()) {
@@ -215,7 +217,7 @@ impl Machine {
         }
     }
 
-    /// The tree that is declared for the phase of this name.
+    /// Returns the tree that is currently declared for the phase with this name.
     #[must_use]
     pub fn tree(&self, phase: &str) -> Option<&Node> {
         match &self.phase(phase)?.kind {

@@ -1,4 +1,4 @@
-//! What is kept of an object between events.
+//! The state that a machine keeps for an object between events.
 
 use std::collections::BTreeMap;
 
@@ -11,201 +11,201 @@ use crate::handler::{Cause, HandlerError, HandlerState, Progress, Signal};
 use crate::request::ObjectKey;
 use crate::time::Timestamp;
 
-/// Executions of flows that are remembered.
+/// The maximum number of flow executions in the history.
 pub const MAX_HISTORY: usize = 10;
-/// Signals that are kept for who will wait for them; the oldest goes first.
+/// The maximum number of signals kept for later waits. The oldest is dropped first.
 pub const MAX_SIGNALS: usize = 32;
-/// Commands that are remembered, so that they act but once.
+/// The maximum number of Commands that are remembered so that each takes effect only once.
 pub const MAX_COMMANDS: usize = 64;
 
-/// How far an object has come. The default is that of one that was never seen.
+/// The state of one object's machine. The default is the state of an object that was never observed.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub struct State {
-    /// The phase; empty before the first.
+    /// The current phase. Empty before the first phase.
     #[serde(skip)]
     pub phase: String,
-    /// What each phase's tree has come to, by the phase's name. That of a phase that is over stays until it is entered again.
+    /// The state of each phase's tree, by phase name. The state of a finished phase remains until the phase is entered again.
     #[serde(skip)]
     pub nodes: BTreeMap<String, NodeState>,
-    /// The phase that was broken off or has failed, and can be resumed.
+    /// The phase that was interrupted or has failed, and can be resumed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unfinished: Option<String>,
     /// The phase that waits for [`unfinished`](Self::unfinished) to be done.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub then: Option<String>,
-    /// Whether the phase has come to its end and nothing follows.
+    /// True if the phase has ended and no phase follows.
     #[serde(skip_serializing_if = "is_default")]
     pub is_halted: bool,
-    /// Why the phase is being broken off, while requests are under way that cannot be called off.
+    /// The reason for interrupting the phase. Set while requests that cannot be canceled are still in flight.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub interrupt: Option<String>,
-    /// The phase that a handler has named, while requests are under way that cannot be called off.
+    /// The next phase that a handler named. Set while requests that cannot be canceled are still in flight.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
-    /// Whether the mark that cancels the object was seen.
+    /// True if the machine has seen the object's cancellation mark.
     #[serde(skip_serializing_if = "is_default")]
     pub is_marked: bool,
-    /// What the last leaf of the phase before passed on.
+    /// The arguments that the last leaf of the previous phase passed on.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub args: Vec<(String, Document)>,
-    /// Signals that nobody has waited for yet, the newest last.
+    /// The signals that no leaf has waited for yet, newest last.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub signals: Vec<Signal>,
-    /// The uids of commands that have acted, the newest last.
+    /// The uids of the Commands that were processed, newest last.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub commands: Vec<String>,
     /// Executions of flows, the newest last.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub history: Vec<Execution>,
-    /// The check that is being made, by the token of its answer.
+    /// The token and index of the check in progress.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub checking: Option<(u64, usize)>,
-    /// What handlers have said of the object's status. The engine only keeps it, for whoever carries out its actions.
+    /// The object status that handlers have reported. The engine only stores it for the caller that executes its actions.
     #[serde(skip_serializing_if = "Value::is_null")]
     pub status: Value,
-    /// How often a phase has begun from its first step.
+    /// The number of times that a phase has started from its first step.
     pub visit: u64,
     /// The next token.
     pub token: u64,
 }
 
-/// What a node has come to.
+/// The state of a node.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub struct NodeState {
-    /// Whether its work is over, whatever came of it.
+    /// True if the node has finished, successfully or not.
     pub done: bool,
-    /// When it was first entered; `None`: never.
+    /// The time at which the node was first entered, or `None` if it never was.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub start_time: Option<Timestamp>,
-    /// When it was over.
+    /// The time at which the node finished.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub end_time: Option<Timestamp>,
-    /// Whether it has failed.
+    /// True if the node has failed.
     #[serde(skip_serializing_if = "is_default")]
     pub failed: bool,
-    /// Whether that is for good.
+    /// True if the failure is permanent.
     #[serde(skip_serializing_if = "is_default")]
     pub fatal: bool,
-    /// What it, or the nodes below, failed with.
+    /// The errors of the node or its descendants.
     #[serde(
         rename = "error",
         with = "errors",
         skip_serializing_if = "Vec::is_empty"
     )]
     pub errors: Vec<NodeError>,
-    /// What the nodes below have come to, by name; those that were never entered are absent.
+    /// The state of each child, by name. Children that were never entered are absent.
     #[serde(rename = "state", skip_serializing_if = "BTreeMap::is_empty")]
     pub children: BTreeMap<String, NodeState>,
-    /// Whether a composite has failed by itself: it is empty, or its time is over.
+    /// True if a composite node itself has failed, because it is empty or has timed out.
     #[serde(skip_serializing_if = "is_default")]
     pub is_broken: bool,
-    /// Of a root: the number of the visit that it began with.
+    /// For a root node, the number of the visit that it started with.
     #[serde(skip_serializing_if = "is_default")]
     pub visit: u64,
-    /// Of a root whose tree has a flow: the digest of the tree that it began with.
+    /// For a root node whose tree has a flow, the digest of the tree that it started with.
     #[serde(skip)]
     pub tree: Option<String>,
-    /// Of a root: the digest of the module that it began with, where its entries are to stay on it.
+    /// For a root node whose entries are pinned to a module, the digest of the module that it started with.
     #[serde(skip)]
     pub module: Option<String>,
-    /// Whether this execution of a flow is in the history.
+    /// True if this execution of a flow is recorded in the history.
     #[serde(skip_serializing_if = "is_default")]
     pub is_recorded: bool,
-    /// Why a person had it skipped, and who.
+    /// The reason why the node was skipped, and the person who requested it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub skipped: Option<String>,
-    /// Of a leaf.
+    /// The state that is specific to a leaf.
     #[serde(skip)]
     pub leaf: LeafState,
 }
 
-/// What only a leaf has.
+/// The state that is specific to a leaf.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub struct LeafState {
-    /// What it is up to.
+    /// The execution status of the leaf.
     #[serde(skip_serializing_if = "is_default")]
     pub turn: Turn,
-    /// The number of its entry, the next one where none is under way. Counts from 1; 0 before the first.
+    /// The number of the entry in progress, or else of the next entry. Starts at 1, and is 0 before the first entry.
     #[serde(skip_serializing_if = "is_default")]
     pub entry: u32,
-    /// How often it has failed in a row.
+    /// The number of consecutive failures.
     #[serde(skip_serializing_if = "is_default")]
     pub failures: u32,
-    /// The handler's own notes.
+    /// The handler's private data.
     #[serde(
         default,
         deserialize_with = "present",
         skip_serializing_if = "Option::is_none"
     )]
     pub data: Option<Document>,
-    /// How far it has come.
+    /// The progress of the leaf.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub progress: Option<Progress>,
-    /// For later steps of the flow.
+    /// The output for later steps of the flow.
     #[serde(
         default,
         deserialize_with = "present",
         skip_serializing_if = "Option::is_none"
     )]
     pub output: Option<Document>,
-    /// What a person sees.
+    /// Details to display to a person.
     #[serde(
         default,
         deserialize_with = "present",
         skip_serializing_if = "Option::is_none"
     )]
     pub details: Option<Document>,
-    /// What the next leaf gets.
+    /// The arguments for the next leaf.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub args: Vec<(String, Document)>,
-    /// The remedy that is under way.
+    /// The remedy in progress.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub remedy: Option<RemedyState>,
-    /// How often remedies have run, by code.
+    /// The number of remedy runs, by error code.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub remedies: BTreeMap<String, u32>,
-    /// The signal that woke it, until an entry that was told of it has ended without a failure.
+    /// The signal that woke the leaf. It is kept until an entry that received it ends without a failure.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub signal: Option<Signal>,
-    /// Objects that it has waited for, as it was last told of them: unchanged, they do not wake it again.
+    /// The last seen version of each object that the leaf has waited for. An unchanged object does not wake the leaf again.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub seen: Vec<Seen>,
-    /// Whether nobody knows what became of its requests.
+    /// True if the outcome of the leaf's requests is unknown.
     #[serde(skip_serializing_if = "is_default")]
     pub is_unknown: bool,
 }
 
-/// An object that somebody was told of.
+/// An object and the version of it that was observed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Seen {
     /// The object.
     pub object: ObjectKey,
-    /// Its `resourceVersion`; empty: it was not there.
+    /// The `resourceVersion` of the object. Empty if the object did not exist.
     pub version: String,
 }
 
 impl Seen {
-    /// Puts it in the place of what is known of the object.
+    /// Adds this version to `known`, replacing any earlier version of the same object.
     pub fn replace_in(self, known: &mut Vec<Self>) {
         known.retain(|before| before.object != self.object);
         known.push(self);
     }
 }
 
-/// How far a remedy has come. It is entered in the leaf's place, with notes of its own.
+/// The state of a remedy. A remedy is entered in place of the leaf and has its own private data.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub struct RemedyState {
     /// The code of the error that is being remedied.
     pub code: String,
-    /// As that of a leaf; how often it was entered again.
+    /// The number of times that the remedy was entered again.
     #[serde(skip_serializing_if = "is_default")]
     pub again: u32,
-    /// Its own notes.
+    /// The remedy's private data.
     #[serde(
         default,
         deserialize_with = "present",
@@ -214,7 +214,7 @@ pub struct RemedyState {
     pub data: Option<Document>,
 }
 
-/// What a leaf is up to.
+/// The execution status of a leaf.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(
     rename_all = "camelCase",
@@ -222,91 +222,91 @@ pub struct RemedyState {
     deny_unknown_fields
 )]
 pub enum Turn {
-    /// Nothing: it has not begun, is over, or was called off.
+    /// The leaf has not started, has finished, or was canceled.
     #[default]
     Idle,
-    /// It is to be entered.
+    /// The leaf is ready to be entered.
     Ready(Cause),
-    /// It was entered.
+    /// An entry is in progress.
     Running {
-        /// Names its end.
+        /// The token that identifies the entry.
         token: u64,
-        /// Whether requests were sent that may be sent but once.
+        /// True if the entry has sent at-most-once requests.
         #[serde(default, skip_serializing_if = "is_default")]
         is_sent: bool,
     },
-    /// It is to be entered then, or when the object changes.
+    /// The leaf is entered at the given time, or earlier if the object changes.
     Due {
-        /// When.
+        /// The time at which the leaf is due.
         at: Timestamp,
-        /// Why.
+        /// The reason for entering the leaf.
         cause: Cause,
     },
-    /// It is to be entered at the first of these; without any, when the object changes.
+    /// The leaf is entered as soon as one of these conditions occurs. Without any condition, it is entered when the object changes.
     Waiting {
-        /// When.
+        /// The time at which the wait ends.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         until: Option<Timestamp>,
-        /// Names of signals.
+        /// The names of the signals that end the wait.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         signals: Vec<String>,
-        /// Objects that change.
+        /// The objects whose changes end the wait.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         objects: Vec<ObjectKey>,
     },
 }
 
-/// What a node failed with.
+/// The error of a failed node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "StoredError", into = "StoredError")]
 pub struct NodeError {
-    /// For a person.
+    /// The human-readable message.
     pub message: String,
-    /// Looked up in the machine's error codes.
+    /// The code to look up in the machine's error codes.
     pub code: Option<String>,
 }
 
-/// An execution of a flow that is over.
+/// A finished execution of a flow.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Execution {
     /// The flow's name.
     pub flow: String,
-    /// The phase that it was in.
+    /// The phase in which the flow ran.
     pub phase: String,
-    /// When it began.
+    /// The start time.
     pub started: Timestamp,
-    /// When it was over.
+    /// The end time.
     pub ended: Timestamp,
-    /// Why it was broken off; `None`: it is done.
+    /// The reason why the flow failed or was interrupted, or `None` if it completed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub error: Option<String>,
-    /// What became of its steps, by path within the flow, in order.
+    /// The result of each step, in order, with its path within the flow.
     pub steps: Vec<StepRecord>,
 }
 
-/// What became of a step.
+/// The result of a step.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct StepRecord {
-    /// Its path within the flow.
+    /// The path of the step within the flow.
     pub path: String,
-    /// When it was first entered.
+    /// The time at which the step was first entered.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub started: Option<Timestamp>,
-    /// When it was over.
+    /// The time at which the step finished.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ended: Option<Timestamp>,
-    /// The number of its entries.
+    /// The number of entries of the step.
     #[serde(default, skip_serializing_if = "is_default")]
     pub entries: u32,
-    /// What it failed with.
+    /// The error, if the step failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub error: Option<String>,
-    /// Whether it was skipped.
+    /// True if the step was skipped.
     #[serde(default, skip_serializing_if = "is_default")]
     pub is_skipped: bool,
-    /// What it left for later steps.
+    /// The output for later steps.
     #[serde(
         default,
         deserialize_with = "present",
@@ -315,7 +315,7 @@ pub struct StepRecord {
     pub output: Option<Document>,
 }
 
-/// Keeps the newest.
+/// Appends an item, and drops the oldest one if the list already has `most` items.
 pub(super) fn push_bounded<T>(items: &mut Vec<T>, item: T, most: usize) {
     if items.len() >= most {
         items.remove(0);
@@ -327,12 +327,12 @@ fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 
-/// What is there is there, also when it is `null`.
+/// Deserializes a field that is present as `Some`, even if its value is `null`.
 fn present<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Document>, D::Error> {
     Document::deserialize(from).map(Some)
 }
 
-/// An error without a code is a text.
+/// The stored form of an error. An error without a code is a plain string.
 #[derive(Serialize, Deserialize)]
 #[serde(untagged)]
 enum StoredError {
@@ -343,7 +343,7 @@ enum StoredError {
     },
 }
 
-/// One error is stored by itself, several as a list.
+/// Stores a single error as a plain value, and several errors as a list.
 mod errors {
     use super::{Deserialize, Deserializer, NodeError, Serialize, Serializer};
 
@@ -400,7 +400,7 @@ impl From<&HandlerError> for NodeError {
 }
 
 impl NodeError {
-    /// One without a code.
+    /// Creates an error without a code.
     #[must_use]
     pub fn new(message: impl Into<String>) -> Self {
         Self {
@@ -411,13 +411,13 @@ impl NodeError {
 }
 
 impl State {
-    /// What the tree of the phase that is under way has come to.
+    /// Returns the state of the current phase's tree.
     #[must_use]
     pub fn root(&self) -> Option<&NodeState> {
         self.nodes.get(&self.phase)
     }
 
-    /// The node at this path: `InFlight/attach/bind-eips`.
+    /// Returns the node at this path, such as `InFlight/attach/bind-eips`.
     #[must_use]
     pub fn node(&self, path: &str) -> Option<&NodeState> {
         let mut names = path.split('/');
@@ -428,7 +428,7 @@ impl State {
         Some(state)
     }
 
-    /// As [`node`](Self::node), among these, to change it.
+    /// Like [`node`](Self::node), but searches `nodes` and returns a mutable reference.
     pub(super) fn node_mut<'a>(
         nodes: &'a mut BTreeMap<String, NodeState>,
         path: &str,
@@ -443,7 +443,7 @@ impl State {
 }
 
 impl LeafState {
-    /// The version of this object that it was last told of; empty: the object was not there.
+    /// Returns the version of this object that the leaf last saw. An empty version means that the object did not exist.
     #[must_use]
     pub fn seen(&self, key: &ObjectKey) -> Option<&str> {
         let seen = self.seen.iter().find(|seen| seen.object == *key);
@@ -452,32 +452,32 @@ impl LeafState {
 }
 
 impl NodeState {
-    /// Whether it needs no turn any more: it is done, or has failed for good.
+    /// Returns whether the node is done or has failed permanently.
     #[must_use]
     pub fn is_over(&self) -> bool {
         self.done || self.fatal
     }
 
-    /// Whether it is over and has not failed.
+    /// Returns whether the node has finished without a failure.
     #[must_use]
     pub fn is_well(&self) -> bool {
         self.done && !self.failed
     }
 
-    /// Whether it, or a leaf below it, was entered and has not ended.
+    /// Returns whether the node or a leaf below it has an entry in progress.
     #[must_use]
     pub fn is_running(&self) -> bool {
         matches!(self.leaf.turn, Turn::Running { .. })
             || self.children.values().any(Self::is_running)
     }
 
-    /// Whether requests of it, or of a leaf below it, are under way that cannot be called off.
+    /// Returns whether the node or a leaf below it has requests in flight that cannot be canceled.
     pub(super) fn is_sent(&self) -> bool {
         matches!(self.leaf.turn, Turn::Running { is_sent: true, .. })
             || self.children.values().any(Self::is_sent)
     }
 
-    /// What it failed with, in one line.
+    /// Returns the node's error messages, joined into one line.
     #[must_use]
     pub fn error(&self) -> Option<String> {
         let messages: Vec<&str> = self
@@ -488,7 +488,7 @@ impl NodeState {
         (!messages.is_empty()).then(|| messages.join("; "))
     }
 
-    /// Visits it and every node below.
+    /// Visits this node and all its descendants.
     pub fn each<'a>(&'a self, visit: &mut impl FnMut(&'a Self)) {
         visit(self);
         for child in self.children.values() {
@@ -496,7 +496,7 @@ impl NodeState {
         }
     }
 
-    /// As [`each`](Self::each), to change them.
+    /// Like [`each`](Self::each), but with mutable access.
     pub(super) fn each_mut(&mut self, change: &mut impl FnMut(&mut Self)) {
         change(self);
         for child in self.children.values_mut() {
@@ -504,7 +504,7 @@ impl NodeState {
         }
     }
 
-    /// Fails for good.
+    /// Marks the node as failed permanently.
     pub(super) fn break_off(&mut self, error: NodeError, now: Timestamp) {
         self.done = true;
         self.failed = true;
@@ -514,7 +514,7 @@ impl NodeState {
         self.leaf.turn = Turn::Idle;
     }
 
-    /// Takes away what says that it has failed.
+    /// Clears the node's failure state.
     pub(super) fn mend(&mut self) {
         self.failed = false;
         self.fatal = false;
@@ -523,14 +523,14 @@ impl NodeState {
         self.leaf.signal = None;
     }
 
-    /// Nobody knows what became of its requests.
+    /// Marks the node as failed permanently because the outcome of its requests is unknown.
     pub(super) fn lose(&mut self, now: Timestamp) {
         const LOST: &str = "nobody knows what became of its requests, which may be sent but once: see at the server, then skip the step or resume";
         self.leaf.is_unknown = true;
         self.break_off(NodeError::new(LOST), now);
     }
 
-    /// What the handler is told of its earlier entries.
+    /// Returns the state of earlier entries that the handler receives.
     pub(super) fn last(&self) -> HandlerState {
         HandlerState {
             start_time: self.start_time,
@@ -549,7 +549,7 @@ impl NodeState {
         }
     }
 
-    /// Derives what the composites below, and it, have come to.
+    /// Derives the state of this node, and of each composite node below it, from their children.
     pub(super) fn derive(&mut self, node: &Node, now: Timestamp) {
         if node.is_leaf() || self.start_time.is_none() {
             return;
@@ -582,7 +582,7 @@ impl NodeState {
         };
     }
 
-    /// When the first thing in it is due that nothing else brings about.
+    /// Returns the earliest timer or timeout of this node and its descendants.
     pub(super) fn deadline(&self, node: &Node) -> Option<Timestamp> {
         if self.is_over() {
             return None;
@@ -602,7 +602,7 @@ impl NodeState {
         below.chain(turn).chain(timeout).min()
     }
 
-    /// Objects that its leaves wait for, each with the version that the leaf was last told of.
+    /// Collects the objects that the leaves wait for, each with the version that the leaf last saw.
     pub(super) fn awaited<'s>(
         &'s self,
         node: &Node,
@@ -623,7 +623,7 @@ impl NodeState {
         }
     }
 
-    /// What a flow's steps have come to, by path within it.
+    /// Collects a record of each step of a flow, with its path within the flow.
     pub(super) fn records(&self, node: &Node, path: &str, records: &mut Vec<StepRecord>) {
         for child in node.children() {
             let path = match path {

@@ -1,4 +1,4 @@
-//! A machine is played by hand: what it asks for is written down, and a test says what came of it.
+//! Drives a machine by hand. The harness logs the machine's actions, and each test supplies their results.
 
 mod control;
 mod flows;
@@ -23,18 +23,18 @@ use super::tree::{Flow, Node, NodeKind, NodeRetry, RecoverFrom, WhenUnfinished};
 use crate::handler::{Outcome, Wake};
 use crate::time::Timestamp;
 
-/// A machine under way.
+/// A test harness around a running machine.
 struct Play {
     machine: Machine,
     state: State,
     now: Timestamp,
     /// Entries that have not ended, by path.
     running: BTreeMap<String, Entry>,
-    /// Checks that were not answered.
+    /// The checks that have no result yet.
     checks: Vec<(u64, usize)>,
-    /// What it did since it was last looked at.
+    /// The actions since the log was last read.
     log: String,
-    /// How often the state was stored.
+    /// The number of times that the state was stored.
     stored: usize,
 }
 
@@ -51,7 +51,7 @@ impl Play {
         }
     }
 
-    /// One that has been seen.
+    /// Creates a harness whose object has already been observed.
     fn begun(machine: Machine) -> Self {
         let mut play = Self::new(machine);
         play.observe();
@@ -110,7 +110,7 @@ impl Play {
         });
     }
 
-    /// Lets the entry at this path end.
+    /// Ends the entry at this path.
     #[track_caller]
     fn end(&mut self, path: &str, end: End) {
         let running = self.running.remove(path);
@@ -135,7 +135,7 @@ impl Play {
         self.end(path, failed("oh no", true));
     }
 
-    /// Lets so many seconds go by, with a tick whenever one is due.
+    /// Advances the clock by `seconds`, and sends a tick whenever one is due.
     fn pass(&mut self, seconds: u64) {
         let until = self.now.after(Duration::from_secs(seconds));
         while let Some(at) = deadline(&self.machine, &self.state).filter(|at| *at <= until) {
@@ -157,7 +157,7 @@ impl Play {
         }));
     }
 
-    /// The host has gone, with all that was under way, and another has the state.
+    /// Simulates a host crash. All work in progress is lost, and another host continues from the state.
     fn crash(&mut self) {
         self.running.clear();
         self.checks.clear();
@@ -173,7 +173,7 @@ impl Play {
     }
 }
 
-/// What it did since it was last looked at.
+/// Asserts the actions since the log was last read.
 #[track_caller]
 fn check(play: &mut Play, expected: Expect) {
     expected.assert_eq(&play.take_log());
@@ -238,7 +238,7 @@ fn flow_node(flow: Flow) -> Node {
     Node::new(flow.name.clone(), NodeKind::Flow(Arc::new(flow)))
 }
 
-/// An active phase with this tree, whose name the tree takes.
+/// Creates an active phase with this tree. The tree takes the name of the phase.
 fn active(name: &str, tree: Option<Node>, on_done: &str, on_error: &str) -> Phase {
     let to = |name: &str| (!name.is_empty()).then(|| name.to_owned());
     Phase {
@@ -290,7 +290,7 @@ fn machine(phases: Vec<Phase>) -> Machine {
     )
 }
 
-/// A machine with one phase that does something, `Work`, then `Done` or `Stopped`.
+/// Creates a machine with one active phase, `Work`, which leads to `Done` or `Stopped`.
 fn at_work(tree: Node) -> Machine {
     machine(vec![
         active("Work", Some(tree), "Done", "Stopped"),

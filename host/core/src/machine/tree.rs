@@ -1,4 +1,4 @@
-//! What is done in a phase: a tree of handlers.
+//! The tree of handlers that runs in a phase.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,29 +10,29 @@ use crate::document::{Document, DocumentError};
 use crate::handler::View;
 use crate::pipeline::HandlerRef;
 
-/// A node of the tree. Siblings have different names, none of which is empty or has a `/` in it.
+/// A node of the tree. Siblings have distinct names. A name is not empty and contains no `/`.
 ///
-/// Its form as a document is how hosts store it: see [`stored`](Self::stored).
+/// Hosts store a node in its serialized form. See [`stored`](Self::stored).
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Node {
-    /// A root is named after its phase; a leaf, unless the author says otherwise, after its handler.
+    /// The name of the node. A root is named after its phase. By default, a leaf is named after its handler.
     pub name: String,
-    /// For a person.
+    /// The human-readable description.
     pub description: String,
-    /// What a person sees of it.
+    /// The way in which the node is displayed.
     pub view: View,
-    /// Laid over those of the node above.
+    /// The parameters, which override those of the parent node.
     pub parameters: Option<Document>,
-    /// How failures of leaves in it are retried.
+    /// The retry settings for the leaves in this node.
     pub retry: NodeRetry,
-    /// How long it may take in all, with waits and retries. It has then failed for good.
+    /// The total time limit, including waits and retries. When it expires, the node fails permanently.
     pub timeout: Option<Duration>,
-    /// What it is made of.
+    /// The kind and content of the node.
     pub kind: NodeKind,
 }
 
-/// What a node is made of.
+/// The kind and content of a node.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum NodeKind {
@@ -40,12 +40,12 @@ pub enum NodeKind {
     Leaf {
         /// The handler or the pipeline.
         handler: HandlerRef,
-        /// Whether its requests are never sent a second time.
+        /// True if the leaf's requests are sent at most once.
         once: bool,
     },
-    /// One after another; halts at the first that is not done, or has failed.
+    /// Children that run one after another. Execution stops at the first child that is not done or has failed.
     Serial(Vec<Node>),
-    /// All at once; when one fails, those that have not finished are called off.
+    /// Children that run concurrently. When one fails, the unfinished children are canceled.
     Parallel(Vec<Node>),
     /// A tree that is declared under a name.
     #[serde(with = "shared")]
@@ -56,50 +56,52 @@ pub enum NodeKind {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Flow {
-    /// Its name.
+    /// The name of the flow.
     pub name: String,
-    /// Where it goes on when it is resumed.
+    /// The point from which the flow resumes.
     pub recover_from: RecoverFrom,
-    /// What happens when it is to begin while another has not finished.
+    /// The policy for starting this flow while another flow is unfinished.
     pub when_unfinished: WhenUnfinished,
-    /// Its steps, one after another.
+    /// The steps, which run one after another.
     pub steps: Vec<Node>,
 }
 
-/// Where a flow goes on when it is resumed.
+/// The point from which a flow resumes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub enum RecoverFrom {
-    /// At the step that failed.
+    /// Resume at the step that failed.
     #[default]
     FailedStep,
-    /// At the first, as if none had been done.
+    /// Resume at the first step, as if no step had completed.
     FirstStep,
 }
 
-/// What becomes of an unfinished flow when another is to begin on the same object.
+/// The policy for an unfinished flow when a new flow is about to start on the same object.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub enum WhenUnfinished {
-    /// It is resumed, and the other begins when it is done.
+    /// Resume the unfinished flow, and start the new flow when it completes.
     #[default]
     Finish,
-    /// It is given up.
+    /// Abandon the unfinished flow.
     Cancel,
-    /// The other does not begin.
+    /// Do not start the new flow.
     Refuse,
 }
 
-/// How failures are retried that are not fatal.
+/// The retry settings for non-fatal failures.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct NodeRetry {
-    /// How many failures in a row are fatal. `None`: as the node above, and without one, none is.
+    /// The number of consecutive failures after which the failure is fatal. `None` inherits from the parent node. If no ancestor sets it,
+    /// retries are unlimited.
     pub threshold: Option<u32>,
-    /// The wait before the next attempt. `None`: as the node above, and without one, the machine's `requeue_after`.
+    /// The delay before the next attempt. `None` inherits from the parent node. If no ancestor sets it, the machine's `requeue_after`
+    /// applies.
     pub delay: Option<Duration>,
 }
 
 impl NodeRetry {
-    /// What holds in a node with this, below one where `above` holds.
+    /// Returns these settings, with unset values inherited from `above`.
     #[must_use]
     pub fn below(self, above: Self) -> Self {
         Self {
@@ -110,7 +112,7 @@ impl NodeRetry {
 }
 
 impl Node {
-    /// A node with this name and nothing else.
+    /// Creates a node with this name and kind, and default settings.
     #[must_use]
     pub fn new(name: impl Into<String>, kind: NodeKind) -> Self {
         Self {
@@ -124,23 +126,24 @@ impl Node {
         }
     }
 
-    /// The tree as hosts store it, and the digest that it goes by: see [`digest_of`].
+    /// Returns the digest of the tree and its stored form. See [`digest_of`].
     ///
     /// # Errors
-    /// When it is nested so deep that no document can hold it.
+    /// Fails if the tree is nested too deeply for a document.
     pub fn stored(&self) -> Result<(String, Document), DocumentError> {
         let document = Document::of(self)?;
         Ok((digest_of([document.as_str().as_bytes()]), document))
     }
 
-    /// The tree of this digest, from its stored form. `None`: somebody has changed that, or it is of another version of this program.
+    /// Restores the tree with this digest from its stored form. Returns `None` if the stored form was modified, or was written by another
+    /// version of this program.
     #[must_use]
     pub fn restored(digest: &str, text: &str) -> Option<Self> {
         let is_it = digest_of([text.as_bytes()]) == digest;
         is_it.then(|| serde_json::from_str(text).ok()).flatten()
     }
 
-    /// A leaf that is named after its handler.
+    /// Creates a leaf that is named after its handler.
     #[must_use]
     pub fn leaf(handler: impl Into<String>) -> Self {
         let handler = handler.into();
@@ -153,7 +156,7 @@ impl Node {
         )
     }
 
-    /// The nodes below it, in order; none for a leaf.
+    /// Returns the children in order. A leaf has none.
     #[must_use]
     pub fn children(&self) -> &[Self] {
         match &self.kind {
@@ -163,19 +166,19 @@ impl Node {
         }
     }
 
-    /// Whether its children have their turns at once.
+    /// Returns whether the children run concurrently.
     #[must_use]
     pub fn is_parallel(&self) -> bool {
         matches!(self.kind, NodeKind::Parallel(_))
     }
 
-    /// Whether it is a handler.
+    /// Returns whether the node is a leaf.
     #[must_use]
     pub fn is_leaf(&self) -> bool {
         matches!(self.kind, NodeKind::Leaf { .. })
     }
 
-    /// The node at this path, which begins with this node's own name.
+    /// Returns the node at this path. The path starts with this node's name.
     #[must_use]
     pub fn at(&self, path: &str) -> Option<&Self> {
         path.split('/').skip(1).try_fold(self, |node, name| {
@@ -183,8 +186,8 @@ impl Node {
         })
     }
 
-    /// Paths of the leaves that hand on to the leaf at `path`, which is given from this node's own name on, where those that
-    /// hand on to this node are `before`. `None`: there is no such leaf.
+    /// Returns the paths of the leaves that pass arguments to the leaf at `path`, or `None` if that leaf does not exist. `path` starts with
+    /// this node's name. `before` lists the leaves that pass arguments to this node.
     #[must_use]
     pub fn before(&self, path: &str, before: Vec<String>) -> Option<Vec<String>> {
         self.before_in(&self.name, path, before)
@@ -206,7 +209,7 @@ impl Node {
         None
     }
 
-    /// Paths of the leaves that may have their turns at the same time as the leaf at `path`.
+    /// Returns the paths of the leaves that may run concurrently with the leaf at `path`.
     #[must_use]
     pub fn beside(&self, path: &str) -> Vec<String> {
         let mut beside = Vec::new();
@@ -234,7 +237,7 @@ impl Node {
         }
     }
 
-    /// Paths of the leaves that hand on to what comes after this node.
+    /// Returns the paths of the leaves that pass arguments to this node's successor.
     #[must_use]
     pub fn last(&self) -> Vec<String> {
         self.last_in(&self.name)
@@ -251,7 +254,7 @@ impl Node {
         }
     }
 
-    /// The first flow of the tree, in order.
+    /// Returns the first flow of the tree, in declaration order.
     #[must_use]
     pub fn flow(&self) -> Option<&Arc<Flow>> {
         match &self.kind {
@@ -261,13 +264,13 @@ impl Node {
     }
 }
 
-/// Whether a path is that of a node, or of one below it.
+/// Returns whether `path` is the path of `node` or of one of its descendants.
 fn is_within(path: &str, node: &str) -> bool {
     let rest = path.strip_prefix(node);
     rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }
 
-/// A flow that several trees have.
+/// Serializes a flow that several trees share.
 mod shared {
     use std::sync::Arc;
 

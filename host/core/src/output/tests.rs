@@ -17,7 +17,7 @@ use crate::request::{
 mod applies;
 mod sinks;
 
-/// What the check says about an output of a run of `ns/a` and `ns/b`, of which none was applied to.
+/// Returns the result of checking an output for a run of `ns/a` and `ns/b`, with no earlier applies.
 fn verdict(output: &HandlerOutput, is_batch: bool) -> String {
     let members = [key("a"), key("b")];
     let members = if is_batch {
@@ -50,7 +50,7 @@ fn check_batch(output: &HandlerOutput, expected: Expect) {
     expected.assert_eq(&verdict(output, true));
 }
 
-/// One line for each case: what it is, and what the check says about it.
+/// Asserts one line per case, with the name of the case and the result of the check.
 #[track_caller]
 fn check_table<What: AsRef<str>>(
     cases: impl IntoIterator<Item = (What, HandlerOutput)>,
@@ -67,7 +67,7 @@ fn with(mut request: Request, change: impl FnOnce(&mut Request)) -> Request {
     request
 }
 
-/// A request `r` at the config store.
+/// Returns an output with a request `r` to the config store.
 fn to_config(operations: impl Into<Vec<ConfigOperation>>) -> HandlerOutput {
     let config = ConfigRequest {
         is_transaction: true,
@@ -77,7 +77,7 @@ fn to_config(operations: impl Into<Vec<ConfigOperation>>) -> HandlerOutput {
     asks([Request::new("r", Operation::Config(config))])
 }
 
-/// A request `r` to an HTTP endpoint.
+/// Returns an output with a request `r` to an HTTP endpoint.
 fn to_http(method: &str, url: &str) -> HandlerOutput {
     let http = HttpRequest {
         method: method.into(),
@@ -585,7 +585,7 @@ fn a_status_is_an_object() {
     );
 }
 
-/// A request with a name and perhaps a group of a few letters, so that they often meet.
+/// Generates a request whose name and optional group come from a few letters, so that they often collide.
 fn named_request() -> impl Strategy<Value = Request> {
     let word = || prop::sample::select(vec!["a", "b", "c", "d", "e", "f", "g", "h"]);
     (word(), prop::option::weighted(0.3, word())).prop_map(|(name, group)| {

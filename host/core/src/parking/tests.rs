@@ -7,13 +7,13 @@ use crate::request::{HttpRequest, KubernetesVerb};
 
 const CAP: Duration = DEFAULT_MAX_RETRY_AFTER;
 
-/// What happens, one thing a line, each at its time in milliseconds.
+/// A test event. Tests list one per line, with its time in milliseconds.
 #[derive(Clone, Copy)]
 enum Happening {
-    /// A request of this object is refused: its namespace, its name, the status, and the seconds of `Retry-After`.
+    /// The server refuses a request. The fields are the object's namespace and name, the status, and `Retry-After` in seconds.
     Refused(&'static str, &'static str, Option<u16>, Option<u64>),
     Succeeded,
-    /// The probe that is due is answered, or refused with this wish.
+    /// The due probe succeeds, or fails with this requested delay.
     Probed(Result<(), Option<Duration>>),
 }
 
@@ -139,17 +139,17 @@ fn refusals_that_have_little_in_common_park_nobody() {
     check(
         &api(),
         &[
-            // One object, however often.
+            // Repeated refusals of one object count once.
             (0, busy("a", "one")),
             (1, busy("a", "one")),
             (2, busy("a", "one")),
-            // Of another kind.
+            // These refusals have a different status.
             (3, gone("b", "two")),
             (4, gone("c", "three")),
-            // Too late.
+            // These refusals fall outside the probe period.
             (3100, busy("b", "four")),
             (3200, busy("b", "five")),
-            // Others succeed.
+            // Another request succeeds.
             (3300, Succeeded),
             (3400, busy("a", "six")),
             (3500, busy("b", "seven")),

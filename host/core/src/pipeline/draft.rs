@@ -165,7 +165,7 @@ fn merge_outcomes(earlier: Outcome, later: Outcome) -> Outcome {
     }
 }
 
-/// A field counts as given if it differs from its default.
+/// Replaces `field` with `value` unless `value` is the default.
 fn replace_if_given<T: Default + PartialEq>(field: &mut T, value: T) {
     if value != T::default() {
         *field = value;

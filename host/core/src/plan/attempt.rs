@@ -1,4 +1,4 @@
-//! One attempt to carry out a plan with the strategy `graph`.
+//! One attempt to execute a plan with the strategy `graph`.
 
 use super::dispatch::{Dispatch, StepState};
 use super::{AwaitedStep, Plan, PlannedAction, PlannedStep, failed, is_uncaught, not_sent};
@@ -8,36 +8,36 @@ use crate::result::RequestResult;
 use crate::run::UnreadyPlan;
 use crate::time::Timestamp;
 
-/// How a step of an attempt has ended.
+/// The result of a step in an attempt.
 #[derive(Debug, Clone, PartialEq)]
 pub enum StepEnd {
-    /// It has succeeded, and what depends on it may be sent.
+    /// The step succeeded, and its dependents may be sent.
     Ready(RequestResult),
-    /// It has succeeded, and its object is not ready.
+    /// The step succeeded, but its object is not ready.
     Unready {
-        /// What it came to.
+        /// The result of the request.
         result: RequestResult,
         /// As in [`AwaitedStep::written_status`].
         written_status: Option<u64>,
-        /// Why the object is not ready.
+        /// The reason why the object is not ready.
         reason: String,
     },
-    /// The object is not there: the request is sent again later. The text says so.
+    /// The object does not exist, so the host sends the request again later. The string gives the reason.
     Absent(String),
-    /// It has failed.
+    /// The step failed.
     Failed(RequestResult),
 }
 
-/// What an attempt came to.
+/// The outcome of an attempt.
 #[derive(Debug, Clone, PartialEq)]
 pub enum AttemptOutcome {
-    /// Nothing is left to wait for: one result for each step, in order.
+    /// The plan has finished. Holds one result for each step, in order.
     Over(Vec<RequestResult>),
-    /// Requests wait for objects.
+    /// Some requests wait for objects to become ready.
     Unready(Box<UnreadyPlan>),
 }
 
-/// One attempt to carry out a plan with the strategy `graph`. Steps are named by their indexes.
+/// One attempt to execute a plan with the strategy `graph`. Steps are identified by index.
 #[derive(Debug)]
 pub struct Attempt<'a> {
     steps: &'a [PlannedStep],
@@ -47,7 +47,7 @@ pub struct Attempt<'a> {
 }
 
 impl<'a> Attempt<'a> {
-    /// Begins an attempt with the steps of a plan that has this order.
+    /// Starts an attempt with the steps and the order of a plan.
     #[must_use]
     pub fn new(steps: &'a [PlannedStep], order: &'a Order) -> Self {
         Self {
@@ -58,13 +58,13 @@ impl<'a> Attempt<'a> {
         }
     }
 
-    /// Returns a step that is to be carried out, each once. `None`: none is until another has ended.
+    /// Returns the next step to execute, and returns each step only once. Returns `None` if no step can start until another ends.
     pub fn next_step(&mut self) -> Option<(usize, &'a PlannedStep)> {
         let index = self.dispatch.next_index()?;
         Some((index, self.steps.get(index)?))
     }
 
-    /// A step has ended.
+    /// Records the result of a step.
     pub fn end(&mut self, index: usize, end: StepEnd) {
         let state = match &end {
             StepEnd::Ready(_) => StepState::Ready,
@@ -77,7 +77,7 @@ impl<'a> Attempt<'a> {
         self.dispatch.end(index, state);
     }
 
-    /// Ends the attempt. A failure that nothing catches ends the wait for objects as well: nothing more would come of it.
+    /// Ends the attempt. An uncaught failure also ends the wait for objects, because waiting could no longer change the outcome.
     #[must_use]
     pub fn finish(self, now: Timestamp) -> AttemptOutcome {
         let culprit = self.steps.iter().zip(&self.ends).find(
@@ -102,7 +102,7 @@ impl<'a> Attempt<'a> {
         self.steps.iter().zip(ended).map(result).collect()
     }
 
-    /// The result of each step that has one.
+    /// Returns the result of each step that has one.
     fn ended(&self, now: Timestamp) -> Vec<Option<RequestResult>> {
         let states = self.dispatch.states().iter();
         let steps = self.steps.iter().zip(&self.ends).zip(states);
@@ -151,7 +151,7 @@ impl<'a> Attempt<'a> {
 }
 
 impl StepEnd {
-    /// Why what depends on the step has to wait, if it has.
+    /// Returns the reason why the step's dependents must wait, if they must.
     fn reason(&self) -> Option<&str> {
         match self {
             Self::Unready { reason, .. } | Self::Absent(reason) => Some(reason),
@@ -164,7 +164,7 @@ const fn is_sent(step: &PlannedStep) -> bool {
     matches!(step.action, PlannedAction::Send(_))
 }
 
-/// Whether a step has come further in the attempt.
+/// Returns whether a step made progress in this attempt.
 fn has_progressed(step: &PlannedStep, end: Option<&StepEnd>) -> bool {
     match end {
         Some(StepEnd::Unready { .. }) => is_sent(step),
@@ -173,7 +173,7 @@ fn has_progressed(step: &PlannedStep, end: Option<&StepEnd>) -> bool {
     }
 }
 
-/// What is to be done for a step in the next attempt.
+/// Returns the action for a step in the next attempt.
 fn next_action(
     action: &PlannedAction,
     end: Option<&StepEnd>,

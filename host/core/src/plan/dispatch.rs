@@ -1,37 +1,38 @@
-//! When each request of a plan with the strategy `graph` may be sent.
+//! Decides when each request of a plan with the strategy `graph` may be sent.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
 use crate::graph::order::Order;
 
-/// What is known of one step.
+/// The state of one step.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum StepState {
-    /// It was not sent.
+    /// The step has not been sent.
     Unsent,
-    /// It has succeeded, and what depends on it may be sent.
+    /// The step succeeded, and its dependents may be sent.
     Ready,
-    /// It has succeeded, or waits for its object to exist, and what depends on it may not be sent yet.
+    /// The step succeeded or waits for its object to exist. Its dependents may not be sent yet.
     Unready,
-    /// It has failed.
+    /// The step failed.
     Failed,
-    /// It cannot be sent, because the step of this index has failed.
+    /// The step cannot be sent, because the step with this index failed.
     Behind(usize),
 }
 
-/// Says which steps may be sent, as others end. Steps are named by their indexes. Of several that may be sent, the first comes first.
+/// A scheduler that releases steps as their dependencies become ready. Steps are identified by index. If several steps may be sent, the
+/// lowest index comes first.
 #[derive(Debug)]
 pub struct Dispatch<'a> {
     order: &'a Order,
     states: Vec<StepState>,
-    /// How many steps that each depends on are not ready.
+    /// The number of unready dependencies of each step.
     missing: Vec<usize>,
     free: BinaryHeap<Reverse<usize>>,
 }
 
 impl<'a> Dispatch<'a> {
-    /// No step has been sent.
+    /// Creates a scheduler in which no step has been sent.
     #[must_use]
     pub fn new(order: &'a Order) -> Self {
         let number = order.sorted().len();
@@ -48,12 +49,12 @@ impl<'a> Dispatch<'a> {
         }
     }
 
-    /// Returns a step that may be sent, each once. `None`: none may be until another has ended.
+    /// Returns a step that may be sent, and returns each step only once. Returns `None` if no step may be sent until another ends.
     pub fn next_index(&mut self) -> Option<usize> {
         self.free.pop().map(|Reverse(index)| index)
     }
 
-    /// A step has ended. What depends on one that has failed is not sent, however far behind it is.
+    /// Records the result of a step. If the step failed, its direct and indirect dependents are not sent.
     pub fn end(&mut self, index: usize, state: StepState) {
         if let Some(known) = self.states.get_mut(index) {
             *known = state;
@@ -90,7 +91,7 @@ impl<'a> Dispatch<'a> {
         }
     }
 
-    /// What is known of each step.
+    /// Returns the state of each step.
     #[must_use]
     pub fn states(&self) -> &[StepState] {
         &self.states
@@ -104,7 +105,8 @@ mod tests {
     use super::*;
     use crate::graph::order::Node;
 
-    /// Plays a graph, given as `a>b` for "b depends on a", where the named steps end otherwise than ready. Each line has what was sent at a time.
+    /// Runs a graph in which the edge `a>b` means that b depends on a. Steps end as ready unless `ends` gives another state. Each expected
+    /// line lists the steps that were sent together.
     #[track_caller]
     fn check(names: &str, edges: &str, ends: &[(&str, StepState)], expected: Expect) {
         let names: Vec<&str> = names.split(' ').collect();

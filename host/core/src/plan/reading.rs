@@ -1,11 +1,12 @@
-//! The read that tells whether what depends on a request may be sent.
+//! The read that checks whether the dependents of a request may be sent.
 
 use crate::request::{KubernetesVerb, Operation, Readiness, Request};
 
-/// Returns a read of the object that a request wrote, read or deleted, which has this name. `None`: nothing is to be waited for once the
-/// request has succeeded.
+/// Returns a read of the object `name` that a request wrote, read or deleted. Returns `None` if the host need not wait after the request
+/// succeeds.
 ///
-/// A request has `ready-when`, or others depend on it: otherwise nobody waits for its object. A deletion is over when the object is gone.
+/// The host waits for the object only if the request has `ready-when` or has dependents. A deletion is complete when the object no longer
+/// exists.
 #[must_use]
 pub fn reading_of(request: &Request, name: &str, has_dependents: bool) -> Option<Operation> {
     let Operation::Kubernetes(sent) = &request.operation else {
@@ -13,7 +14,7 @@ pub fn reading_of(request: &Request, name: &str, has_dependents: bool) -> Option
     };
     let is_awaited = match (sent.verb, &request.ready_when) {
         (KubernetesVerb::List, _) | (_, Some(Readiness::Exists)) => false,
-        // An eviction or a token is no object that becomes ready.
+        // An eviction or a token is not an object that can become ready.
         (KubernetesVerb::Create, None) if sent.subresource.is_some() => false,
         (KubernetesVerb::Delete, _) | (_, None) => has_dependents,
         (_, Some(_)) => true,

@@ -25,7 +25,7 @@ fn requests(resource_requests: impl Into<Vec<Request>>) -> Requests {
     }
 }
 
-/// A plan where everything is allowed and nothing was sent before.
+/// Returns a plan in which everything is allowed and nothing was sent before.
 fn free(requests: Requests) -> Plan {
     let everything = Capabilities::everything();
     planned(requests, &Kept::new(), &everything, &everything)
@@ -53,12 +53,12 @@ fn planned(
     Plan::of(requests, kept, rules).expect("the requests can be sent")
 }
 
-/// The result of a request that a sink failed with a fault of this kind.
+/// Returns the result of a request that failed at its sink with a fault of this kind.
 fn failed_with(request: &Request, kind: FaultKind) -> RequestResult {
     failed(request, Fault::new(kind, "it failed"), at(0))
 }
 
-/// One line for each step: what becomes of it.
+/// Renders the action of each step, one per line.
 fn actions(plan: &Plan) -> String {
     let line = |step: &PlannedStep| {
         let action = match &step.action {
@@ -72,7 +72,7 @@ fn actions(plan: &Plan) -> String {
     plan.steps.iter().map(line).collect()
 }
 
-/// One line for each result: whether it failed, and with what.
+/// Renders each result on one line, as `ok` or as its fault.
 fn faults(results: &[RequestResult]) -> String {
     let line = |result: &RequestResult| {
         let fault = result
@@ -91,7 +91,7 @@ fn failure_text(failure: &Failure) -> String {
     )
 }
 
-/// What is read out of a conclusion, one fact a line.
+/// Renders a conclusion with one fact per line.
 fn shown(conclusion: &Conclusion) -> String {
     let one = |result: &RequestResult| match &result.error {
         None => result.request_name.clone(),
@@ -121,7 +121,7 @@ fn shown(conclusion: &Conclusion) -> String {
     text
 }
 
-/// Concludes from requests and the fault of each, `None` for success. Not the last phase.
+/// Asserts the conclusion for these requests and their faults, in a phase that is not the last. `None` means success.
 #[track_caller]
 fn check(is_batch: bool, settled: &[(Request, Option<FaultKind>)], expected: Expect) {
     expected.assert_eq(&shown(&concluded(settled, false, is_batch)));
@@ -145,7 +145,7 @@ fn concluded(
     conclude(&plan, results.collect(), is_last, is_batch)
 }
 
-// What may be sent.
+// Authorization.
 
 #[test]
 fn nothing_is_sent_that_is_not_listed_twice() {
@@ -231,7 +231,7 @@ fn one_that_may_not_be_sent_stops_all_unless_it_is_caught() {
     );
 }
 
-// What is not sent again.
+// Reuse of earlier results.
 
 #[test]
 fn a_success_is_kept_when_name_and_operation_are_unchanged() {
@@ -314,7 +314,7 @@ fn what_was_kept_may_be_forbidden_by_now() {
     assert!(matches!(plan.steps[0].action, PlannedAction::Refuse(_)));
 }
 
-// The order.
+// Execution order.
 
 #[test]
 fn what_readiness_depends_on_goes_first() {
@@ -342,7 +342,7 @@ fn only_serial_is_serial() {
     }
 }
 
-// What results mean.
+// Interpretation of results.
 
 #[test]
 fn what_becomes_of_a_failure() {

@@ -1,4 +1,4 @@
-//! Objects whose turn has come, alone or in batches.
+//! Queues objects for a run, alone or in batches.
 
 use super::slot::Work;
 use super::timers::{Timer, TimerKey};
@@ -8,7 +8,7 @@ use crate::ring::shard_of;
 use crate::run::Chain;
 use crate::time::Timestamp;
 
-/// Objects that have a run together.
+/// The objects that share one run.
 #[derive(Debug)]
 pub(super) struct Unit {
     pub(super) keys: Vec<ObjectRef>,
@@ -22,14 +22,14 @@ pub(super) struct OpenBatch {
     pub(super) closes: TimerKey,
 }
 
-/// The objects that may share a batch are those with the same lane.
+/// The batching key. Only objects with the same lane may share a batch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Lane {
     pub(super) chain: Chain,
     pub(super) shard: u16,
-    /// Whether the canary handles them.
+    /// True if the canary handles the objects.
     pub(super) is_canary: bool,
-    /// Whether their last runs failed.
+    /// True if the last run of each object failed.
     pub(super) has_failed: bool,
 }
 
@@ -73,7 +73,7 @@ impl<R> Queue<R> {
         self.join(lane, key.clone(), now.after(batch.max_delay), now);
     }
 
-    /// Puts an object that is queued in the open batch of a lane; where there is none, in one that closes at this time.
+    /// Adds a queued object to the open batch of a lane. If the lane has no open batch, opens one that closes at `closes`.
     pub(super) fn join(&mut self, lane: Lane, key: ObjectRef, closes: Timestamp, now: Timestamp) {
         if !self.open.contains_key(&lane) {
             let closes = self.timer(closes, Timer::Close(lane));
@@ -95,7 +95,7 @@ impl<R> Queue<R> {
         }
     }
 
-    /// Queues a run of this object alone. It waits for no batch.
+    /// Queues a run of this object alone, without waiting for a batch.
     pub(super) fn enqueue_alone(&mut self, key: &ObjectRef, chain: Chain, now: Timestamp) {
         let keys = vec![key.clone()];
         self.push(Unit { keys, chain }, now);

@@ -8,18 +8,19 @@ use crate::request::ObjectRef;
 use crate::run::Chain;
 use crate::time::Timestamp;
 
-/// The objects that a canary handles.
+/// Counts of the objects that a canary handles.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct CanaryObjects {
     /// The number of objects.
     pub total: u32,
-    /// How many of them have not finished a run of the canary yet.
+    /// The number of objects that have not yet finished a run of the canary.
     pub awaited: u32,
 }
 
 impl<R> Queue<R> {
-    /// Sets the objects that the canary handles; `None`: there is no canary. Their runs are of another module than those of the other objects, so
-    /// the two do not share batches. Batches that wait are split. No object has finished a run of the canary yet.
+    /// Sets the fraction of objects that the canary handles, or `None` to remove the canary. Canary objects run on a different module, so
+    /// they never share a batch with other objects. Splits the waiting batches accordingly, and marks every canary object as not yet having
+    /// finished a canary run.
     pub fn set_canary(&mut self, canary: Option<Fraction>, now: Timestamp) {
         self.canary = canary;
         for slot in self.slots.values_mut() {
@@ -43,7 +44,7 @@ impl<R> Queue<R> {
         }
     }
 
-    /// Counts the objects that the canary handles. `None`: there is no canary, or not all objects are known yet.
+    /// Counts the objects that the canary handles. Returns `None` without a canary, or until all objects are listed.
     #[must_use]
     pub fn canary_objects(&self) -> Option<CanaryObjects> {
         self.canary.filter(|_| self.is_listed)?;
@@ -81,7 +82,7 @@ impl<R> Queue<R> {
         parts.map(move |keys| Unit { keys, chain })
     }
 
-    /// The uid of whose turn is next: the dead come before the living.
+    /// Returns the uid of the object that runs next under this name. Deleted objects come before the live object.
     pub(super) fn next_uid(&self, key: &ObjectRef) -> Option<&str> {
         let slot = self.slots.get(key)?;
         let gone = slot.gone.front().map(|gone| &gone.uid);

@@ -1,4 +1,4 @@
-//! Which run begins, or goes on, when a place is free.
+//! Selects the run that starts or resumes when a place is free.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -8,11 +8,11 @@ use super::batches::Unit;
 use crate::run::Chain;
 use crate::time::Timestamp;
 
-/// The number of runs, as a multiple of the places, that may lend their places at a time.
+/// The maximum number of lent places, as a multiple of the number of places.
 const LENT: usize = 4;
 
-/// Work that waits for a place, in two lines: suspects, which may delay others, wait in a line of their own. While both lines have work,
-/// they take turns, so neither keeps the other waiting.
+/// The work that waits for a place, in two lines. Suspects, which may delay others, have their own line. While both lines have work, they
+/// alternate, so neither starves the other.
 #[derive(Debug, Default)]
 pub(super) struct Lines {
     regular: Line,
@@ -20,8 +20,8 @@ pub(super) struct Lines {
     was_suspect: bool,
 }
 
-/// Runs that go on come first, since others may wait for what they hold. Then come deletions: they are few, and objects that are gone
-/// should not be seen for long.
+/// One line of waiting work. Resuming runs come first, because other runs may wait for what they hold. Deletions come next, because they are
+/// few and deleted objects should not linger.
 #[derive(Debug, Default)]
 struct Line {
     ready: VecDeque<Ticket>,
@@ -29,7 +29,7 @@ struct Line {
     units: VecDeque<Unit>,
 }
 
-/// The kinds of work that may begin.
+/// The kinds of work that may start.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Permitted {
     pub(super) suspects: bool,
@@ -37,12 +37,12 @@ pub(super) struct Permitted {
     pub(super) phases: bool,
 }
 
-/// Work whose turn has come.
+/// The work that gets the next place.
 #[derive(Debug)]
 pub(super) enum Next {
-    /// A run that goes on.
+    /// A run to resume.
     Ready(Ticket),
-    /// A run that begins.
+    /// A run to start.
     Unit(Unit),
 }
 
@@ -59,14 +59,14 @@ impl Lines {
         self.line(is_suspect).ready.push_back(ticket);
     }
 
-    /// Takes a run that was to go on out of its line.
+    /// Removes a run that was waiting to resume from its line.
     pub(super) fn remove_ready(&mut self, ticket: Ticket) {
         for line in [&mut self.regular, &mut self.suspects] {
             line.ready.retain(|ready| *ready != ticket);
         }
     }
 
-    /// Takes out all runs that are to begin, in order: deletions, then others.
+    /// Removes and returns all runs that wait to start, with deletions first.
     pub(super) fn take_units(&mut self) -> Vec<Unit> {
         let lines = [&mut self.regular, &mut self.suspects];
         let lines = lines.map(|line| (line.deletions.split_off(0), line.units.split_off(0)));
@@ -74,7 +74,7 @@ impl Lines {
         deletions.into_iter().chain(units).flatten().collect()
     }
 
-    /// Whether work waits that is of no suspect.
+    /// Returns whether any work of non-suspects is waiting.
     pub(super) fn has_regular(&self) -> bool {
         let Line {
             ready,
@@ -128,7 +128,7 @@ impl Line {
     }
 }
 
-/// The runs under way.
+/// The runs in progress.
 #[derive(Debug, Default)]
 pub(super) struct Running {
     runs: BTreeMap<Ticket, Place>,
@@ -140,9 +140,9 @@ struct Place {
     chain: Chain,
     is_suspect: bool,
     is_lent: bool,
-    /// When the run began, or took its place back last.
+    /// The time at which the run started or last took its place back.
     since: Timestamp,
-    /// How long the run held its place before it lent it last.
+    /// The total time that the run had held a place when it last lent it.
     held_before: Duration,
 }
 
@@ -168,7 +168,7 @@ impl Running {
         self.runs.insert(ticket, place);
     }
 
-    /// Returns the chain of the run, and how long it held a place.
+    /// Removes a run. Returns its chain and the time for which it held a place.
     pub(super) fn remove(&mut self, ticket: Ticket, now: Timestamp) -> Option<(Chain, Duration)> {
         let place = self.runs.remove(&ticket)?;
         Some((place.chain, place.held(now)))
@@ -192,13 +192,13 @@ impl Running {
         }
     }
 
-    /// Returns whether the run has lent its place, and whether it is of a suspect.
+    /// Returns `None` unless the run has lent its place. Otherwise returns whether the run has a suspect.
     pub(super) fn lent(&self, ticket: Ticket) -> Option<bool> {
         let place = self.runs.get(&ticket).filter(|place| place.is_lent);
         place.map(|place| place.is_suspect)
     }
 
-    /// Gives a run that has lent its place another one. Returns whether it still runs.
+    /// Gives a place back to a run that has lent its own. Returns whether the run is still in progress.
     pub(super) fn give_back(&mut self, ticket: Ticket, now: Timestamp) -> bool {
         let Some(place) = self.runs.get_mut(&ticket) else {
             return false;

@@ -1,4 +1,4 @@
-//! Which objects exist, as the watch shows them.
+//! Tracks which objects exist, according to the watch.
 
 use std::collections::BTreeSet;
 
@@ -15,30 +15,30 @@ use crate::time::Timestamp;
 /// An object as the watch shows it.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Observed {
-    /// Names the object.
+    /// The namespace and name of the object.
     pub key: ObjectRef,
-    /// Its identity.
+    /// The uid of the object.
     pub uid: String,
-    /// Its version, where the server's versions are numbers.
+    /// The resource version, if the server's versions are numeric.
     pub version: Option<u64>,
-    /// Of its content, without what the Configurator's own managers wrote.
+    /// The digest of the content, without the fields that the Configurator's own field managers wrote.
     pub content: ContentDigest,
-    /// Its parts that are kept.
+    /// The projected object.
     pub object: Document,
-    /// Its deletionTimestamp, when it waits for this Configurator's finalizer.
+    /// The `deletionTimestamp`, if the object waits for this Configurator's finalizer.
     pub deleting_since: Option<Timestamp>,
-    /// When it appeared. `None`: it may have existed and been selected before.
+    /// The time at which the object appeared. `None` if it may have existed and matched the selection earlier.
     pub appeared: Option<Timestamp>,
 }
 
 impl<R> Queue<R> {
-    /// A listing of a namespace begins, or of all when it is empty: what it does not name is gone.
+    /// Starts a listing of a namespace, or of all namespaces if `namespace` is empty. Objects that the listing omits count as deleted.
     pub fn list(&mut self, namespace: &str) {
         self.listing.insert(namespace.to_owned(), BTreeSet::new());
     }
 
-    /// The listing of a namespace is complete. `recorded` are objects in it that were handled once and may have gone
-    /// meanwhile. `is_last`: every namespace has been listed.
+    /// Completes the listing of a namespace. `recorded` holds objects of the namespace that were handled earlier and may have been deleted
+    /// since. `is_last` is true once every namespace has been listed.
     pub fn listed(
         &mut self,
         namespace: &str,
@@ -77,7 +77,7 @@ impl<R> Queue<R> {
         self.finish_call(now)
     }
 
-    /// The object exists, so.
+    /// Records an observed object.
     pub fn observe(&mut self, observed: Observed, now: Timestamp) -> Vec<Action<R>> {
         for scope in ["", observed.key.namespace.as_str()] {
             if let Some(seen) = self.listing.get_mut(scope) {
@@ -123,13 +123,13 @@ impl<R> Queue<R> {
         self.finish_call(now)
     }
 
-    /// The object is gone.
+    /// Records that an object was deleted.
     pub fn gone(&mut self, key: &ObjectRef, uid: &str, now: Timestamp) -> Vec<Action<R>> {
         self.remove(key, uid, now);
         self.finish_call(now)
     }
 
-    /// Another object has this name, which is not this queue's business: the one that had it is gone.
+    /// Records that an object outside this queue's responsibility now has this name. The previous object with the name counts as deleted.
     pub fn displaced(&mut self, key: &ObjectRef, uid: &str, now: Timestamp) -> Vec<Action<R>> {
         let known = self.slots.get(key).and_then(|slot| slot.live.as_ref());
         match known.map(|live| live.uid.clone()) {
@@ -138,8 +138,7 @@ impl<R> Queue<R> {
         }
     }
 
-    /// These objects, by uid, are another host's business from now on. Runs of them that are under way end without
-    /// consequence; nothing is remembered of them.
+    /// Releases the objects with matching uids to another host, and forgets them. The results of their runs in progress are ignored.
     pub fn let_go(&mut self, is_let_go: impl Fn(&str) -> bool, now: Timestamp) -> Vec<Action<R>> {
         let keys: Vec<ObjectRef> = self
             .slots
@@ -179,7 +178,7 @@ impl<R> Queue<R> {
         self.finish_call(now)
     }
 
-    /// The identities of the objects that exist, and of those whose deletion is not dealt with.
+    /// Returns the uids of existing objects, and of objects whose deletion has not been handled yet.
     #[must_use]
     pub fn uids(&self) -> BTreeSet<&str> {
         let slots = self.slots.values();
@@ -190,14 +189,14 @@ impl<R> Queue<R> {
         uids.collect()
     }
 
-    /// The identity, and the digest of the content, of the object of this name; `None`: there is none.
+    /// Returns the uid and content digest of the object with this name, or `None` if it is unknown.
     #[must_use]
     pub fn known(&self, key: &ObjectRef) -> Option<(&str, ContentDigest)> {
         let live = self.slots.get(key)?.live.as_ref()?;
         Some((&live.uid, live.content))
     }
 
-    /// Takes over what was seen and says what kind of event it is.
+    /// Stores an observed object, and returns the kind of event.
     pub(super) fn update(&mut self, observed: Observed) -> WatchEvent {
         let canary = self.canary;
         let slot = self.slots.entry(observed.key).or_insert_with(Slot::empty);
@@ -276,7 +275,7 @@ impl<R> Queue<R> {
         self.settle(key, false);
     }
 
-    /// Remembers that an object is gone until that has been dealt with.
+    /// Remembers a deleted object until its deletion has been handled.
     pub(super) fn mourn(
         &mut self,
         key: &ObjectRef,
@@ -303,7 +302,7 @@ impl<R> Queue<R> {
         self.wake(key, now);
     }
 
-    /// All that is left of an object that went while nobody watched.
+    /// Returns a stub with only the identity of an object that was deleted while no host was watching.
     pub(super) fn identity_of(&self, key: &ObjectRef, uid: &str) -> Document {
         let watch = &self.configurator.watch;
         let api_version = api_version(&watch.group, &watch.version);

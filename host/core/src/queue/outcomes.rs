@@ -1,4 +1,4 @@
-//! What becomes of objects after a run: they rest, are tried again, or are given up.
+//! Handles the outcome of a run. Its objects become idle, are retried, or fail permanently.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ use crate::run::{Chain, Departed, Finish, LONGEST_WAIT, Member, Pause, RunEnd, R
 use crate::time::Timestamp;
 
 impl<R> Queue<R> {
-    /// A run is over, or rests until [`Action::Resume`].
+    /// Records that a run has finished, or is paused until [`Action::Resume`].
     pub fn end(
         &mut self,
         ticket: Ticket,
@@ -104,7 +104,7 @@ impl<R> Queue<R> {
         }
     }
 
-    /// Keeps a run until its pause is over, unless one of its objects has changed meanwhile: then each has its turn anew.
+    /// Keeps a run until its pause ends. If one of its objects has changed in the meantime, drops the run and queues each object again.
     fn rest(&mut self, ticket: Ticket, mut paused: PausedRun<R>, pause: Pause, now: Timestamp) {
         if let Pause::Park { after, failure, .. } = &pause {
             for member in &paused.members {
@@ -165,7 +165,7 @@ impl<R> Queue<R> {
         self.paused.insert(ticket, paused);
     }
 
-    /// Takes the place of a run of these objects, and notes whether it held it for long. Returns the run's chain.
+    /// Frees the place of a run, and records for its objects whether the run was slow. Returns the run's chain.
     pub(super) fn leave<'a>(
         &mut self,
         ticket: Ticket,
@@ -181,7 +181,7 @@ impl<R> Queue<R> {
         Some(chain)
     }
 
-    /// Honors the wait that a server asked for when it refused the object for now.
+    /// Honors the delay that a server requested when it temporarily refused the object.
     pub(super) fn note_wish(
         &mut self,
         key: &ObjectRef,
@@ -195,7 +195,7 @@ impl<R> Queue<R> {
         }
     }
 
-    /// A server has refused an object for now.
+    /// Records that a server temporarily refused an object.
     pub(super) fn note_refusal(
         &mut self,
         member: &Member,
@@ -230,8 +230,8 @@ impl<R> Queue<R> {
         slot.live.as_mut().map(|live| &mut live.vain)
     }
 
-    /// Whether the object of a run is no longer what the run saw, and has another run for that. A change that starts none is seen by the
-    /// next attempt.
+    /// Returns whether the object has changed since the run saw it, in a way that triggers another run. The next attempt picks up a change
+    /// that triggers no run.
     pub(super) fn has_changed(&self, chain: Chain, member: &Member) -> bool {
         let Some(slot) = self.slots.get(&member.key) else {
             return true;
@@ -291,7 +291,8 @@ impl<R> Queue<R> {
         }
     }
 
-    /// `after` is when the object wants another turn, if that is before its resync.
+    /// Records a successful run of an object. `after` is the delay after which the object requests another run, if that is before its
+    /// resync.
     pub(super) fn succeed(
         &mut self,
         chain: Chain,
@@ -361,7 +362,7 @@ impl<R> Queue<R> {
         self.turn_at(key, at);
     }
 
-    /// An object that is idle has a turn then.
+    /// Schedules a run at `at`, which takes place only if the object is idle then.
     pub(super) fn turn_at(&mut self, key: &ObjectRef, at: Timestamp) {
         let timer = self.timer(at, Timer::Resync(key.clone()));
         let previous = self
@@ -424,7 +425,7 @@ impl<R> Queue<R> {
         slot.has_failed = true;
         let mut resync = false;
         if slot.gone.front().is_some_and(|gone| gone.uid == member.uid) {
-            // What is remembered of it elsewhere stays, so a new listing finds it again.
+            // The object's ledger record remains, so a new listing finds it again.
             slot.gone.pop_front();
         } else if let Some(live) = &mut slot.live {
             live.completed = Some(member.content);
@@ -453,7 +454,7 @@ impl<R> Queue<R> {
             for member in half {
                 self.idle(&member.key);
                 if let Some(slot) = self.slots.get_mut(&member.key) {
-                    // The runs of its halves are parts of this one.
+                    // The runs of the two halves count as part of this run.
                     let [_, before] = slot.began;
                     slot.began = [before, None];
                 }
@@ -469,7 +470,7 @@ impl<R> Queue<R> {
                     self.wake(&member.key, now);
                 }
             }
-            // The canary may have changed since the run began.
+            // The canary may have changed since the run started.
             for unit in self.split_canary(keys, chain) {
                 let is_suspect = self.is_suspect(&unit.keys, now);
                 self.lines.push_front(unit, is_suspect);

@@ -1,4 +1,4 @@
-//! Limits how often runs begin, across queues.
+//! Limits the rate at which runs start, across queues.
 
 use std::fmt::Debug;
 use std::sync::Arc;
@@ -7,14 +7,14 @@ use super::Queue;
 use super::timers::Timer;
 use crate::time::Timestamp;
 
-/// Hands out the times at which runs may begin, such as to all Configurators of a namespace.
+/// A rate limiter that assigns start times to runs, for example across all Configurators of a namespace.
 pub trait Pace: Debug + Send + Sync {
-    /// Reserves the next free time for a run. A time in the past means that the run may begin at once.
+    /// Reserves the next free start time for a run. A time in the past means that the run may start at once.
     fn reserve(&self, now: Timestamp) -> Timestamp;
 }
 
 impl<R> Queue<R> {
-    /// Limits how often runs begin. Runs that go on after a pause do not count.
+    /// Limits the rate at which runs start. Runs that resume after a pause do not count.
     #[must_use]
     pub fn paced(self, pace: Arc<dyn Pace>) -> Self {
         Self {
@@ -23,7 +23,7 @@ impl<R> Queue<R> {
         }
     }
 
-    /// Whether a run may begin now. Otherwise a timer is set for when one may.
+    /// Returns whether a run may start now. If not, sets a timer for the reserved start time.
     pub(super) fn may_begin(&mut self, now: Timestamp) -> bool {
         let Some(pace) = &self.pace else {
             return true;

@@ -62,7 +62,7 @@ impl<R> Queue<R> {
         }
     }
 
-    /// Starts a run, unless one is under way or scheduled. A requeue never shortens a backoff.
+    /// Starts a run, unless one is in progress or scheduled. A requeue never shortens a backoff.
     pub(super) fn requeue(&mut self, key: &ObjectRef, now: Timestamp) {
         self.cancel_wait(key, now);
         let is_idle = self

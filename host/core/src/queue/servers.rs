@@ -1,4 +1,4 @@
-//! Servers that are unavailable.
+//! Holds back runs while servers are unavailable.
 
 use std::collections::BTreeMap;
 
@@ -9,8 +9,8 @@ use crate::parking::{Server, Unavailable};
 use crate::time::Timestamp;
 
 impl<R> Queue<R> {
-    /// These servers are unavailable, and no others. Runs that wait for one are held until it is back, and so are all new ones
-    /// once the server of a sink is down that has failed one of them.
+    /// Replaces the set of unavailable servers. A run that waits for one of them is held until that server recovers. If a sink's main server
+    /// is down and has already failed a run of this queue, all new runs are held too.
     pub fn set_unavailable(
         &mut self,
         servers: BTreeMap<Server, Unavailable>,
@@ -21,7 +21,7 @@ impl<R> Queue<R> {
             *why == Unavailable::Down && before.get(server) != Some(&Unavailable::Down)
         });
         if fell {
-            // It refused everybody, so the objects that it refused are like any other.
+            // A server that is down refuses all objects, so its refusals do not make an object a suspect.
             for slot in self.slots.values_mut() {
                 slot.was_refused = false;
             }
@@ -51,7 +51,7 @@ impl<R> Queue<R> {
         self.finish_call(now)
     }
 
-    /// The servers that are unavailable, as far as is known.
+    /// Returns the servers that are known to be unavailable.
     #[must_use]
     pub const fn unavailable(&self) -> &BTreeMap<Server, Unavailable> {
         &self.unavailable

@@ -1,4 +1,4 @@
-//! What the queue knows of one object.
+//! The queue's state for one object.
 
 use std::collections::VecDeque;
 
@@ -19,15 +19,15 @@ pub(super) struct Slot {
     pub(super) gone: VecDeque<Gone>,
     pub(super) work: Work,
     pub(super) is_given_up: bool,
-    /// A server has asked the host to send nothing for the object before this time, even if the object changes.
+    /// The time before which the host sends nothing for the object, at a server's request. It applies even if the object changes.
     pub(super) quiet_until: Option<Timestamp>,
-    /// Whether the last run failed, for this content or an earlier one. The object then shares batches only with others like it.
+    /// True if the last run failed, for this content or an earlier one. The object then shares batches only with other failed objects.
     pub(super) has_failed: bool,
-    /// Whether a server refused the last run, for this content or an earlier one, and is not down.
+    /// True if a server that is not down refused the last run, for this content or an earlier one.
     pub(super) was_refused: bool,
-    /// Whether the last run held its place for [`BUSY`].
+    /// True if the last run held its place for at least [`BUSY`].
     pub(super) was_slow: bool,
-    /// When its last two runs began, the newest first.
+    /// The start times of the last two runs, newest first.
     pub(super) began: [Option<Timestamp>; 2],
 }
 
@@ -38,21 +38,21 @@ pub(super) struct Live {
     pub(super) content: ContentDigest,
     pub(super) object: Document,
     pub(super) is_deleting: bool,
-    /// Why it should get a run; `None`: it needs none.
+    /// The event that requires a run, or `None` if the object needs no run.
     pub(super) pending: Option<WatchEvent>,
     pub(super) completed: Option<ContentDigest>,
-    /// Whether it gets one more run when that which is under way has ended, whatever comes of that.
+    /// True if another run follows the current one, regardless of its outcome.
     pub(super) renews: bool,
     pub(super) vain: Vain,
-    /// It must be seen at this version before it is entered again.
+    /// The version that the watch must show before the object runs again.
     pub(super) awaited: Option<u64>,
-    /// Whether the canary handles it.
+    /// True if the canary handles the object.
     pub(super) is_canary: bool,
-    /// Whether it has not finished a run of the canary yet.
+    /// True if the object has not yet finished a run of the canary.
     pub(super) awaits_canary_run: bool,
     pub(super) guard: LoopGuard,
     pub(super) resync: Option<TimerKey>,
-    /// The requeue that its last run asked for.
+    /// The timer for the requeue that the last run requested.
     pub(super) requeue: Option<TimerKey>,
     /// See [`Member::occasion`](crate::run::Member::occasion).
     pub(super) occasion: Option<Timestamp>,
@@ -67,7 +67,7 @@ pub(super) struct Gone {
     pub(super) vain: Vain,
 }
 
-/// What was tried in vain since the object last changed or went through.
+/// The unsuccessful attempts since the object last changed or succeeded.
 #[derive(Debug, Default)]
 pub(super) struct Vain {
     pub(super) failures: u32,
@@ -92,7 +92,8 @@ pub(super) enum Work {
 }
 
 impl Live {
-    /// A run of it has ended for good. One that was asked for meanwhile follows; without, it was of the module that is the object's now.
+    /// Records that a run has ended and will not be retried. If another run was requested in the meantime, schedules it. Otherwise the run
+    /// used the object's current module, so it counts as the canary run.
     pub(super) fn end_run(&mut self) {
         if std::mem::take(&mut self.renews) {
             self.pending.get_or_insert(WatchEvent::Resync);
@@ -116,7 +117,8 @@ impl Vain {
 }
 
 impl Slot {
-    /// Whether the last run failed, was refused or held its place for long, or the object keeps changing because of its own runs, or has many.
+    /// Returns whether the object may delay others. This is the case if its last run failed, was refused or was slow, if it is in a hot
+    /// loop, or if it runs often.
     pub(super) fn is_suspect(&self, now: Timestamp) -> bool {
         let is_looping = |live: &Live| live.guard.is_looping();
         let [_, second] = self.began;
@@ -127,7 +129,7 @@ impl Slot {
             || self.live.as_ref().is_some_and(is_looping)
     }
 
-    /// What its object was refused last, with the uid of that object: the dead come before the living.
+    /// Returns the uid and the last refusal of the object that runs next. Deleted objects come before the live object.
     pub(super) fn refused(&self) -> Option<(&str, &Refused)> {
         let gone = self.gone.front().map(|gone| (&gone.uid, &gone.vain));
         let live = self.live.as_ref().map(|live| (&live.uid, &live.vain));

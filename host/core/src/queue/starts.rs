@@ -1,4 +1,4 @@
-//! Which runs begin: those that wait get free places, in the order of their lines.
+//! Starts runs. Waiting runs get free places in the order of their lines.
 
 use std::collections::BTreeSet;
 
@@ -50,7 +50,7 @@ impl<R> Queue<R> {
         self.running.free(places, for_suspects)
     }
 
-    /// Goes on with a run that rested, or that has lent its place.
+    /// Continues a run that was paused or has lent its place.
     fn go_on(&mut self, ticket: Ticket, now: Timestamp) {
         let Some(paused) = self.paused.remove(&ticket) else {
             if self.running.give_back(ticket, now) {
@@ -85,7 +85,7 @@ impl<R> Queue<R> {
                 .get(*key)
                 .is_some_and(|slot| slot.work == Work::Queued(unit.chain))
         };
-        // An object that was taken out of its unit and put back is in it twice.
+        // An object that was removed from its unit and added again appears twice.
         let keys: BTreeSet<&ObjectRef> = unit.keys.iter().collect();
         let members: Vec<Member> = keys
             .into_iter()
@@ -116,7 +116,7 @@ impl<R> Queue<R> {
                 if let Some(live) = slot.live.as_mut().filter(|live| live.uid == member.uid) {
                     live.pending = None;
                     live.renews = false;
-                    // What other content has come to does not hold any more, should the object go back to it.
+                    // Forget the completion of other content, so that the object runs again if it returns to that content.
                     live.completed = live.completed.filter(|done| *done == member.content);
                     live.guard.on_start(now);
                 }
@@ -170,7 +170,7 @@ impl<R> Queue<R> {
         live.map_or(Tries::default(), |live| live.vain.tries())
     }
 
-    /// Whether no new run begins, because it would meet a server that is down.
+    /// Returns whether new runs are held because they would need a server that is down.
     fn is_held(&self) -> bool {
         let mut servers = self.unavailable.iter();
         servers.any(|(server, why)| {
@@ -178,7 +178,7 @@ impl<R> Queue<R> {
         })
     }
 
-    /// Whether a run waits for a server that is unavailable.
+    /// Returns whether a run waits for an unavailable server.
     pub(super) fn is_waiting(&self, paused: &PausedRun<R>) -> bool {
         let is_unavailable = |server: &Server| {
             let behind = Server::behind(server.sink);
@@ -187,7 +187,7 @@ impl<R> Queue<R> {
         paused.server.as_ref().is_some_and(is_unavailable)
     }
 
-    /// Whether one of these objects may delay others.
+    /// Returns whether any of these objects may delay others.
     pub(super) fn is_suspect<'a>(
         &self,
         keys: impl IntoIterator<Item = &'a ObjectRef>,

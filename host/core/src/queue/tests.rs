@@ -15,7 +15,7 @@ mod pace;
 mod renewal;
 mod requeue;
 
-/// A queue, its clock, and the runs that it has under way.
+/// A test harness with a queue, its clock, and its runs in progress.
 struct Bench {
     queue: Queue<()>,
     now: Timestamp,
@@ -79,7 +79,7 @@ impl Bench {
         self.end(name, Finish::Succeeded)
     }
 
-    /// Lets the first run of each object fail. From then on they are suspects.
+    /// Fails the first run of each object, which makes the objects suspects.
     fn make_suspects(&mut self, names: &[&str]) -> &mut Self {
         for name in names {
             let failed = Finish::Failed {
@@ -583,13 +583,13 @@ fn a_run_that_waits_for_members_goes_on_when_one_changes_or_its_time_comes() {
     bench.see("a", 1);
     await_members(&mut bench, "a", None);
     assert!(bench.queue.is_settled());
-    // A server that comes back is nothing to this run.
+    // The recovery of a server does not affect this run.
     set_unavailable(&mut bench, &[SinkName::Configstore]);
     set_unavailable(&mut bench, &[]);
     bench.wait(3_600_000);
     change_members(&mut bench, "a");
     assert!(!bench.queue.is_settled());
-    // The run has gone on, so this changes nothing.
+    // The run has already resumed, so this changes nothing.
     change_members(&mut bench, "a");
     await_members(&mut bench, "a", Some(Duration::from_secs(60)));
     assert!(!bench.queue.is_settled());
@@ -630,7 +630,7 @@ fn a_run_that_reads_objects_in_vain_has_settled_and_reads_on() {
     bench.wait(15_000);
     read(&mut bench, LONGEST_WAIT);
     assert!(bench.queue.is_settled() && bench.queue.reads_in_vain());
-    // Members are none of its concern.
+    // Changes to members do not affect this run.
     change_members(&mut bench, "a");
     bench.wait(30_000);
     assert!(!bench.queue.is_settled() && !bench.queue.reads_in_vain());
@@ -661,7 +661,7 @@ fn park(bench: &mut Bench, name: &str, failure: Failure) {
     );
 }
 
-/// The config store is away.
+/// Parks the object's run because the config store is unavailable.
 fn park_at_store(bench: &mut Bench, name: &str) {
     park(bench, name, failure(FaultKind::ConfigstoreUnavailable));
 }
@@ -808,7 +808,7 @@ fn suspects_hold_half_of_the_places_and_take_turns_with_others() {
             start Phases good-1:Added after 0 failures
             start Phases good-2:Added after 0 failures
         "#]]);
-    // The third suspect waits for a place of the others, though one is free.
+    // The third suspect waits for another suspect's place, although a place is free.
     bench.succeed("good-1").succeed("good-2").check(expect![[r#"
         start Phases good-3:Added after 0 failures
     "#]]);
@@ -824,7 +824,7 @@ fn suspects_leave_a_place_to_an_object_that_comes_next() {
     declared.concurrency = 3;
     let mut bench = Bench::listed(declared);
     bench.make_suspects(&["bad-1", "bad-2", "bad-3"]);
-    // No run of another object has begun for long.
+    // No other object has started a run for a long time.
     bench
         .wait(10_000)
         .see("bad-1", 2)
@@ -850,7 +850,7 @@ fn an_object_with_many_runs_goes_behind_others() {
     bench.see("first", 1).see("busy", 3).see("second", 1);
     bench.text.clear();
     bench.succeed("first").succeed("busy").succeed("second");
-    // Without others for a while, it has all places.
+    // After a while without other objects, the suspect may use all places.
     bench.wait(10_000).see("busy", 4).check(expect![[r#"
         start Phases busy:Modified after 0 failures
         start Phases second:Added after 0 failures
@@ -1146,8 +1146,8 @@ fn invariants(bench: &Bench) {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(512))]
 
-    /// Whatever happens, no object is in two runs at once, and when it is quiet everything that exists has been
-    /// through its phases in its newest version, and everything that went through those of deletion.
+    /// No object is ever in two runs at once. Once the queue is quiet, every existing object has passed its phases in its newest version,
+    /// and every deleted object has passed the deletion phases.
     #[test]
     fn every_object_ends_in_its_newest_version(
         happenings in prop::collection::vec(any_happening(), 0..60),
@@ -1202,7 +1202,7 @@ proptest! {
             }
             invariants(&bench);
         }
-        // From here on everything succeeds; what was given up is seen once more, changed.
+        // From here on, every run succeeds. Change each object once more, so that permanently failed objects run again.
         for (name, (uid, number)) in &mut exists {
             *number += 100;
             bench.see_as(&name.to_string(), &uid.to_string(), *number);

@@ -1,4 +1,4 @@
-//! What is to happen at which time.
+//! The timers of the queue.
 
 use super::batches::Lane;
 use super::slot::{Vain, Work};
@@ -7,10 +7,10 @@ use crate::handler::WatchEvent;
 use crate::request::ObjectRef;
 use crate::time::Timestamp;
 
-/// When, and a number that no other timer has.
+/// The due time of a timer, and a unique sequence number.
 pub(super) type TimerKey = (Timestamp, u64);
 
-/// What is to happen.
+/// The purpose of a timer.
 #[derive(Debug, Clone)]
 pub(super) enum Timer {
     Delay(ObjectRef),
@@ -20,18 +20,18 @@ pub(super) enum Timer {
     Overdue(ObjectRef),
     Paused(Ticket),
     Close(Lane),
-    /// A run may begin, if one waits.
+    /// The reserved start time has arrived, so a waiting run may start.
     ReservedStart,
 }
 
 impl<R> Queue<R> {
-    /// When [`tick`](Self::tick) is due, if nothing else happens before.
+    /// Returns the time at which [`tick`](Self::tick) is due, unless another event comes first.
     #[must_use]
     pub fn next_deadline(&self) -> Option<Timestamp> {
         self.timers.keys().next().map(|(at, _)| *at)
     }
 
-    /// Time has passed.
+    /// Fires all timers that are due.
     pub fn tick(&mut self, now: Timestamp) -> Vec<Action<R>> {
         while let Some((&at, _)) = self.timers.first_key_value() {
             if at.0 > now {
@@ -118,7 +118,7 @@ impl<R> Queue<R> {
                     }
                 }
             }
-            // Every call ends with the start of runs.
+            // Nothing to do, because every call ends by starting runs.
             Timer::ReservedStart => {}
             Timer::Close(lane) => {
                 if self.open.get(&lane).is_some_and(|open| open.closes == at) {

@@ -31,7 +31,7 @@ fn shards_are_spread_evenly_and_few_change_hands() {
         .iter()
         .zip(&four)
         .filter(|(before, after)| before != after);
-    // 16 must move; spread anew without regard to who had what, 48 would.
+    // At least 16 shards must move. An assignment that ignored the previous owners would move 48.
     assert!(moved.count() <= 24);
 }
 
@@ -89,7 +89,7 @@ fn a_claim_that_is_answered_with_an_old_version_is_retried_after_a_tick() {
     assert_eq!(claims(&mut ring, later), 1);
 }
 
-/// What the hosts know of each other, as one API has it.
+/// A fake API server that stores the leases of all hosts.
 #[derive(Default, Clone)]
 struct Server {
     leases: BTreeMap<LeaseId, Lease>,
@@ -99,13 +99,14 @@ struct Server {
 struct Host {
     name: String,
     ring: Ring,
-    /// Answers and events on their way.
+    /// The responses and events in flight.
     inbox: VecDeque<(u64, Message)>,
-    /// Until then it does nothing, and keeps what it has got.
+    /// The time until which the host is frozen. It keeps its state in the meantime.
     paused_until: u64,
-    /// Shards in which it believes it may act, with the end of that belief.
+    /// The shards that the host has started and not yet stopped.
     begun: BTreeSet<u16>,
-    /// Shards in which another may act until then, and whether they are to end meanwhile.
+    /// The shards in which another host may still act, each with the time until which it may, and a flag that is true if this host was asked
+    /// to stop the shard in the meantime.
     unsettled: BTreeMap<u16, (u64, bool)>,
 }
 
@@ -120,12 +121,12 @@ enum Message {
 
 struct World {
     server: Server,
-    /// The host that began last in each shard, and how often the Lease had changed hands. It is never restored.
+    /// The last host to start each shard, with the number of holder changes of the Lease. A restore does not affect this record.
     fences: BTreeMap<u16, (String, u32)>,
     hosts: Vec<Host>,
     now: u64,
     seed: u64,
-    /// Of 100 writes, so many are not carried out, and of as many the answer is lost.
+    /// The percentage of writes that are not executed. The same percentage of writes lose their response.
     trouble: u64,
     text: String,
 }
@@ -168,7 +169,7 @@ impl World {
         });
     }
 
-    /// The server goes back to what it was. Nothing arrives that was on its way, and every host lists again.
+    /// Restores the server from a backup. Messages in flight are lost, and every host lists again.
     fn restore(&mut self, backup: Server) {
         self.server = backup;
         for index in 0..self.hosts.len() {
@@ -185,7 +186,7 @@ impl World {
         }
     }
 
-    /// Some seconds pass, and one host may hang after them.
+    /// Advances the clock by some seconds, and may freeze one host afterward.
     fn stumble(&mut self) {
         let until = self.now + 2_000 + self.chance(20_000);
         let host = usize::try_from(self.chance(3)).unwrap();
@@ -196,7 +197,7 @@ impl World {
         self.run_until(until);
     }
 
-    /// Two minutes pass without trouble. Returns the owners of eight shards.
+    /// Runs two minutes without faults. Returns the owners of eight shards.
     fn owners_in_the_end(&mut self) -> Vec<&str> {
         self.trouble = 0;
         self.run_until(self.now + 120_000);
@@ -344,14 +345,14 @@ impl World {
         self.send(index, delay, answer);
     }
 
-    /// What is sent to one host arrives in order.
+    /// Sends a message to a host. Messages to one host arrive in order.
     fn send(&mut self, host: usize, delay: u64, message: Message) {
         let inbox = &mut self.hosts[host].inbox;
         let last = inbox.back().map_or(0, |(due, _)| *due);
         inbox.push_back(((self.now + delay).max(last), message));
     }
 
-    /// Nobody may act in a shard in which another may.
+    /// Asserts that no two hosts may act in the same shard.
     fn check(&self) {
         let mut entitled: BTreeMap<u16, &str> = BTreeMap::new();
         for host in &self.hosts {
@@ -377,7 +378,7 @@ impl World {
         self
     }
 
-    /// Who works in each shard.
+    /// Returns the host that works in each shard.
     fn owners(&self, shards: u16) -> Vec<&str> {
         let owner = |shard: u16| {
             let found = self.hosts.iter().find(|host| {
@@ -444,7 +445,7 @@ fn a_host_that_is_paused_loses_its_shards_before_another_has_them() {
 
 #[test]
 fn a_lease_that_is_renewed_is_never_taken() {
-    // Times of the server are not looked at: only whether anything changes.
+    // The ring ignores the server's timestamps. It checks only whether the lease changes.
     let mut world = World::new(&["one"], 1, 0, 1);
     world.run_until(1_000).join("two", 1);
     world.run_until(120_000);
@@ -482,7 +483,7 @@ proptest! {
     }
 }
 
-/// Two hosts whose server goes back to when there was one.
+/// Creates two hosts whose server is restored to a time when only one host existed.
 fn restored(is_listed: bool) -> World {
     let mut world = World::new(&["one"], 4, 0, 1);
     world.run_until(3_000);
@@ -492,7 +493,7 @@ fn restored(is_listed: bool) -> World {
     world.text.clear();
     world.restore(backup);
     if !is_listed {
-        // Only an answer about the Lease shows it.
+        // Only a read of the Lease reveals the restore.
         for host in &mut world.hosts {
             host.inbox
                 .retain(|(_, message)| !matches!(message, Message::Listed(..)));

@@ -23,10 +23,10 @@ impl Run {
         }
     }
 
-    /// Plans requests that come before the deletion of an object's set. They go side by side.
+    /// Plans the requests that precede the deletion of an object's set. They execute concurrently.
     ///
     /// # Errors
-    /// When one cannot be sent as it is, whatever the rules say.
+    /// Fails if a request is invalid regardless of the rules.
     pub fn plan_pre_terminate(&self, requests: Vec<Request>) -> Result<Plan, InvalidRequest> {
         let first = self.members.first();
         let entry = EntryId {
@@ -64,10 +64,10 @@ impl Run {
         }
     }
 
-    /// Authorizes an operation on a member of the object's set, which this field manager sends.
+    /// Authorizes an operation that `field_manager` sends for a member of the object's set.
     ///
     /// # Errors
-    /// As [`authorize`].
+    /// Fails like [`authorize`].
     pub fn authorize_member(
         &self,
         operation: &Operation,
@@ -78,11 +78,10 @@ impl Run {
         authorize(operation, caller, capabilities, &self.ceiling)
     }
 
-    /// Authorizes the patch of a member that changes nothing but which manager owns which field, as [`authorize_handover`] does. This field
-    /// manager sends it.
+    /// Authorizes a patch from `field_manager` that changes only the field ownership of a member. See [`authorize_handover`].
     ///
     /// # Errors
-    /// As [`authorize`].
+    /// Fails like [`authorize`].
     pub fn authorize_handover(
         &self,
         target: &KubernetesRequest,
@@ -107,24 +106,25 @@ impl Run {
     /// Checks that the rules allow a verb on a member of a set. This authorizes nothing: each request is checked again when it is sent.
     ///
     /// # Errors
-    /// As [`check_watch`](Self::check_watch).
+    /// Fails like [`check_watch`](Self::check_watch).
     pub fn check_member(&self, key: &ObjectKey, verb: KubernetesVerb) -> Result<(), Fault> {
         held_by(&self.configurator.capabilities, &self.ceiling, |rules| {
             rules.check_object(key, verb)
         })
     }
 
-    /// Checks that the members of a set may be watched that are of the same kind and in the same namespace as this object.
+    /// Checks that the rules allow watching set members with the same kind and namespace as this object.
     ///
     /// # Errors
-    /// [`ResourcePermission`](crate::fault::FaultKind::ResourcePermission); the message says whose rules lack one.
+    /// Fails with [`ResourcePermission`](crate::fault::FaultKind::ResourcePermission). The message names the rule set that lacks the
+    /// permission.
     pub fn check_watch(&self, key: &ObjectKey) -> Result<(), Fault> {
         held_by(&self.configurator.capabilities, &self.ceiling, |rules| {
             rules.check_wait(key)
         })
     }
 
-    /// Whether the handler may wait for these objects.
+    /// Checks that the handler may wait for these objects.
     pub(super) fn check_wait(&self, wake: &Wake) -> Result<(), Fault> {
         wake.objects
             .iter()

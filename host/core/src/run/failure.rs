@@ -11,7 +11,7 @@ use crate::plan::Failure;
 use crate::retry::{self, Decision, Verdict};
 
 impl Run {
-    /// The host could not do its own part before the plan was executed. Nothing was sent, so the run begins again or waits for the sink.
+    /// Handles a failure of the host's own work before the plan was executed. Nothing was sent, so the run restarts or waits for the sink.
     pub fn on_host_failure(&mut self, failure: Failure) -> Step {
         match failure.reaction {
             Reaction::Park => self.react(failure),
@@ -21,7 +21,7 @@ impl Run {
         }
     }
 
-    /// Every phase went through, but the host could not write what the handlers said of the objects: the run begins again.
+    /// Restarts a run whose phases all succeeded, but whose handler output about the objects the host could not write.
     pub fn begin_again(&mut self, failure: Failure) -> Finish {
         if self.leaf.is_some() {
             return match self.fail_leaf(failure) {
@@ -86,7 +86,7 @@ impl Run {
         }
     }
 
-    /// The output cannot be carried out, whatever happens. Nothing of it was sent.
+    /// Fails the run permanently because the output can never be executed. No part of the output was sent.
     pub fn refuse_output(&mut self, fault: Fault) -> Step {
         self.react(handler_failure(fault, Reaction::Fail))
     }
@@ -188,7 +188,7 @@ fn handler_failure(fault: Fault, reaction: Reaction) -> Failure {
     }
 }
 
-/// A failure of the host: nothing that a handler has done.
+/// Creates a failure that the host caused, rather than a handler.
 #[must_use]
 pub fn host_failure(fault: Fault, reaction: Reaction) -> Failure {
     Failure {

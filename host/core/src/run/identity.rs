@@ -24,7 +24,7 @@ pub(super) fn run_id(configurator_uid: &str, chain: Chain, members: &[Member]) -
     )
 }
 
-/// Names all entries of one visit to a phase.
+/// Returns the id that all entries of one visit to a phase share.
 pub(super) fn visit_id(
     configurator_uid: &str,
     phase: &str,
@@ -42,12 +42,12 @@ pub(super) fn visit_id(
     digest_of(parts.into_iter().chain(members))
 }
 
-/// The seed of a handler: below 2^53, so that it is the same number in every language.
+/// Returns the random seed for a handler. It is below 2^53, so that every language represents it exactly.
 pub(super) fn chance(run_id: &str, node: &str, entry: u32) -> u64 {
     seed(run_id, node, entry) >> 11
 }
 
-/// Chooses the wait after one more failure than these.
+/// Returns the seed that varies the delay after the next failure.
 pub(super) fn jitter(run_id: &str, tries: Tries) -> u64 {
     seed(run_id, "backoff", tries.failures.saturating_add(1))
 }

@@ -18,7 +18,7 @@ use crate::time::Timestamp;
 /// The entry of a machine's leaf that a run is for.
 #[derive(Debug, Clone)]
 pub(super) struct LeafRun {
-    /// The phase that the object is in; the one that the run goes through has the leaf's handler.
+    /// The machine phase that the object is in. The run itself passes through a single synthetic phase with the leaf's handler.
     pub(super) phase: String,
     pub(super) chain: [Phase; 1],
     pub(super) entry: Entry,
@@ -37,7 +37,7 @@ impl LeafRun {
         tries: Tries,
     ) -> Finish {
         let fault = &failure.fault;
-        // An unavailable server may have executed a request without answering it.
+        // An unavailable server may have executed a request without responding.
         let may_be_done = self.is_sent && failure.reaction == Reaction::Park;
         self.failure.get_or_insert_with(|| LeafFailure {
             error: NodeError::new(fault.to_string()),
@@ -51,10 +51,11 @@ impl LeafRun {
 }
 
 impl Run {
-    /// Begins the entry of a leaf, of an object that is in this phase; `results` are those of the leaf before it. The first
-    /// step is always a call of its handler.
+    /// Starts the entry of a leaf for an object in `phase`. `results` holds the results of the previous leaf. The first step is always a
+    /// call of the leaf's handler.
     ///
-    /// A request or a handler that fails ends the run: the machine decides what follows. Only what waits for a sink rests.
+    /// A failed request or handler ends the run, and the machine decides what follows. Only a failure that waits for a sink pauses the run
+    /// instead.
     #[must_use]
     pub fn enter_leaf(
         start: RunStart,
@@ -90,7 +91,7 @@ impl Run {
     pub fn take_end(&mut self) -> Option<(End, Vec<(String, ResultEntry)>)> {
         let leaf = self.leaf.as_mut()?;
         let end = match (leaf.output.take(), leaf.failure.take()) {
-            // An outcome `failed` comes with notes that an error has not.
+            // The outcome `failed` keeps the handler's data, which a plain error does not carry.
             (Some(output), failure)
                 if failure.is_none() || matches!(output.outcome, Outcome::Failed(_)) =>
             {
@@ -123,7 +124,7 @@ impl Run {
         self.leaf.as_ref().is_some_and(|leaf| leaf.is_sent)
     }
 
-    /// The entry of the leaf has failed like this, although its requests went well.
+    /// Fails the entry of the leaf with this failure, although its requests succeeded.
     pub fn fail_leaf(&mut self, failure: Failure) -> Step {
         if let Some(leaf) = &mut self.leaf {
             leaf.output = None;
@@ -147,7 +148,7 @@ impl Run {
         })
     }
 
-    /// The token of the entry that the run is for.
+    /// Returns the token of the run's entry.
     #[must_use]
     pub fn token(&self) -> Option<u64> {
         self.leaf.as_ref().map(|leaf| leaf.entry.token)

@@ -1,4 +1,4 @@
-//! What came of a run.
+//! The outcome of a run.
 
 use std::time::Duration;
 
@@ -9,35 +9,35 @@ use crate::result::ResultEntry;
 use crate::retry::Tries;
 use crate::time::Timestamp;
 
-/// Why a run rests.
+/// The reason why a run is paused.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Pause {
-    /// Its requests failed and are worth another attempt, after this long.
+    /// The run's requests failed with a retryable error. The run retries after a delay.
     Resend {
-        /// The wait.
+        /// The delay.
         after: Duration,
-        /// What failed.
+        /// The failure.
         failure: Failure,
-        /// How often it was tried in vain, this time included.
+        /// The unsuccessful attempts, including this one.
         tries: Tries,
     },
-    /// A server refused a request for now, or did not answer: for this long, and for as long as the server is unavailable.
+    /// A server temporarily refused a request or did not respond. The run waits for a delay, and for as long as the server is unavailable.
     Park {
-        /// The wait.
+        /// The delay.
         after: Duration,
-        /// What failed.
+        /// The failure.
         failure: Failure,
-        /// How often it was tried in vain, this time included.
+        /// The unsuccessful attempts, including this one.
         tries: Tries,
     },
-    /// Members of its set are not ready. The run goes on when one of them changes, and after this long at the latest.
+    /// Members of the run's set are not ready. The run resumes when a member changes, or after the delay at the latest.
     Members {
-        /// The wait; `None`: for as long as no member changes.
+        /// The delay. If `None`, the run waits until a member changes.
         after: Option<Duration>,
     },
-    /// Requests of a graph wait for objects that are not ready. They are read again after this long.
+    /// Requests of a graph wait for objects that are not ready. The host reads the objects again after a delay.
     Unready {
-        /// The wait.
+        /// The delay.
         after: Duration,
         /// The first request that others wait for, and why its object is not ready.
         reason: String,
@@ -47,62 +47,62 @@ pub enum Pause {
 /// The outcome of one attempt to reconcile or delete the members of an object's set.
 #[derive(Debug, Clone, PartialEq)]
 pub enum SetOutcome {
-    /// All members are ready and those without an entry are gone, or, of a deleted object, all members are gone. The next handler sees these
-    /// results.
+    /// All members are ready, and all members without an entry have been deleted. For a deleted object, all members have been deleted. The
+    /// next handler receives these results.
     Ready(Vec<(String, ResultEntry)>),
     /// Members are not ready.
     Waiting {
-        /// When to look again though no member has changed.
+        /// The time at which to check again even if no member has changed.
         wake_at: Option<Timestamp>,
     },
-    /// Nothing more can be done without a change.
+    /// No further progress is possible without a change.
     Failed(Failure),
 }
 
-/// How a run ended, for the members that are still in it.
+/// The final result of a run, for the members that are still in it.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Finish {
-    /// Every phase went through.
+    /// Every phase succeeded.
     Succeeded,
-    /// In a machine: nothing more is to be done before this long, unless the object changes or is told something.
+    /// The machine is idle until the delay has passed, the object changes, or the machine receives new input.
     Rest {
-        /// The wait; `None`: for as long as nothing happens.
+        /// The delay. If `None`, the machine is idle until the next event.
         after: Option<Duration>,
     },
-    /// Begin again at the root phase with the newest objects, after this long.
+    /// Restart at the root phase with the newest objects, after a delay.
     Restart {
-        /// The wait.
+        /// The delay.
         after: Duration,
-        /// What failed.
+        /// The failure.
         failure: Failure,
-        /// How often it was tried in vain, this time included.
+        /// The unsuccessful attempts, including this one.
         tries: Tries,
     },
-    /// Nothing more is tried until the object changes.
+    /// The run failed permanently. The host stops retrying until the object changes.
     Failed {
-        /// What failed.
+        /// The failure.
         failure: Failure,
-        /// Attempts that have failed, this one included.
+        /// The number of failed attempts, including this one.
         failures: u32,
     },
-    /// A batch failed as a whole: try each half by itself, at once.
+    /// A batch failed as a whole. Retry each half separately, without a delay.
     Split {
-        /// What failed.
+        /// The failure.
         failure: Failure,
     },
 }
 
-/// How a run ended, or why it rests.
+/// The final result of a run, or the reason for its pause.
 #[derive(Debug, Clone, PartialEq)]
 pub enum RunEnd {
-    /// It is over.
+    /// The run has finished.
     Finished(Finish),
-    /// It rests and is resumed.
+    /// The run is paused and will resume.
     Paused(Pause),
 }
 
 impl RunEnd {
-    /// The word for it in metrics and logs.
+    /// Returns the label used in metrics and logs.
     #[must_use]
     pub const fn name(&self) -> &'static str {
         match self {
@@ -118,21 +118,21 @@ impl RunEnd {
     }
 }
 
-/// An object that has left its batch because of a failure that is charged to it.
+/// An object that left its batch because a failure was attributed to it.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Departed {
     /// The object.
     pub member: Member,
-    /// What failed.
+    /// The failure.
     pub failure: Failure,
 }
 
-/// What came of a run, or of a turn of a machine. `R` is what is needed to go on with it.
+/// The outcome of a run, or of one turn of a machine. `R` is the state needed to resume it.
 #[derive(Debug)]
 pub struct RunOutcome<R> {
-    /// How it ended, or why it rests, for the members that stayed in it.
+    /// The final result or the reason for the pause, for the members that stayed in the run.
     pub end: RunEnd,
-    /// What is needed to go on with it after a pause.
+    /// The state needed to resume the run after a pause.
     pub run: R,
     /// The members that stayed.
     pub members: Vec<Member>,
@@ -140,16 +140,16 @@ pub struct RunOutcome<R> {
     pub departed: Vec<Departed>,
     /// Versions of the host's own writes to members.
     pub own_writes: Vec<(ObjectRef, u64)>,
-    /// Whether anything changed at any server.
+    /// True if the run changed anything on any server.
     pub has_written: bool,
-    /// Whether a `bootstrapDep` request of it has not succeeded.
+    /// True if a `bootstrapDep` request of the run has not succeeded.
     pub holds_readiness: bool,
     /// The time at which a pipeline wants the objects to run again.
     pub requeue_at: Option<Timestamp>,
 }
 
 impl<R> RunOutcome<R> {
-    /// The outcome of a run of these members that has written nothing.
+    /// Creates the outcome of a run of these members that has written nothing.
     #[must_use]
     pub const fn new(end: RunEnd, run: R, members: Vec<Member>) -> Self {
         Self {
@@ -164,7 +164,7 @@ impl<R> RunOutcome<R> {
         }
     }
 
-    /// The same outcome, with something else to go on with.
+    /// Maps the resume state, and keeps the rest of the outcome.
     pub fn map<S>(self, change: impl FnOnce(R) -> S) -> RunOutcome<S> {
         RunOutcome {
             end: self.end,

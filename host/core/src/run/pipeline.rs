@@ -21,9 +21,9 @@ use crate::time::Timestamp;
 pub(super) struct PipelineRun {
     /// The index of the current step.
     step: usize,
-    /// The number of its calls that returned reads.
+    /// The number of calls of the current step that returned reads.
     rounds: u32,
-    /// Its notes, and the results of its latest reads.
+    /// The current step's private data, and the results of its latest reads.
     last: Option<HandlerState>,
     draft: Draft,
 }

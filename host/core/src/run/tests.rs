@@ -29,13 +29,12 @@ mod leaf;
 mod pipeline;
 mod sets;
 
-/// The sinks of a test: a request fails with the faults that are scripted for its name, one after another, and then
-/// succeeds.
+/// The scripted sinks of a test. A request fails with each fault scripted for its name in turn, and then succeeds.
 #[derive(Default)]
 struct Sinks {
     faults: BTreeMap<String, Vec<Fault>>,
     answers: BTreeMap<String, Vec<Document>>,
-    /// Of requests of a graph: how often their object is found not ready.
+    /// For each request of a graph, the number of times that its object is reported as not ready.
     unready: BTreeMap<String, u32>,
 }
 
@@ -77,8 +76,8 @@ impl Sinks {
 
 type Handler<'a> = Box<dyn FnMut(&Call) -> Result<HandlerOutput, CallFault> + 'a>;
 
-/// Drives a run as the host does, with a scripted handler and scripted sinks, writes down what happens, and holds
-/// the run to what is true of every run. A second passes with every step.
+/// A test harness that drives a run like the host, with a scripted handler and scripted sinks. It logs what happens and asserts the
+/// invariants of every run. Each step takes one second.
 struct Stage<'a> {
     run: Run,
     step: Option<Step>,
@@ -133,7 +132,7 @@ impl<'a> Stage<'a> {
         self
     }
 
-    /// Until it is over.
+    /// Drives the run until it finishes.
     fn play(&mut self) -> Finish {
         for _ in 0..1000 {
             if let Some(finish) = self.advance() {
@@ -143,7 +142,7 @@ impl<'a> Stage<'a> {
         panic!("the run does not end:\n{:.2000}", self.text)
     }
 
-    /// One step.
+    /// Executes one step.
     fn advance(&mut self) -> Option<Finish> {
         let members = self.run.members().to_vec();
         let (id, failures) = (self.run.id().to_owned(), self.run.failures());
@@ -334,7 +333,7 @@ impl<'a> Stage<'a> {
         self.text.push('\n');
     }
 
-    /// Plays to the end and compares what happened.
+    /// Drives the run to its end and asserts the log.
     #[track_caller]
     fn check(&mut self, expected: Expect) -> Finish {
         let finish = self.play();
@@ -406,7 +405,7 @@ fn finish_text(finish: &Finish) -> String {
     }
 }
 
-/// What a handler sees, in one line.
+/// Renders a handler's input as one line.
 fn call_text(call: &Call) -> String {
     let HandlerInput {
         request_results,

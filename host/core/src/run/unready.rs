@@ -8,7 +8,7 @@ use crate::backoff::doubled;
 use crate::plan::{Plan, PlannedAction};
 use crate::result::RequestResult;
 
-/// How long after requests were sent their objects are read for the first time. The wait doubles each time that nothing has become ready.
+/// The delay between sending requests and first reading their objects. The delay doubles each time that no object has become ready.
 const FIRST_READ: Duration = Duration::from_secs(1);
 /// The longest wait between two reads of an object that requests wait for.
 pub const LONGEST_WAIT: Duration = Duration::from_secs(30);
@@ -16,26 +16,26 @@ pub const LONGEST_WAIT: Duration = Duration::from_secs(30);
 /// The rest of a plan whose requests cannot all be sent yet.
 #[derive(Debug, Clone, PartialEq)]
 pub struct UnreadyPlan {
-    /// The plan: steps that are over have kept their results.
+    /// The plan, in which finished steps keep their results.
     pub plan: Plan,
     /// The first request that others wait for, and why its object is not ready.
     pub reason: String,
-    /// Whether anything was sent or has become ready since the last wait.
+    /// True if a request was sent or an object became ready since the last wait.
     pub has_progressed: bool,
-    /// Whether objects were deleted that are most likely gone by now.
+    /// True if the plan deleted objects that are probably gone by now, so the host reads them without a delay.
     pub reads_at_once: bool,
 }
 
-/// How far a run has come with a plan that waits.
+/// The progress of a run whose plan waits for objects.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Waiting {
-    /// How often in a row nothing has become ready.
+    /// The number of consecutive reads in which no object became ready.
     vain: u32,
 }
 
 impl Run {
-    /// Takes in that the rest of the plan waits for objects. The run goes on with it after a pause, without another call of the handler.
-    /// Statuses and Events of the handler are published meanwhile.
+    /// Records that the rest of the plan waits for objects. After a pause, the run continues the plan without calling the handler again. The
+    /// handler's statuses and Events are published in the meantime.
     pub fn on_unready(&mut self, unready: UnreadyPlan) -> Step {
         let UnreadyPlan {
             plan,
@@ -59,12 +59,12 @@ impl Run {
         Step::Pause(Pause::Unready { after, reason })
     }
 
-    /// Returns the plan to go on with, if the run has waited for objects.
+    /// Returns the plan to continue with, if the run was waiting for objects.
     pub(super) fn unready_plan(&self) -> Option<Arc<Plan>> {
         self.waiting.as_ref().and(self.plan.clone())
     }
 
-    /// Returns the bytes of the answers that a plan keeps which waits.
+    /// Returns the size in bytes of the responses that a waiting plan keeps.
     pub(super) fn size_of_unready(&self) -> u64 {
         let plan = self.unready_plan();
         let plan = plan.as_deref();

@@ -57,7 +57,7 @@ fn a_request_may_not_write_an_object_of_the_set() {
         let requests = [changed(verb, |_| {})];
         assert!(check_writes(&set, &requests, DEFAULTS).is_err(), "{verb:?}");
     }
-    // The entry leaves out its namespace, which is then that of its owner.
+    // The entry omits its namespace, so it uses the owner's namespace.
     check(
         map(r#"{"name": "a"}"#),
         &[changed(KubernetesVerb::Delete, |_| {})],

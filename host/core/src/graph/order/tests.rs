@@ -5,7 +5,7 @@ use proptest::prelude::*;
 
 use super::*;
 
-/// `a: b c` stands for a node with the name `a` that depends on `b` and `c`.
+/// Orders nodes given as text. `a: b c` is a node named `a` that depends on `b` and `c`.
 fn order(nodes: &[&str]) -> Result<(Vec<String>, Order), OrderError> {
     let nodes: Vec<(String, Vec<String>)> = nodes
         .iter()
@@ -96,7 +96,7 @@ fn many_roots_and_no_nodes_have_an_order() {
     );
 }
 
-/// The order that the walk of KubeBlocks has for these edges, where it is the only one.
+/// These edges allow only one order, and it matches the graph walk of KubeBlocks.
 #[test]
 fn a_graph_with_one_order_has_that_of_kubeblocks() {
     check(
@@ -122,7 +122,7 @@ fn a_graph_with_one_order_has_that_of_kubeblocks() {
     );
 }
 
-/// What the sorts of kro come to, for nodes that it is given in the order of their names.
+/// The expected orders are the results of kro's sorts when it receives the nodes in name order.
 #[test]
 fn ties_are_broken_as_in_kro() {
     check(
@@ -139,7 +139,7 @@ fn ties_are_broken_as_in_kro() {
             made: D F | B C | A | E
             deleted: E | A F | B C | D"#]],
     );
-    // Its layers of a deletion.
+    // The deletion layers of kro.
     check(
         &["A", "B: A", "C: A", "D: B C"],
         expect![[r#"
@@ -156,7 +156,7 @@ fn ties_are_broken_as_in_kro() {
     );
 }
 
-/// What each of up to 60 nodes depends on: on any nodes, on earlier ones only, or on later ones only.
+/// Generates the dependencies of up to 60 nodes: on any nodes, only on earlier nodes, or only on later nodes.
 fn nodes() -> impl Strategy<Value = Vec<Vec<usize>>> {
     let sizes = (0..60_usize, 0..3_u8);
     sizes.prop_flat_map(|(count, kind)| {
@@ -176,7 +176,7 @@ fn nodes() -> impl Strategy<Value = Vec<Vec<usize>>> {
     })
 }
 
-/// Whether nodes that can come are taken away until none is left.
+/// Returns whether there is a cycle. Repeatedly removes nodes without remaining dependencies and checks whether any nodes are left.
 fn has_circle(dependencies: &[Vec<usize>]) -> bool {
     let mut left: BTreeSet<usize> = (0..dependencies.len()).collect();
     loop {

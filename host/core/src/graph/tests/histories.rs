@@ -1,5 +1,5 @@
-//! Random sets, answers, strangers and crashes, against a specification that is plain and slow: it follows dependencies one by one and looks
-//! at the server itself, where the engine has orders, waves and observations.
+//! Checks random sets, responses, third-party changes and crashes against a simple, slow specification. The specification follows
+//! dependencies one by one and inspects the server directly, whereas the engine uses orders, waves and observations.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use crate::graph::member::MemberKey;
 use crate::graph::observation::{Health, MemberOwner, Rejection, RejectionKind};
 use crate::graph::plan::{Action, Pruning, SetState};
 
-/// Histories of each run.
+/// The number of histories per test run.
 const HISTORIES: u64 = 50_000;
 const SEED: u64 = 0x0b7e_c75e_75a2_d0a5;
 const MOST_ENTRIES: u64 = 60;
@@ -25,7 +25,7 @@ impl Chance {
         mix(self.0) % limit.max(1)
     }
 
-    /// True once in so many times.
+    /// Returns true with a probability of 1 in `times`.
     fn once_in(&mut self, times: u64) -> bool {
         self.below(times) == 0
     }
@@ -43,7 +43,7 @@ struct History {
     graph: Graph,
     under_way: Vec<Action>,
     is_deleting: bool,
-    /// Whether others change objects too.
+    /// True if third parties also change objects.
     has_strangers: bool,
     /// The members whose health fails after a write.
     failing: Vec<MemberKey>,
@@ -57,7 +57,7 @@ struct Version {
 }
 
 impl Version {
-    /// Whether one entry comes right before another: in an order if it names both, otherwise because of what entries depend on.
+    /// Returns whether one entry directly precedes another. The order decides if it names both entries. Otherwise their dependencies decide.
     fn is_before(
         &self,
         order: &[Vec<String>],
@@ -82,7 +82,7 @@ impl Version {
         self.is_before(&self.orders.update, one, other, by_default)
     }
 
-    /// Whether one entry is deleted before another, directly or because of entries between them.
+    /// Returns whether one entry is deleted before another, directly or transitively.
     fn is_deleted_before(&self, one: &Entry, other: &Entry) -> bool {
         self.entries.iter().any(|next| {
             let by_default = one.depends_on.contains(&next.name);
@@ -92,7 +92,7 @@ impl Version {
     }
 }
 
-/// The entry that described a member last, and the version that did.
+/// Returns the latest version that describes a member, and the member's entry in it.
 fn last<'a>(versions: &'a [Version], key: &MemberKey) -> Option<(usize, &'a Entry)> {
     let mut versions = versions.iter().enumerate().rev();
     versions.find_map(|(number, version)| {
@@ -123,9 +123,9 @@ impl History {
         history
     }
 
-    /// Replaces the set by another one of some of the same members.
+    /// Replaces the set with a new random subset of the same members.
     fn renew(&mut self, size: u64) {
-        // The numbers of members in the order of their dependencies, another one in each version.
+        // The member numbers in dependency order, which differs in each version.
         let salt = self.chance.below(u64::MAX);
         let mut numbers: Vec<u64> = (0..size).collect();
         numbers.sort_by_key(|number| mix(number ^ salt));
@@ -163,7 +163,7 @@ impl History {
             update: self.order(&entries),
             terminate: self.order(&entries),
         };
-        // An order may contradict what entries outside it depend on.
+        // An order may contradict the dependencies of entries outside it.
         let (graph, orders) = match Graph::new(entries.clone(), &orders) {
             Ok(graph) => (graph, orders),
             Err(_) => {
@@ -182,7 +182,7 @@ impl History {
         self.update_inventory();
     }
 
-    /// Puts some of the entries into groups, or none.
+    /// Puts a random selection of the entries into groups, or returns an empty order.
     fn order(&mut self, entries: &[Entry]) -> Vec<Vec<String>> {
         if !self.chance.once_in(3) {
             return Vec::new();
@@ -239,7 +239,7 @@ impl History {
         }
     }
 
-    /// Lets one thing happen.
+    /// Executes one random event.
     fn step(&mut self) {
         match self.chance.below(10) {
             0..=4 => {
@@ -318,7 +318,7 @@ impl History {
         }
     }
 
-    /// Stops the host and starts another one. Each action under way is carried out, or is not.
+    /// Stops the host and starts another. Each action in flight is randomly executed or lost.
     fn crash(&mut self) {
         for action in std::mem::take(&mut self.under_way) {
             if self.chance.once_in(2) {
@@ -328,7 +328,7 @@ impl History {
         self.server.restart();
     }
 
-    /// Somebody else deletes an object, takes its labels off, or creates one. The host learns of it, or does so later.
+    /// Simulates a third party that deletes an object, removes its labels, or creates an object. The host observes the change now or later.
     fn meddle(&mut self) {
         let key = key(&self.chance.below(MOST_ENTRIES).to_string());
         match (self.chance.below(3), self.server.objects.get_mut(&key)) {
@@ -382,7 +382,7 @@ impl History {
         }
     }
 
-    /// Whether a write must wait until another entry is ready.
+    /// Returns whether a write must wait until another entry is ready.
     fn must_wait(&self, entry: &Entry, is_new: bool, other: &Entry) -> bool {
         let Some(version) = self.versions.last() else {
             return false;
@@ -390,7 +390,7 @@ impl History {
         if !is_new {
             return version.is_updated_before(other, entry);
         }
-        // A creation goes first where orders contradict one another.
+        // A creation runs first if orders contradict each other.
         let has_orders = version.orders != Orders::default();
         let is_outdated = self.server.objects.contains_key(&other.key) && !self.is_current(other);
         version.is_created_before(other, entry) && !(has_orders && is_outdated)
@@ -470,7 +470,7 @@ impl History {
         }
     }
 
-    /// Lets everything come to rest, and nothing go wrong any more.
+    /// Runs without further faults until the state converges.
     fn settle(&mut self) {
         self.server.restart();
         self.under_way.clear();
@@ -523,7 +523,7 @@ impl History {
                 || (self.server.immutable.contains(&entry.key)
                     && object.is_some()
                     && entry.on_immutable == OnImmutable::Fail)
-                // Something can have been adopted or left by an earlier version, and be immutable.
+                // An immutable object may have been adopted or left behind by an earlier version.
                 || (is_foreign && self.server.immutable.contains(&entry.key));
             if may_go_on && !has_problem {
                 assert!(self.is_ready(entry), "{} never became ready", entry.key);
@@ -560,7 +560,7 @@ impl History {
 
 fn run(seed: u64) {
     let mut history = History::new(seed);
-    // Most are small, so that there are many.
+    // Most histories are small, so that many can run.
     let size = 1 + match history.chance.below(10) {
         0 => history.chance.below(MOST_ENTRIES),
         _ => history.chance.below(8),

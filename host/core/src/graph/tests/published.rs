@@ -1,5 +1,5 @@
-//! Cases that other engines publish as their tests, in the words of this one: the workflows of the Java Operator SDK, and the waves of
-//! gitops-engine. A condition that is not met is an entry that the set leaves out.
+//! Test cases ported from other engines: the workflows of the Java Operator SDK and the waves of gitops-engine. An unmet condition
+//! corresponds to an entry that the set omits.
 
 use expect_test::{Expect, expect};
 
@@ -14,7 +14,7 @@ fn rejected() -> Rejection {
     }
 }
 
-/// Applies a set after an earlier one. `rejected` names members whose writes and deletions the server rejects.
+/// Applies a set after an earlier one. `rejecting` names the members whose writes and deletions the server rejects.
 #[track_caller]
 fn check(before: &[&str], after: &[&str], rejecting: &[&str], expected: Expect) {
     let mut server = Server {

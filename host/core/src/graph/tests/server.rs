@@ -1,4 +1,4 @@
-//! A server with members, and a host that executes actions on it at once.
+//! A fake server with members, and a host that executes actions on it immediately.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -64,13 +64,13 @@ pub(super) struct Object {
     pub(super) unready_since: Timestamp,
 }
 
-/// A server, an inventory, and what a host has observed.
+/// A server, an inventory, and the observations of a host.
 #[derive(Debug)]
 pub(super) struct Server {
     pub(super) objects: BTreeMap<MemberKey, Object>,
-    /// The health of members after a write. Others are ready.
+    /// The health of members after a write. Unlisted members are ready.
     pub(super) healths: BTreeMap<MemberKey, Health>,
-    /// The answers to writes and deletions. Others succeed.
+    /// The rejections of writes and deletions. Actions on unlisted members succeed.
     pub(super) rejections: BTreeMap<MemberKey, Rejection>,
     /// Members that reject every change.
     pub(super) immutable: BTreeSet<MemberKey>,
@@ -81,7 +81,7 @@ pub(super) struct Server {
     pub(super) pruning: Pruning,
     pub(super) policy: TerminationPolicy,
     pub(super) parallel: usize,
-    /// The content of entries. Others have 1.
+    /// The content of entries. Unlisted entries have the content 1.
     pub(super) contents: BTreeMap<MemberKey, u64>,
     pub(super) numbers: u64,
 }
@@ -119,7 +119,7 @@ impl Server {
         self.contents.get(key).copied().unwrap_or(1)
     }
 
-    /// Adds an object that somebody else created.
+    /// Adds an object that a third party created.
     pub(super) fn add(&mut self, name: &str, owner: MemberOwner) {
         let uid = self.number();
         let object = Object {
@@ -246,7 +246,7 @@ impl Server {
             }
             Action::Delete(key, uid) => {
                 let rejection = self.rejections.get(key).cloned();
-                // The host names the resource version too, so an object whose labels have changed stays.
+                // The host also sends the resource version, so an object whose labels have changed is not deleted.
                 let is_ours =
                     |object: &mut Object| matches!(object.owner, MemberOwner::ThisSet { .. });
                 if rejection.is_none() && self.with_uid(key, uid).is_some_and(is_ours) {
@@ -289,7 +289,7 @@ impl Server {
         self.objects.insert(key.clone(), object);
     }
 
-    /// Plans and executes until nothing is left to do. Returns the actions of each plan, and the end.
+    /// Plans and executes until nothing is left to do. Returns the actions of each plan and the final state.
     pub(super) fn run(&mut self, graph: &Graph) -> String {
         let mut text = String::new();
         loop {
@@ -332,7 +332,7 @@ impl Server {
         text
     }
 
-    /// Deletes the set. Returns the actions of each plan, and the end.
+    /// Deletes the set. Returns the actions of each plan and the final state.
     pub(super) fn delete(&mut self) -> String {
         let mut text = String::new();
         loop {
@@ -388,7 +388,7 @@ fn removal_line(key: &MemberKey, state: &RemovalState) -> String {
     }
 }
 
-/// `observe a b; create c`
+/// Formats actions as one line, such as `observe a b; create c`.
 fn line(actions: &[Action], entries: &[Entry]) -> String {
     let mut words: Vec<(&str, Vec<&str>)> = Vec::new();
     for action in actions {

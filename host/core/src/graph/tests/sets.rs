@@ -172,13 +172,13 @@ fn no_more_actions_than_allowed_run_side_by_side() {
     "#]],
     );
     server.restart();
-    // Actions that are under way count.
+    // Actions in flight count toward the limit.
     server.observation("a").is_busy = true;
     let plan = server.plan(&graph(&["a", "b", "c"]));
     assert_eq!(plan.actions.len(), 1, "{plan:?}");
 }
 
-/// A CustomResourceDefinition, an object of its kind, a Namespace and an object in it. Nothing declares a dependency.
+/// Returns a CustomResourceDefinition, an object of its kind, a Namespace and an object in it. No entry declares a dependency.
 fn without_dependencies() -> Vec<Entry> {
     let object = |name: &str, group: &str, kind: &str, namespace: &str| Entry {
         key: MemberKey::Kubernetes {
@@ -298,7 +298,7 @@ fn a_failure_stops_only_what_depends_on_it() {
               ingress: blocked: waits for web → db: the server says no
         "#]],
     );
-    // The rejection is over.
+    // The server stops rejecting the write.
     server.rejections.clear();
     server.observation("db").rejection = None;
     check(
@@ -389,7 +389,7 @@ fn a_wait_names_what_it_waits_for_and_ends_at_its_timeout() {
         ready
     "#]],
     );
-    // It loses its readiness. What exists stays, and a change of it waits.
+    // The member loses its readiness. Existing dependents remain, and their updates wait.
     server.get("db").health = waiting;
     let now = server.now;
     server.get("db").unready_since = now;

@@ -1,4 +1,4 @@
-//! What a person, or another controller, has told the machine to do.
+//! Executes Commands from a person or another controller.
 
 use serde_json::json;
 
@@ -60,7 +60,7 @@ impl<'m> Engine<'m> {
             Verb::Resume(from) => {
                 let unfinished = self.state.unfinished.clone();
                 let unfinished = unfinished.ok_or("nothing was broken off")?;
-                // Who has it go on may have declared better what failed, or mended the module.
+                // Use the current tree and module, because the person who resumes may have fixed the declaration or the module.
                 if self.machine.tree(&unfinished).is_some()
                     && let Some(root) = self.state.nodes.get_mut(&unfinished)
                 {
@@ -121,7 +121,7 @@ impl<'m> Engine<'m> {
         }
         let root = self.state.nodes.entry(phase.to_owned()).or_default();
         let state = path.split('/').skip(1).fold(root, |state, name| {
-            // One below which something is skipped has begun.
+            // A node counts as started if one of its descendants is skipped.
             state.start_time.get_or_insert(now);
             state.children.entry(name.to_owned()).or_default()
         });

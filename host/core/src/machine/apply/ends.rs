@@ -1,4 +1,4 @@
-//! The end of an entry.
+//! Handles the result of an entry.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ use crate::machine::state::{NodeError, NodeState, RemedyState, State, Turn};
 use crate::machine::tree::{Node, NodeKind, NodeRetry};
 use crate::time::Timestamp;
 
-/// A leaf whose entry is under way.
+/// A leaf whose entry is in progress.
 pub(super) struct Running {
     pub(super) path: String,
     retry: NodeRetry,
@@ -20,7 +20,7 @@ pub(super) struct Running {
 }
 
 impl<'m> Engine<'m> {
-    /// The leaf whose entry has this token.
+    /// Returns the leaf whose entry has this token.
     pub(super) fn running(&self, token: u64) -> Option<Running> {
         fn find(node: &Node, state: &NodeState, place: &Place, token: u64) -> Option<Running> {
             let below = place.below(node, state);
@@ -59,7 +59,7 @@ impl<'m> Engine<'m> {
         self.settle();
     }
 
-    /// The phase that the handler names.
+    /// Applies a handler's output to its leaf. Returns the next phase if the handler names one.
     fn answered(&mut self, running: &Running, output: LeafOutput) -> Option<String> {
         let fatal = |message: String| LeafFailure {
             error: NodeError::new(message),
@@ -91,7 +91,7 @@ impl<'m> Engine<'m> {
             remedy.data = data.or(remedy.data.take());
             remedy.again = remedy.again.saturating_add(u32::from(goes_on));
         } else {
-            // What it does not speak of stays.
+            // Fields that the handler omits keep their values.
             let state = &mut leaf.leaf;
             state.data = data.or(state.data.take());
             state.progress = progress.or(state.progress.take());
@@ -166,7 +166,7 @@ impl<'m> Engine<'m> {
             return;
         };
         let is_sent = matches!(leaf.leaf.turn, Turn::Running { is_sent: true, .. });
-        // It is never sent a second time, whatever went wrong.
+        // At-most-once requests are never sent again, regardless of the error.
         let is_spent_once = running.is_once && is_sent;
         leaf.leaf.turn = Turn::Idle;
         leaf.failed = true;
@@ -207,7 +207,7 @@ impl<'m> Engine<'m> {
                     let cause = Cause::Retry;
                     leaf.leaf.turn = match remedied {
                         None => Turn::Ready(cause),
-                        // One that has failed waits like any other.
+                        // After a failed remedy, the usual retry delay applies.
                         Some(_) => Turn::Due {
                             at: again_at,
                             cause,

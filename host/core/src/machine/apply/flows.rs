@@ -1,4 +1,4 @@
-//! What is recorded of flows, and how they go on.
+//! Records flows in the history, and resumes them.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use crate::machine::state::{Execution, MAX_HISTORY, NodeState, Turn, push_bounde
 use crate::machine::tree::{Node, NodeKind, RecoverFrom};
 
 impl<'m> Engine<'m> {
-    /// Puts flows into the history that are over, or, with a reason, are broken off.
+    /// Adds finished flows to the history. If `why` is set, also adds unfinished flows as interrupted for that reason.
     pub(super) fn record(&mut self, node: &Node, state: &mut NodeState, why: Option<&str>) {
         for child in node.children() {
             if let Some(state) = state.children.get_mut(&child.name) {
@@ -51,7 +51,7 @@ impl<'m> Engine<'m> {
         push_bounded(&mut self.state.history, execution, MAX_HISTORY);
     }
 
-    /// Lets a phase go on that was broken off or has failed.
+    /// Resumes a phase that was interrupted or has failed.
     pub(super) fn reopen(&mut self, phase: &str, from: Option<RecoverFrom>) {
         let Some(tree) = self.tree(phase) else {
             return;
@@ -67,7 +67,7 @@ impl<'m> Engine<'m> {
         self.state.nodes.insert(phase.to_owned(), root);
     }
 
-    /// Whether something begins at its first step.
+    /// Resets a node and its descendants so that they can resume. Returns whether a flow restarts from its first step.
     fn reopen_node(
         &mut self,
         node: &Node,
@@ -92,7 +92,7 @@ impl<'m> Engine<'m> {
         state.mend();
         state.done = false;
         state.end_time = None;
-        // The time that it may take begins anew.
+        // Restart the timeout.
         state.start_time = Some(self.now);
         state.is_broken = false;
         state.is_recorded = false;

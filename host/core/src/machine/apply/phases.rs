@@ -1,4 +1,4 @@
-//! From phase to phase.
+//! Transitions between phases.
 
 use super::Engine;
 use super::turns::{Carry, Place};
@@ -7,16 +7,16 @@ use crate::machine::phase::PhaseKind;
 use crate::machine::state::{NodeError, NodeState, Turn};
 use crate::machine::tree::{Node, WhenUnfinished};
 
-/// Why a phase is left.
+/// The reason for leaving a phase.
 enum Leaving {
     Done,
-    /// A handler has named the next one, or a check is so.
+    /// A handler named the next phase, or a check passed.
     Elsewhere,
     Failed(String),
 }
 
 impl<'m> Engine<'m> {
-    /// Goes on as far as it goes without anything else happening.
+    /// Advances the machine until it needs another event.
     pub(super) fn settle(&mut self) {
         loop {
             let machine = self.machine;
@@ -82,7 +82,7 @@ impl<'m> Engine<'m> {
         }
     }
 
-    /// Whether there is another phase to go on in.
+    /// Leaves the current phase. Returns whether the machine entered another phase with work to do.
     fn leave(&mut self, to: Option<String>, leaving: &Leaving) -> bool {
         self.is_dirty = true;
         let from = self.state.phase.clone();
@@ -126,7 +126,7 @@ impl<'m> Engine<'m> {
         self.enter(&to)
     }
 
-    /// Begins a phase, unless an unfinished flow comes first. Whether there is something to go on with.
+    /// Starts a phase, unless an unfinished flow takes precedence. Returns whether there is work to do.
     pub(super) fn enter(&mut self, to: &str) -> bool {
         let flow = self.machine.tree(to).and_then(Node::flow);
         let unfinished = self
@@ -174,10 +174,10 @@ impl<'m> Engine<'m> {
         self.go_to(to)
     }
 
-    /// Whether there is something to go on with.
+    /// Switches to the phase `to`. Returns whether there is work to do.
     pub(super) fn go_to(&mut self, to: &str) -> bool {
         let from = std::mem::replace(&mut self.state.phase, to.to_owned());
-        // A first phase with work follows from nothing, and is stored with the end of its first step.
+        // If the first phase has a tree, entering it depends on no earlier state, so it is stored only when its first step ends.
         self.is_dirty |= !from.is_empty() || self.tree(to).is_none();
         self.state.is_halted = false;
         self.state.interrupt = None;
@@ -218,7 +218,7 @@ impl<'m> Engine<'m> {
         }
     }
 
-    /// Keeps of a phase that is over what a person may want to see.
+    /// Clears the working data of a finished phase. Keeps only the fields that a person may want to inspect.
     pub(super) fn forget(&mut self, phase: &str) {
         if let Some(root) = self.state.nodes.get_mut(phase) {
             root.each_mut(&mut |node| {

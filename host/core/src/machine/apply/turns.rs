@@ -1,4 +1,4 @@
-//! Who has a turn, and with what; and who has none any more.
+//! Enters leaves with their inputs, and cancels entries.
 
 use super::Engine;
 use crate::document::Document;
@@ -10,7 +10,7 @@ use crate::machine::tree::{Node, NodeKind, NodeRetry};
 use crate::pipeline::HandlerRef;
 use crate::time::Timestamp;
 
-/// Where a node is.
+/// The position of a node in its tree, with the settings that it inherits.
 #[derive(Clone, Default)]
 pub(super) struct Place {
     pub(super) path: String,
@@ -18,11 +18,11 @@ pub(super) struct Place {
     pub(super) retry: NodeRetry,
     parameters: Vec<Document>,
     deadline: Option<Timestamp>,
-    /// The path within the flow, or within the tree where there is none.
+    /// The path within the enclosing flow, or within the tree for a node outside any flow.
     within: String,
 }
 
-/// What leaves that are done hand on.
+/// The outputs and arguments that completed leaves pass on.
 #[derive(Clone)]
 pub(super) struct Carry {
     pub(super) outputs: Vec<(String, Document)>,
@@ -30,7 +30,7 @@ pub(super) struct Carry {
 }
 
 impl Place {
-    /// Where the root of a tree is, in this visit to its phase.
+    /// Returns the position of the root of a tree for this visit to its phase.
     pub(super) fn root(tree: &Node, visit: u64) -> Self {
         Self {
             path: tree.name.clone(),
@@ -72,7 +72,7 @@ impl Place {
 }
 
 impl Carry {
-    /// What the first leaf of a tree gets.
+    /// Creates the input for the first leaf of a tree.
     pub(super) fn of(args: &[(String, Document)]) -> Self {
         Self {
             outputs: Vec::new(),
@@ -80,13 +80,13 @@ impl Carry {
         }
     }
 
-    /// What a node that is over hands on. Of arguments that have the same name, the last counts.
+    /// Adds the outputs and arguments of a finished node. If arguments share a name, the last one wins.
     pub(super) fn add(&mut self, node: &Node, state: &NodeState, within: &str) {
         if node.is_leaf() {
             if let Some(output) = &state.leaf.output {
                 self.outputs.push((within.to_owned(), output.clone()));
             }
-            // One that was skipped passes on what it would have got.
+            // A skipped leaf passes on the arguments that it would have received.
             if state.skipped.is_none() {
                 self.args.clone_from(&state.leaf.args);
             }
@@ -112,7 +112,7 @@ impl Carry {
 }
 
 impl<'m> Engine<'m> {
-    /// Calls off what has not finished, for good or until then. What was sent and may be sent but once goes on.
+    /// Cancels unfinished leaves, permanently or until `until`. An entry that has already sent at-most-once requests continues.
     pub(super) fn call_off(&mut self, state: &mut NodeState, until: Option<Timestamp>) {
         let later = |cause| until.map_or(Turn::Idle, |at| Turn::Due { at, cause });
         state.leaf.turn = match std::mem::take(&mut state.leaf.turn) {
@@ -152,7 +152,7 @@ impl<'m> Engine<'m> {
         token
     }
 
-    /// Gives every leaf its turn that may have one. Whether a composite turned out to be broken.
+    /// Enters every leaf that is ready. Returns whether a composite node turned out to be invalid.
     pub(super) fn advance(
         &mut self,
         node: &'m Node,

@@ -1,4 +1,4 @@
-//! What happens without a handler having ended: the object is seen, time passes, somebody comes back.
+//! Handles events other than handler results, such as an observed object, a timer, or recovery after a crash.
 
 use super::Engine;
 use super::turns::joined;
@@ -50,7 +50,7 @@ impl<'m> Engine<'m> {
         self.settle();
     }
 
-    /// Also of nodes that the tree does not have any more.
+    /// Recovers the entries that were in progress, including those of nodes that the tree no longer has.
     fn recover(&mut self, state: &mut NodeState, path: &str) {
         if let Turn::Running { is_sent, .. } = state.leaf.turn {
             state.leaf.turn = Turn::Ready(Cause::Recovered);
@@ -99,7 +99,7 @@ impl<'m> Engine<'m> {
         self.settle();
     }
 
-    /// Ends what has lasted too long, and readies what is due.
+    /// Fails nodes that have timed out, and marks leaves that are due as ready.
     fn pass_time(&mut self, node: &Node, state: &mut NodeState, path: &str) {
         if state.is_over() {
             return;
@@ -110,7 +110,7 @@ impl<'m> Engine<'m> {
             let error = NodeError::new(format!("{:?} took longer than {timeout:?}", node.name));
             self.is_dirty = true;
             if matches!(state.leaf.turn, Turn::Running { is_sent: true, .. }) {
-                // Somebody else will have to find out.
+                // The outcome is unknown, so a person must check it.
                 self.abandon(state);
                 state.lose(self.now);
                 let path = path.to_owned();
@@ -154,7 +154,7 @@ impl<'m> Engine<'m> {
             });
         });
         self.settle();
-        // One whose turn has not come yet has been told all the same.
+        // Persist the change even for a leaf that cannot be entered yet.
         if let Some(root) = self.state.root() {
             let is_dirty = &mut self.is_dirty;
             root.each(&mut |node| {
@@ -163,7 +163,7 @@ impl<'m> Engine<'m> {
         }
     }
 
-    /// Whether a leaf of the current phase waits for this signal.
+    /// Returns whether a leaf of the current phase waits for this signal.
     pub(super) fn is_awaited(&self, name: &str) -> bool {
         let mut is_awaited = false;
         if let Some(root) = self.state.root() {
@@ -195,7 +195,7 @@ impl<'m> Engine<'m> {
     }
 }
 
-/// A change of the object ends every backoff, and a wait for nothing else.
+/// Wakes a leaf after its object changed. The change ends any backoff, and any wait that names no time, signal or object.
 fn hurry(node: &mut NodeState) {
     match &node.leaf.turn {
         Turn::Due { cause, .. } => node.leaf.turn = Turn::Ready(cause.clone()),

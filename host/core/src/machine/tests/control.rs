@@ -1,4 +1,4 @@
-//! What a person can do.
+//! Tests of Commands.
 
 use expect_test::expect;
 
@@ -232,7 +232,7 @@ fn what_makes_no_sense_is_refused() {
         CommandRefused { uid: "c2", why: "nothing is under way" }
     "#]],
     );
-    // Nothing follows, so it stays; a person lets it go on.
+    // No phase follows, so the object stays in this one until a person resumes it.
     play.command("c3", Verb::Resume(None));
     play.done("Work");
     play.command("c4", Verb::Resume(None));

@@ -1,11 +1,11 @@
-//! Flows: thresholds, recovery, history, and one that meets another.
+//! Tests of flows: thresholds, recovery, history, and starting a flow while another is unfinished.
 
 use expect_test::expect;
 
 use super::*;
 use crate::machine::phase::{ErrorCode, Remedy};
 
-/// A cluster that is installed by a flow, and changed by another.
+/// Creates a machine for a cluster that one flow installs and another modifies.
 fn cluster(install: Flow, modify: Flow) -> Machine {
     machine(vec![
         active(
@@ -454,7 +454,7 @@ fn a_flow_keeps_the_tree_that_it_has_begun_with() {
     };
     declare(&mut play, &["a", "c"]);
     play.take_log();
-    // Another host goes on.
+    // Another host takes over.
     play.crash();
     play.fail("Work/b");
     play.pass(60);
@@ -473,7 +473,7 @@ fn a_flow_keeps_the_tree_that_it_has_begun_with() {
         PhaseEntered { from: "Work", to: "Done" }
     "#]],
     );
-    // What begins anew does as is declared by then, and so does what a person has go on.
+    // A restarted phase uses the current declaration, and so does a resumed phase.
     play.command("1", Verb::Restart);
     play.done("Work/a");
     assert!(play.running.contains_key("Work/c"));

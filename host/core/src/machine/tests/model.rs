@@ -1,5 +1,4 @@
-//! The engine against a specification that is plain and slow: it knows leaves by their path, and finds out everything
-//! else anew whenever it is asked.
+//! Compares the engine with a simple, slow specification. The specification stores leaves by path and recomputes everything else on demand.
 
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngAlgorithm, TestRng, TestRunner};
@@ -14,12 +13,12 @@ use crate::machine::phase::{ErrorCode, Remedy};
 use crate::machine::state::Seen;
 use crate::request::ObjectKey;
 
-/// Machines and histories that are compared.
+/// The number of machines and event histories to compare.
 const CASES: u32 = 100_000;
-/// The same in every run; the last byte tells the halves apart.
+/// The fixed random seed. Each half of the cases uses a different last byte.
 const SEED: &[u8; 32] = b"phases, trees, flows and orders.";
 
-/// How the specification names the signal of an approval, which has data.
+/// The specification's name for the approval signal, which carries data.
 const APPROVAL: &str = "approval";
 
 // ---- The specification ----
@@ -36,11 +35,11 @@ struct Leaf {
     turn: Does,
     is_sent: bool,
     signal: Option<String>,
-    /// The version of the object that it was last told of.
+    /// The version of the object that the leaf last saw.
     seen: Option<u8>,
     /// The code that is being remedied.
     remedy: Option<&'static str>,
-    /// How often its remedy has run.
+    /// The number of times that the leaf's remedy has run.
     remedies: u32,
     /// The number of the remedy's entry.
     remedy_entry: u32,
@@ -56,7 +55,7 @@ enum Does {
     Waits(Option<Timestamp>, Vec<String>, bool),
 }
 
-/// What a composite has beside its leaves.
+/// The state of a composite node, apart from its leaves.
 #[derive(Clone, Default)]
 struct Group {
     began: Option<Timestamp>,
@@ -78,7 +77,7 @@ struct Spec {
     signals: Vec<String>,
     orders: Vec<String>,
     checking: Option<usize>,
-    /// What was entered by the last event: path, entry, attempt, cause.
+    /// The entries that the last event started, as (path, entry, attempt, cause).
     entered: Vec<(String, u32, u32, String)>,
     moves: usize,
 }
@@ -128,7 +127,7 @@ impl Spec {
         self.done(node, path) && !self.failed(node, path)
     }
 
-    /// Paths of all nodes, with the nodes, from the top down.
+    /// Collects all nodes with their paths, from the top down.
     fn nodes<'m>(node: &'m Node, path: &str, all: &mut Vec<(String, &'m Node)>) {
         all.push((path.to_owned(), node));
         for child in node.children() {
@@ -159,7 +158,7 @@ impl Spec {
             .retain(|path, _| path != below && !path.starts_with(&prefix));
     }
 
-    /// What goes on in these leaves is called off, until then or for good.
+    /// Cancels these leaves, permanently or until `until`.
     fn call_off(&mut self, paths: &[String], until: Option<Timestamp>) {
         for path in paths {
             let Some(leaf) = self.leaves.get_mut(path) else {
@@ -269,7 +268,7 @@ impl Spec {
         }
     }
 
-    /// Whether an empty composite was met.
+    /// Enters the leaves that are ready. Returns whether it found an empty composite node.
     fn give_turns(&mut self, node: &Node, path: &str, now: Timestamp) -> bool {
         if self.over(node, path) {
             return false;
@@ -400,7 +399,7 @@ impl Spec {
             if self.well(node, &path) {
                 continue;
             }
-            // What is below something that is well stays as it is.
+            // The descendants of a successful node stay unchanged.
             let above: Vec<(String, &Node)> = Self::all(machine, phase)
                 .into_iter()
                 .filter(|(above, _)| path.starts_with(&format!("{above}/")))
@@ -508,7 +507,7 @@ impl Spec {
         }
         let phase = self.phase.clone();
         let all = Self::all(machine, &phase);
-        // Everything that is late is so at the same time.
+        // All overdue nodes time out at the same instant.
         let before = self.clone();
         for (path, node) in &all {
             let is_below = |above: &String| path.starts_with(&format!("{above}/"));
@@ -588,7 +587,7 @@ impl Spec {
             return;
         };
         let is_sent = leaf.is_sent;
-        // What holds for the leaf is said at the nearest node.
+        // The nearest node with a setting determines the setting of the leaf.
         let mut retry = NodeRetry::default();
         let mut is_once = false;
         for (above, node) in Self::all(machine, &self.phase) {
@@ -789,7 +788,7 @@ impl Spec {
     }
 }
 
-// ---- Both of them ----
+// ---- The comparison ----
 
 #[derive(Debug, Clone)]
 enum Ending {
@@ -845,7 +844,7 @@ fn object() -> ObjectKey {
 
 const PHASES: [&str; 3] = ["P0", "P1", "P2"];
 
-/// Bytes that say what is made; where they end, the simplest is.
+/// The random bytes that drive the generator. Once they run out, it picks the simplest option.
 struct Bytes<'a>(&'a [u8]);
 
 impl Bytes<'_> {
@@ -936,7 +935,7 @@ impl Bytes<'_> {
     }
 }
 
-/// The engine, the specification, and both as they were when the state was last stored.
+/// The engine, the specification, and a snapshot of both from when the state was last stored.
 struct Both {
     machine: Machine,
     play: Play,
@@ -956,7 +955,7 @@ impl Both {
         }
     }
 
-    /// Something happens; the three bytes say what.
+    /// Applies the event that the three bytes select.
     fn happens(&mut self, [what, which, how]: [u8; 3]) {
         let machine = self.machine.clone();
         let before = self.play.stored;
@@ -1019,7 +1018,7 @@ impl Both {
                 self.play.tell(Event::Tick);
             }
             10 => {
-                // The bookkeeping of both is that of the last time it was stored.
+                // Both return to the last stored state.
                 let (stored, spec) = self.stored.clone();
                 self.spec = spec;
                 let (memento, _) = Memento::of(&machine, &stored).unwrap();
@@ -1105,7 +1104,7 @@ impl Both {
         }
     }
 
-    /// The machine, a line for each node.
+    /// Renders the machine with one line per node.
     fn shape(&self) -> String {
         let mut text = String::new();
         for phase in &self.machine.phases {
@@ -1130,7 +1129,7 @@ impl Both {
         text
     }
 
-    /// What can be seen of the engine, and what must be.
+    /// Returns the observable state of the engine, and the expected state.
     fn seen(&self) -> (String, String) {
         let state = &self.play.state;
         let spec = &self.spec;
@@ -1154,7 +1153,7 @@ impl Both {
         for phase in PHASES {
             for (path, node) in Spec::all(&self.machine, phase) {
                 let found = state.node(&path).cloned().unwrap_or_default();
-                // What is below one that was broken off or skipped says nothing any more.
+                // The descendants of an interrupted or skipped node are irrelevant.
                 let line = |done, failed, fatal| format!("{path} {done} {failed} {fatal}");
                 engine += &line(found.done, found.failed, found.fatal);
                 expected += &line(
@@ -1192,7 +1191,7 @@ impl Both {
             engine.push('\n');
         }
         for (at, (path, entry, attempt, cause)) in spec.entered.iter().enumerate() {
-            // What was called off by the same event was not even begun.
+            // An entry that the same event canceled never started.
             let is_last = spec
                 .entered
                 .iter()
@@ -1207,7 +1206,7 @@ impl Both {
     }
 }
 
-/// Lines that only one of them has.
+/// Returns the lines that only one of the two texts has.
 fn difference(engine: &str, expected: &str) -> String {
     let only = |one: &str, other: &str, whose: &str| {
         let lines = one
@@ -1312,7 +1311,7 @@ fn compare(half: u8) {
         .unwrap();
 }
 
-/// A declaration may change while objects are on their way.
+/// A declaration may change while objects are in progress.
 #[test]
 fn a_state_of_another_machine_does_no_harm() {
     let config = Config {

@@ -1,4 +1,4 @@
-//! The test cases of the document that the phase machine comes from, with its names and its expectations.
+//! The test cases from the document on which the phase machine is based, with the original names and expectations.
 
 use super::*;
 
@@ -22,7 +22,7 @@ fn resource(precheck: Option<Node>, migrate: Option<Node>) -> Machine {
     machine
 }
 
-/// Answers every entry until the phase is terminal. What is not named is done.
+/// Ends every entry with the result from `answer` until the phase is terminal. Handlers that a test does not name succeed.
 fn reconcile(machine: Machine, mut answer: impl FnMut(&Entry) -> End) -> Play {
     let mut play = Play::begun(machine);
     for _ in 0..1000 {
@@ -89,7 +89,7 @@ fn with_a_parallel_composite_for_precheck_it_passes() {
     assert!(!play.node(INITIALIZE).failed);
     assert!(play.node(PRECHECK).done);
     assert!(!play.node(PRECHECK).failed);
-    // There is nothing to migrate with.
+    // The migration phase has no handler.
     assert_eq!(play.state.phase, FAILED);
 }
 
@@ -126,7 +126,7 @@ fn a_serial_composite_fails_when_one_of_its_components_does() {
     let machine = resource(Some(prechecks()), Some(migrations()));
     let play = reconcile(machine, |entry| {
         match entry.handler.names().next().unwrap().name {
-            // An error that is none of the network is fatal there.
+            // In the original document, any error other than a network error is fatal.
             "存储迁移" => failed("failed to migrate storage", true),
             _ => said(Outcome::Done),
         }
@@ -164,7 +164,7 @@ fn a_handler_is_told_of_its_last_state() {
                 assert!(!last.fatal);
                 failed("failed to migrate storage", true)
             }
-            // A failure of the network is never fatal.
+            // A network error is never fatal.
             "存储迁移" => failed("connection closed", false),
             _ => said(Outcome::Done),
         }
@@ -181,7 +181,7 @@ fn a_handler_is_told_of_its_last_state() {
     assert!(!network.failed);
     assert!(!network.done);
     assert_eq!(network.start_time, None);
-    // What is done is not entered again.
+    // Completed leaves are not entered again.
     assert_eq!(
         entered,
         ["容器迁移", "实例迁移", "实例迁移", "存储迁移", "存储迁移"]

@@ -1,4 +1,4 @@
-//! Who has a turn, and what follows from how it ended.
+//! Tests of which leaves are entered, and of the effects of their results.
 
 use expect_test::expect;
 use serde_json::json;
@@ -204,7 +204,7 @@ fn who_waits_for_an_object_is_told_of_each_version_once_whatever_is_declared() {
     play.tell(changed("1"));
     check(&mut play, expect![[""]]);
 
-    // A step was declared before it, so its turn comes later: what it was told is stored at once.
+    // A new step was declared before the leaf, so the leaf runs later. The change that woke it is stored at once.
     play.machine = at_work(serial("", vec![leaf("before"), leaf("a")]));
     play.tell(changed("2"));
     check(
@@ -428,7 +428,7 @@ fn what_may_be_sent_but_once_is_stored_before_and_is_unknown_when_its_answer_is_
         persist
     "#]],
     );
-    // It cannot be called off any more.
+    // The entry can no longer be canceled.
     play.command("c1", Verb::Cancel);
     check(
         &mut play,
@@ -527,7 +527,7 @@ fn an_entry_that_is_renewed_begins_again_with_the_same_number() {
         enter Work 1/1 Recovered
     "#]],
     );
-    // It is an entry of its own: what becomes of the one that was dropped does not count.
+    // The new entry has its own token, so events of the dropped entry are ignored.
     play.tell(Event::Renewed { token });
     check(&mut play, expect![[""]]);
 }

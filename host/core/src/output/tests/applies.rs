@@ -1,8 +1,8 @@
-//! An object is applied to once: each apply is complete, so two would undo one another.
+//! Tests that a run applies to an object only once. Each apply states the complete intent, so two would undo each other.
 
 use super::*;
 
-/// An apply of `ns/x`, changed.
+/// Returns an apply of `ns/x`, modified by `change`.
 fn apply_x(name: &str, change: impl FnOnce(&mut KubernetesRequest)) -> Request {
     let mut request = kubernetes(KubernetesVerb::Apply, "x");
     change(&mut request);

@@ -1,4 +1,4 @@
-//! What a request to each sink needs.
+//! Tests of the required fields of requests to each sink.
 
 use super::*;
 

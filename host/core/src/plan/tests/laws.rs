@@ -1,8 +1,8 @@
-//! What is true of every plan and of every set of results.
+//! Properties that hold for every plan and every set of results.
 
 use super::*;
 
-/// A request and what its sink answers. Names are given afterwards, so that none comes twice.
+/// Generates a request and the response of its sink. Names are assigned later, so that they are unique.
 fn settled_request() -> impl Strategy<Value = (Request, Option<FaultKind>)> {
     let group = prop::option::weighted(0.4, prop::sample::select(vec!["g", "h"]));
     let of = prop::option::of(prop::sample::select(vec!["a", "b", "c"]));
@@ -40,7 +40,7 @@ fn settled_requests() -> impl Strategy<Value = Vec<(Request, Option<FaultKind>)>
     })
 }
 
-/// Where in the request list each name of the results stands.
+/// Returns the index in the request list that a result name refers to.
 fn place(name: &str) -> usize {
     name.trim_start_matches('r').parse().unwrap()
 }

@@ -1,11 +1,11 @@
-//! How often runs begin.
+//! Tests of the rate limit on run starts.
 
 use std::sync::{Arc, Mutex};
 
 use super::super::pace::Pace;
 use super::*;
 
-/// Hands out one time every 100 ms.
+/// A rate limiter that allows one start every 100 ms.
 #[derive(Debug)]
 struct Slow(Mutex<Timestamp>);
 

@@ -2,7 +2,7 @@
 
 use super::*;
 
-/// Of the objects `a` to `h`, it has `c`, `d`, `e` and `h`.
+/// The canary percentage. Among the objects `a` to `h`, it selects `c`, `d`, `e` and `h`.
 const PERCENT: u8 = 40;
 
 impl Bench {
@@ -55,7 +55,7 @@ fn each_object_has_one_more_run_and_no_more() {
         "#]])
         .renew()
         .check(expect![""])
-        // That which was queued begins after it: its run is the one more.
+        // The queued object starts after the renewal, so that run counts as its additional run.
         .succeed("b")
         .succeed("c")
         .succeed("d")
@@ -116,7 +116,7 @@ fn what_an_object_goes_back_to_during_a_run_is_run_again() {
 #[test]
 fn batches_that_wait_are_split_when_a_canary_starts() {
     let mut bench = Bench::listed(batched(2));
-    // One runs, two are full, and one is open.
+    // One batch is running, two are full, and one is open.
     for name in ["a", "b", "c", "f", "d", "g", "e"] {
         bench.see(name, 1);
     }
@@ -169,7 +169,7 @@ fn each_canary_object_is_awaited_until_it_has_finished_a_run() {
     assert_eq!(bench.queue.canary_objects(), None);
     bench.start_canary(PERCENT);
     assert_eq!(bench.awaited(), (2, 2));
-    // The runs under way are of the previous module.
+    // The runs in progress use the previous module.
     bench.succeed("c").succeed("d");
     assert_eq!(bench.awaited(), (2, 2));
     bench.succeed("c").end("d", restart(1));
@@ -194,7 +194,7 @@ fn an_object_that_has_no_run_is_not_awaited() {
     assert_eq!(bench.awaited(), (1, 0));
 }
 
-/// The set of the module before, or the objects that it asked for, may never become ready.
+/// The previous module's set, or the objects that it requested, may never become ready.
 #[test]
 fn a_run_that_waits_for_objects_is_made_again_with_the_new_module() {
     let unready = || Pause::Unready {
@@ -206,7 +206,7 @@ fn a_run_that_waits_for_objects_is_made_again_with_the_new_module() {
     await_members(&mut bench, "a", None);
     pause(&mut bench, "b", unready());
     bench.renew();
-    // It came during this run.
+    // The new module arrived during this run.
     await_members(&mut bench, "c", None);
     bench.succeed("d");
     await_members(&mut bench, "a", None);

@@ -3,7 +3,7 @@
 use super::*;
 use crate::related::Affected;
 
-/// Runs an object once. The run ends like this, and asks for a requeue after five seconds.
+/// Runs an object once. The run ends with `end`, and requests a requeue after five seconds.
 fn requeued(end: RunEnd) -> Bench {
     let mut bench = Bench::listed(configurator());
     let ticket = bench.see("a", 1).ticket_of("a");

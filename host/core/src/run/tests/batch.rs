@@ -1,8 +1,8 @@
-//! Objects that leave, batches that are halved.
+//! Tests of objects that leave a batch, and of batches that are split.
 
 use super::*;
 
-/// Of every object that is left, a `put`, a status and an Event, all named after it.
+/// Returns a `put`, a status and an Event for each remaining object, all named after that object.
 fn for_each(call: &Call, left: &[&str]) -> HandlerOutput {
     let ResourceObject::Batch(objects) = &call.input.resource_object else {
         panic!("no batch")

@@ -1,4 +1,4 @@
-//! How a run goes through its phases, and what it is called.
+//! Tests of how a run passes through its phases, and of its id.
 
 use super::*;
 

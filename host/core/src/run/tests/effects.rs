@@ -1,4 +1,4 @@
-//! Statuses, Events and secrets: what is left of a run beside its requests.
+//! Tests of the statuses, Events and secrets that a run collects.
 
 use super::*;
 

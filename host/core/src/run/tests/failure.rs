@@ -1,4 +1,4 @@
-//! Resend, restart, park, fail: what a run does when something goes wrong.
+//! Tests of a run's reactions to failures: resend, restart, park and fail.
 
 use super::*;
 use crate::capability::Capabilities;

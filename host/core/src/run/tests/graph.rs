@@ -2,7 +2,7 @@
 
 use super::*;
 
-/// A request that depends on these.
+/// Makes a request depend on the named requests.
 fn after(request: Request, names: &[&str]) -> Request {
     with(request, |request| {
         request.depends_on = names.iter().map(|name| (*name).to_owned()).collect();
@@ -15,7 +15,7 @@ fn graph(requests: Vec<Request>) -> HandlerOutput {
     output
 }
 
-/// The root phase sends these requests as a graph; the next one sends nothing.
+/// Creates a stage whose root phase sends these requests as a graph. The next phase sends nothing.
 fn stage<'a>(requests: Vec<Request>) -> Stage<'a> {
     Stage::new(configurator(), &["x"], move |call: &Call| {
         Ok(match call.handler.as_str() {

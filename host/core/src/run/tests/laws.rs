@@ -1,4 +1,4 @@
-//! What is true of every run, shown by random scripts.
+//! Properties of every run, tested with random scripts.
 
 use super::*;
 
@@ -14,7 +14,7 @@ struct ScriptedRequest {
     faults: Vec<FaultKind>,
 }
 
-/// What one phase of a random script does: how its first calls fail, and what it asks for after that.
+/// One phase of a random script: the faults of its first calls, and the requests that it returns afterward.
 #[derive(Debug, Clone)]
 struct ScriptedPhase {
     call_faults: Vec<CallFault>,
@@ -29,11 +29,11 @@ fn scripted_request() -> impl Strategy<Value = ScriptedRequest> {
         OnError::CatchError,
         OnError::DropError,
     ]));
-    // No sink says that a request was not sent.
+    // A sink never reports that a request was not sent.
     let kinds = FaultKind::ALL
         .into_iter()
         .filter(|kind| *kind != FaultKind::NotSent);
-    // Mostly what is worth another attempt, or no script would get far.
+    // Favor retryable faults, because scripts would otherwise end early.
     let worth = kinds.clone().filter(|kind| kind.is_retryable());
     let kinds: Vec<FaultKind> = kinds.chain(worth.clone()).chain(worth).collect();
     let faults = prop::collection::vec(prop::sample::select(kinds), 0..4);
@@ -82,7 +82,7 @@ fn scripted_phase() -> impl Strategy<Value = ScriptedPhase> {
 }
 
 impl ScriptedPhase {
-    /// The output for the objects that are left. Names are those of the places, so that none comes twice.
+    /// Returns the output for the remaining objects. Request names encode their position, so they are unique.
     fn output(&self, position: usize, call: usize, left: &[ObjectRef]) -> HandlerOutput {
         let request = |(n, scripted): (usize, &ScriptedRequest)| {
             let name = format!("p{position}r{n}");
@@ -135,7 +135,7 @@ impl ScriptedPhase {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(1000))]
 
-    /// What is true of every run is asserted by the stage, with every step.
+    /// The stage asserts the invariants of a run at every step.
     #[test]
     fn every_run_ends_and_does_nothing_twice(
         script in prop::collection::vec(scripted_phase(), 1..4),

@@ -45,7 +45,7 @@ fn leaf<'a>(
     )
 }
 
-/// What became of it, and how the entry ended.
+/// Asserts the log of the run and the result of the entry.
 #[track_caller]
 fn check(stage: &mut Stage<'_>, expected: Expect) {
     stage.play();
@@ -80,7 +80,7 @@ fn it_sees_what_the_machine_tells_it() {
     assert_eq!((context.entry, context.attempt), (2, 4));
     assert_eq!(context.cause, Cause::Timer);
     assert_eq!(context.parameters.as_str(), r#"{"a":1,"b":3,"c":0}"#);
-    // The same for every entry until the phase begins anew.
+    // The id is the same for every entry until the phase restarts.
     let id = |visit| {
         let entry = Entry { visit, ..entry() };
         leaf(entry, |_| Ok(HandlerOutput::default()))
@@ -169,7 +169,7 @@ fn an_error_of_the_handler_keeps_its_code() {
         results ["eni"]
     "#]],
     );
-    // An outcome keeps its notes as well.
+    // The outcome `failed` also keeps the handler's data.
     let mut stage = leaf(entry(), |_| {
         Ok(HandlerOutput {
             outcome: Outcome::Failed(error()),

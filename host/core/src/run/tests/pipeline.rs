@@ -68,7 +68,7 @@ fn removes(name: &str) -> HandlerOutput {
     }
 }
 
-/// Plays until the host is to reconcile a set.
+/// Drives the run until it asks the host to reconcile a set.
 fn until_set(stage: &mut Stage<'_>) -> Arc<SetRequest> {
     loop {
         assert_eq!(stage.advance(), None);
