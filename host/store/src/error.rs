@@ -1,15 +1,15 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-/// Why a file could not be opened. Each message says what to do.
+/// An error from opening a file. Each message explains what to do.
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
-    /// The file is there, but is no store or has been damaged.
+    /// The file exists, but it is damaged or is not a store file.
     #[error("{path} is damaged or is no store file: {cause}. Restore it from a copy, or move it away to start with an empty one", path = path.display())]
     Damaged {
         /// The file.
         path: PathBuf,
-        /// What was found.
+        /// A description of the damage.
         cause: String,
     },
     /// Another process, or another store in this one, has the file open.
@@ -18,27 +18,28 @@ pub enum OpenError {
         /// The file.
         path: PathBuf,
     },
-    /// The operating system refused.
+    /// The operating system reported an error.
     #[error("cannot open {path}: {source}. Check that its folder exists, is writable and has space left", path = path.display())]
     Io {
         /// The file.
         path: PathBuf,
-        /// What the operating system said.
+        /// The error from the operating system.
         source: std::io::Error,
     },
 }
 
-/// Why the store could not answer. Of a transaction nothing was written, except where [`Unknown`](Self::Unknown) says that nobody knows.
+/// An error from a store operation. A failed transaction wrote nothing, except that its outcome is uncertain after
+/// [`Unknown`](Self::Unknown).
 ///
-/// The store itself goes on: later calls work again when the cause has gone.
+/// The store remains usable. Later calls succeed once the cause is resolved.
 #[derive(Debug, Clone, thiserror::Error)]
 pub enum StoreError {
-    /// The disk is full, or a quota or a limit of the file's size is reached.
+    /// The disk is full, or a quota or file size limit has been reached.
     #[error("no space is left for {path}: {cause}. Nothing was written; free some space and try again", path = path.display())]
     Full {
         /// The file.
         path: PathBuf,
-        /// What the operating system said.
+        /// The error from the operating system.
         cause: Arc<str>,
     },
     /// Reading or writing failed.
@@ -46,27 +47,27 @@ pub enum StoreError {
     Io {
         /// The file.
         path: PathBuf,
-        /// What the operating system said.
+        /// The error from the operating system.
         cause: Arc<str>,
     },
-    /// A transaction was being written when the disk failed, and the file cannot be opened to see whether it is there. If it is, callbacks
-    /// run when the file opens again.
+    /// The disk failed during a commit, and the file cannot be opened to check whether the transaction was written. If it was written, its
+    /// callbacks run when the file opens again.
     #[error("whether {path} has the change is unknown: {cause}. Free some space or check the disk, and read before writing again; the store opens the file again by itself", path = path.display())]
     Unknown {
         /// The file.
         path: PathBuf,
-        /// What the operating system said.
+        /// The error from the operating system.
         cause: Arc<str>,
     },
-    /// The content of the file contradicts itself.
+    /// The content of the file is inconsistent.
     #[error("{path} is damaged: {cause}. Stop the program and restore the file from a copy", path = path.display())]
     Damaged {
         /// The file.
         path: PathBuf,
-        /// What was found.
+        /// A description of the damage.
         cause: Arc<str>,
     },
-    /// The transaction's own code panicked. It left no trace.
+    /// The transaction's own code panicked. Nothing was written.
     #[error(
         "a transaction panicked: {cause}. Nothing of it was written; this is a bug in the program"
     )]
@@ -80,7 +81,7 @@ pub enum StoreError {
 }
 
 impl StoreError {
-    /// The error of a commit that failed, where nobody can say whether it was written.
+    /// Converts the error of a failed commit into one that reports an unknown outcome.
     pub(crate) fn into_unknown(self) -> Self {
         match self {
             Self::Full { path, cause }
@@ -91,10 +92,10 @@ impl StoreError {
     }
 }
 
-/// Why a transaction was not written, or why nobody can say.
+/// The reason why a transaction was not written, or why its outcome is unknown.
 #[derive(Debug, thiserror::Error)]
 pub enum WriteError<E> {
-    /// The transaction itself said no.
+    /// The transaction's own code returned an error.
     #[error("the transaction was refused: {0}")]
     Refused(E),
     /// The store failed.
@@ -102,7 +103,7 @@ pub enum WriteError<E> {
     Store(StoreError),
 }
 
-/// What a caught panic said.
+/// Extracts the message of a caught panic.
 pub(crate) fn panic_message(payload: &(dyn std::any::Any + Send)) -> Arc<str> {
     if let Some(text) = payload.downcast_ref::<&str>() {
         Arc::from(*text)

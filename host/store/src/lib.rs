@@ -1,15 +1,15 @@
-//! One crash-safe file, or memory, under the embedded stores.
+//! The storage layer of the embedded stores: one crash-safe file, or memory.
 //!
-//! A [`Store`] is an ordered map from bytes to bytes with serialisable transactions and one revision that counts them.
+//! A [`Store`] is an ordered map from bytes to bytes with serializable transactions and one revision that counts them.
 //!
 //! # Guarantees
-//! - Transactions run one after another. One that is refused leaves no trace.
-//! - A transaction that was reported as written survives a crash of the process or the machine (file), or nothing does (memory).
+//! - Transactions run one at a time. A refused transaction changes nothing.
+//! - In a file, a transaction that was reported as written survives a crash of the process or the machine. In memory, nothing survives.
 //! - A transaction that failed was not written, unless the error is [`StoreError::Unknown`].
-//! - What can be read is durable (file).
-//! - Readers see one consistent state and never wait for a writer (file).
-//! - Callbacks given to [`Store::write_then`] run in the order of the revisions, after the transaction is durable. None is left
-//!   out, also where the caller was told that the outcome is unknown.
+//! - In a file, all readable data is durable.
+//! - Readers see one consistent state. In a file, they never wait for a writer.
+//! - Callbacks given to [`Store::write_then`] run in revision order, after the transaction is durable. No callback is skipped, even if the
+//!   caller received an unknown outcome.
 //!
 //! # Examples
 //! ```
@@ -62,10 +62,10 @@ enum Engine {
 }
 
 impl Store {
-    /// Opens the file at `path`, creating it if there is none. Its folder must exist.
+    /// Opens the file at `path`, and creates it if it does not exist. Its directory must exist.
     ///
     /// # Errors
-    /// Each [`OpenError`] says what to do: the file is damaged, held by another process, or cannot be read or written.
+    /// Fails if the file is damaged, is held by another process, or cannot be read or written. Each [`OpenError`] explains what to do.
     pub fn open(path: &Path, options: StoreOptions) -> Result<Self, OpenError> {
         let file = file::File::open(path, options)?;
         Ok(Self {
@@ -73,13 +73,13 @@ impl Store {
         })
     }
 
-    /// Opens a store on storage that is not a file of the operating system. `name` takes the place of the path in messages.
+    /// Opens a store on a custom storage backend. `name` replaces the path in messages.
     ///
-    /// `open` is called at once, and again each time that the store has to open its storage after a failure. The storage that it returned
-    /// before has been closed by then.
+    /// The store calls `open` immediately, and again whenever it must reopen its storage after a failure. The previous storage is closed
+    /// before each further call.
     ///
     /// # Errors
-    /// Those of [`open`](Self::open).
+    /// See [`open`](Self::open).
     pub fn open_on(
         name: &Path,
         open: impl Fn() -> std::io::Result<Box<dyn StorageBackend>> + Send + Sync + 'static,
@@ -91,7 +91,8 @@ impl Store {
         })
     }
 
-    /// A store that lives in memory and ends with its last clone. It uses no thread: everything runs on the caller's.
+    /// Creates an in-memory store, which lives until its last clone is dropped. It starts no thread and runs everything on the caller's
+    /// thread.
     pub fn memory() -> Self {
         Self {
             engine: Engine::Memory(Arc::default()),
@@ -117,10 +118,11 @@ impl Store {
 
     /// Calls `look` with one consistent state of the whole store.
     ///
-    /// In a file, the state stays as it was when the call began while writers go on. In memory, writers wait, so `look` should be quick.
+    /// In a file, `look` sees a snapshot from the start of the call while writers continue. In memory, writers wait, so `look` should be
+    /// quick.
     ///
     /// # Errors
-    /// Those of reading the file; `look` itself is not called then.
+    /// Fails if the file cannot be read. In that case `look` is not called.
     pub fn read<T>(&self, look: impl FnOnce(&dyn Read) -> T) -> Result<T, StoreError> {
         match &self.engine {
             Engine::Memory(memory) => Ok(memory.read(look)),
@@ -128,12 +130,12 @@ impl Store {
         }
     }
 
-    /// The value of one key in the newest state.
+    /// Returns the current value of a key.
     pub fn get(&self, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
         self.read(|state| state.get(key))?
     }
 
-    /// The first `limit` entries whose key starts with `prefix`, in the newest state.
+    /// Returns the first `limit` entries whose key starts with `prefix`, in the newest state.
     pub fn range(&self, prefix: &[u8], limit: usize) -> Result<Vec<(Bytes, Bytes)>, StoreError> {
         self.read(|state| {
             let mut entries = Vec::new();
@@ -152,7 +154,7 @@ impl Store {
         })?
     }
 
-    /// The revision of the newest state: how many transactions have written so far.
+    /// Returns the current revision, which is the number of transactions that have written so far.
     pub fn revision(&self) -> Result<u64, StoreError> {
         self.read(|state| state.revision())
     }
@@ -169,17 +171,18 @@ impl Store {
         self.write_then(change, |_| ()).await
     }
 
-    /// Runs `change` as one transaction, then, once it is durable, `then`, and only then returns.
+    /// Runs `change` as one transaction. Once the transaction is durable, calls `then` and returns.
     ///
-    /// `change` sees all earlier transactions. What it puts and deletes takes effect only if it returns `Ok`. In a file it runs on the
-    /// store's own thread, and many changes share one flush to the disk; the wait for a place in the bounded queue is the backpressure.
-    /// `then` calls run one after another in the order of the transactions, and must not call the store.
+    /// `change` sees all earlier transactions. Its puts and deletes take effect only if it returns `Ok`. In a file, it runs on the store's
+    /// own thread, and many transactions share one flush to the disk. A bounded queue provides backpressure. The `then` callbacks run one at
+    /// a time in transaction order, and must not call the store.
     ///
-    /// Dropping the future before it has a place in the queue means that nothing happens; later, that the result is not known.
+    /// If the future is dropped before the transaction is queued, nothing happens. If it is dropped later, the outcome is unknown.
     ///
     /// # Errors
-    /// [`WriteError::Refused`] with what `change` returned, or [`WriteError::Store`] if the store failed. Nothing was written, unless the
-    /// error is [`StoreError::Unknown`]: if the transaction turns out to be written, `then` runs when the file opens again.
+    /// Fails with [`WriteError::Refused`] if `change` returns an error, or with [`WriteError::Store`] if the store fails. Nothing was
+    /// written, unless the error is [`StoreError::Unknown`]. If such a transaction turns out to be written, `then` runs when the file opens
+    /// again.
     pub async fn write_then<T, E>(
         &self,
         change: impl FnOnce(&mut Transaction<'_>) -> Result<T, E> + Send + 'static,
@@ -195,10 +198,10 @@ impl Store {
         }
     }
 
-    /// Runs `change` as one transaction and blocks the thread until it is durable. For programs' start, before there is a runtime.
+    /// Runs `change` as one transaction and blocks the thread until it is durable. Use this at program startup, before a runtime exists.
     ///
     /// # Panics
-    /// In a file, when it is called on a thread of an asynchronous runtime.
+    /// For a store in a file, panics if called on a thread of an async runtime.
     pub fn write_blocking<T, E>(
         &self,
         change: impl FnOnce(&mut Transaction<'_>) -> Result<T, E> + Send + 'static,
@@ -214,7 +217,7 @@ impl Store {
     }
 }
 
-/// The path of the file.
+/// Displays the path of the file.
 impl std::fmt::Display for Store {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match &self.engine {

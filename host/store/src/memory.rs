@@ -10,7 +10,7 @@ use crate::{Read, StoreError, Transaction, Visit, WriteError};
 /// A store in memory. Everything runs on the caller's thread.
 #[derive(Default)]
 pub(crate) struct Memory {
-    /// Held from the start of a transaction to the end of its callback, so that callbacks keep the order.
+    /// A lock held from the start of a transaction to the end of its callback, so that callbacks run in order.
     order: Mutex<()>,
     state: RwLock<State>,
 }
@@ -31,7 +31,7 @@ impl Memory {
     }
 
     pub(crate) fn read<T>(&self, look: impl FnOnce(&dyn Read) -> T) -> T {
-        // A poisoned lock is harmless: the state changes only by `apply`, which cannot panic half-way.
+        // A poisoned lock is harmless, because only `write` changes the state, and it cannot panic partway through the change.
         look(&*self.state.read().unwrap_or_else(PoisonError::into_inner))
     }
 

@@ -4,15 +4,16 @@ use bytes::Bytes;
 
 use crate::StoreError;
 
-/// What a scan calls with each key and value, until it says to stop.
+/// The callback that a scan calls with each key and value. It returns `Break` to stop the scan.
 pub type Visit<'a> = dyn FnMut(&[u8], &[u8]) -> ControlFlow<()> + 'a;
 
-/// A consistent state that can be looked at: a snapshot, or the state a transaction sees.
+/// A consistent, readable state: a snapshot, or the state that a transaction sees.
 pub trait Read {
-    /// The value of `key`.
+    /// Returns the value of `key`.
     fn get(&self, key: &[u8]) -> Result<Option<Bytes>, StoreError>;
 
-    /// Visits, in order, the entries whose key starts with `prefix` and, if `after` is given, is greater than `after`, until told to stop.
+    /// Visits the entries whose key starts with `prefix`, in order, until `visit` returns `Break`. If `after` is given, visits only greater
+    /// keys.
     fn scan(
         &self,
         prefix: &[u8],
@@ -20,11 +21,11 @@ pub trait Read {
         visit: &mut Visit<'_>,
     ) -> Result<(), StoreError>;
 
-    /// The revision of this state. In a transaction: the one it will have if it writes.
+    /// Returns the revision of this state. In a transaction, returns the revision that the transaction will have if it writes.
     fn revision(&self) -> u64;
 }
 
-/// Where a scan starts, and a test for where it ends.
+/// Returns the bound at which a scan starts.
 pub(crate) fn lower_bound<'a>(
     prefix: &'a [u8],
     after: Option<&'a [u8]>,

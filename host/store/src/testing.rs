@@ -1,4 +1,4 @@
-//! A disk in memory that loses, tears and fails as disks do.
+//! An in-memory disk that simulates lost writes, torn writes and failures.
 //!
 //! ```
 //! use configurator_store::testing::{Dice, Disk};
@@ -17,30 +17,30 @@ use std::thread::JoinHandle;
 
 use crate::{OpenError, StorageBackend, Store, StoreOptions};
 
-/// The bytes that a disk writes as one. A write of more can be torn.
+/// The number of bytes that a disk writes atomically. A larger write can be torn.
 const SECTOR: usize = 512;
 
-/// A disk in memory with one file. Clones are the same disk.
+/// An in-memory disk with one file. Clones share the same disk.
 ///
-/// It tells what readers see (the operating system's cache) from what a power loss leaves.
+/// It distinguishes the data that readers see (the operating system's cache) from the data that survives a power loss.
 #[derive(Debug, Default, Clone)]
 pub struct Disk(Arc<Mutex<State>>);
 
 #[derive(Debug, Default)]
 struct State {
-    /// The file as it is read.
+    /// The file as readers see it.
     cache: Vec<u8>,
     /// The file as it is after a power loss, without the changes since the last sync.
     durable: Vec<u8>,
     /// Changes that are in the cache and may or may not be durable, oldest first.
     unsynced: Vec<Change>,
-    /// Writes, changes of the length and syncs so far, those that failed included.
+    /// The number of writes, length changes and syncs so far, including failed ones.
     operations: u64,
     faults: Vec<(u64, Fault)>,
     full: bool,
     broken: bool,
     powered_off: bool,
-    /// Counts the crashes. A handle of an earlier process reaches the disk no more.
+    /// The number of crashes so far. Handles of an earlier process can no longer access the disk.
     process: u64,
 }
 
@@ -53,16 +53,16 @@ enum Change {
 /// How one operation of a [`Disk`] fails.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fault {
-    /// An input or output error. What was not synced stays so: the next sync tries again. Of a write the first half arrives.
+    /// An I/O error. Unsynced changes stay pending, and the next sync retries them. For a write, only the first half is written.
     Retained,
-    /// The same. If it is a sync, some of the changes have arrived. All stay in the cache, but no later sync writes them: what Linux does on
-    /// most file systems.
+    /// An I/O error. For a sync, only some changes reach the disk. All changes stay in the cache, but no later sync writes them. Linux
+    /// behaves this way on most file systems.
     Forgotten,
-    /// The same, but those that have not arrived are gone from the cache as well.
+    /// Like `Forgotten`, but changes that did not reach the disk are also removed from the cache.
     Reverted,
-    /// The same, for this and every later operation, until [`Disk::repair`].
+    /// An I/O error for this and every later operation, until [`Disk::repair`].
     Permanent,
-    /// The power goes: this and every later operation fails, until [`Disk::power_loss`] brings the power back.
+    /// A power failure. This and every later operation fails until [`Disk::power_loss`] restores the power.
     PowerOff,
 }
 
@@ -70,7 +70,7 @@ impl Disk {
     /// Opens the store that is on the disk, with a small cache.
     ///
     /// # Errors
-    /// Those of [`Store::open`].
+    /// See [`Store::open`].
     pub fn store(&self) -> Result<Store, OpenError> {
         self.store_with(StoreOptions {
             cache_bytes: 1 << 20,
@@ -78,10 +78,10 @@ impl Disk {
         })
     }
 
-    /// Opens the store that is on the disk, as a process does that has not had it open.
+    /// Opens the store that is on the disk, as a new process would.
     ///
     /// # Errors
-    /// Those of [`Store::open`].
+    /// See [`Store::open`].
     pub fn store_with(&self, options: StoreOptions) -> Result<Store, OpenError> {
         let path = Path::new("disk");
         let disk = self.clone();
@@ -99,7 +99,7 @@ impl Disk {
         Store::open_on(path, storage, options)
     }
 
-    /// What the operating system does when a process opens a store file: what it has cached is synced and forgotten.
+    /// Syncs and drops the cache, as the operating system does when a process opens a store file.
     fn forget_cached(&self) -> io::Result<()> {
         let mut state = self.state();
         state.sync()?;
@@ -108,7 +108,7 @@ impl Disk {
         Ok(())
     }
 
-    /// A disk whose file has this content.
+    /// Creates a disk whose file has this content.
     pub fn with_image(image: Vec<u8>) -> Self {
         Self(Arc::new(Mutex::new(State {
             cache: image.clone(),
@@ -117,7 +117,7 @@ impl Disk {
         })))
     }
 
-    /// Another disk with the same content, synced and not.
+    /// Returns an independent disk with the same synced and unsynced content.
     #[must_use]
     pub fn copy(&self) -> Self {
         let state = self.state();
@@ -129,12 +129,12 @@ impl Disk {
         })))
     }
 
-    /// The file as it is read.
+    /// Returns the file as readers see it.
     pub fn image(&self) -> Vec<u8> {
         self.state().cache.clone()
     }
 
-    /// Writes, changes of the length and syncs so far.
+    /// Returns the number of writes, length changes and syncs so far.
     pub fn operations(&self) -> u64 {
         self.state().operations
     }
@@ -144,7 +144,7 @@ impl Disk {
         self.state().cache.len()
     }
 
-    /// The bytes of memory that the disk takes.
+    /// Returns the memory usage of the disk in bytes.
     pub fn allocated(&self) -> usize {
         let state = self.state();
         let unsynced = state.unsynced.iter().map(|change| match change {
@@ -154,7 +154,7 @@ impl Disk {
         state.cache.capacity() + state.durable.capacity() + unsynced.sum::<usize>()
     }
 
-    /// Makes one operation fail, after so many others. Returns its number among [all](Self::operations).
+    /// Schedules one operation to fail after `after` other operations. Returns its number among [all operations](Self::operations).
     pub fn fail(&self, after: u64, fault: Fault) -> u64 {
         let mut state = self.state();
         let at = state.operations + after;
@@ -162,24 +162,24 @@ impl Disk {
         at
     }
 
-    /// The disk works again. Faults that have not come yet do not come.
+    /// Repairs the disk and cancels all scheduled faults.
     pub fn repair(&self) {
         let mut state = self.state();
         state.broken = false;
         state.faults.clear();
     }
 
-    /// Leaves no space for the file to grow, or gives it back.
+    /// Sets whether the disk is full, which prevents the file from growing.
     pub fn set_full(&self, full: bool) {
         self.state().full = full;
     }
 
-    /// Whether the power has gone.
+    /// Returns whether the power is off.
     pub fn is_powered_off(&self) -> bool {
         self.state().powered_off
     }
 
-    /// The process ends at once; the operating system keeps what was written. Stores that are open have lost the disk.
+    /// Simulates killing the process. The operating system keeps the written data. Open stores lose access to the disk.
     pub fn kill(&self) {
         let mut state = self.state();
         state.process += 1;
@@ -188,12 +188,12 @@ impl Disk {
         state.broken = false;
     }
 
-    /// The machine loses its power and gets it back. Of what was not synced, an arbitrary part is there, sector by sector.
+    /// Simulates a power loss and restores the power. A random subset of the unsynced sectors survives.
     pub fn power_loss(&self, dice: &mut Dice) {
         self.kill();
         let mut state = self.state();
         let mut image = std::mem::take(&mut state.durable);
-        // All of it, none of it, or about so much of a hundred parts.
+        // The approximate percentage of unsynced data that survives.
         let share = *dice.pick(&[0, 100, 50, 50, 10, 90]);
         for change in std::mem::take(&mut state.unsynced) {
             match change {
@@ -217,9 +217,9 @@ impl Disk {
     }
 }
 
-/// Keeps a store's writer busy until this is dropped: the transactions that come meanwhile share the next flush to the disk.
+/// A guard that blocks a store's writer until it is dropped. Transactions that arrive in the meantime share the next flush to the disk.
 ///
-/// It takes a thread. Where the store cannot begin a transaction, nothing is held.
+/// The guard uses a thread. It has no effect if the store cannot start a transaction.
 #[derive(Debug)]
 pub struct Hold {
     release: Option<mpsc::Sender<()>>,
@@ -227,7 +227,7 @@ pub struct Hold {
 }
 
 impl Hold {
-    /// Blocks until the writer has begun to wait.
+    /// Blocks until the writer has started to wait.
     pub fn start(store: &Store) -> Self {
         let (release, released) = mpsc::channel::<()>();
         let (start, started) = mpsc::channel::<()>();
@@ -284,7 +284,7 @@ fn write_some_sectors(
 }
 
 impl State {
-    /// Counts one operation and says whether it fails.
+    /// Counts one operation and returns its scheduled fault, if any.
     fn next_fault(&mut self) -> Option<Fault> {
         let number = self.operations;
         self.operations += 1;
@@ -328,7 +328,7 @@ impl State {
         Err(broken())
     }
 
-    /// About half of what was not synced has arrived, sector by sector. The rest never does.
+    /// Persists about half of the unsynced sectors. The others never reach the disk.
     fn lose_unsynced(&mut self) {
         let mut dice = Dice::new(self.operations);
         for change in std::mem::take(&mut self.unsynced) {
@@ -341,7 +341,7 @@ impl State {
         }
     }
 
-    /// Fails where every operation does.
+    /// Fails if the disk is broken or powered off.
     fn refuse(&self) -> io::Result<()> {
         if self.powered_off || self.broken {
             return Err(broken());
@@ -350,7 +350,7 @@ impl State {
     }
 }
 
-/// The disk as one process has it open.
+/// The handle through which one process accesses the disk.
 #[derive(Debug)]
 struct Handle {
     disk: Disk,
@@ -423,17 +423,17 @@ impl StorageBackend for Handle {
     }
 }
 
-/// Numbers that look random and are the same for the same seed.
+/// A deterministic pseudorandom number generator.
 #[derive(Debug, Clone)]
 pub struct Dice(u64);
 
 impl Dice {
-    /// Dice with a seed.
+    /// Creates a generator from a seed.
     pub fn new(seed: u64) -> Self {
         Self(seed)
     }
 
-    /// A number below `limit`, or 0.
+    /// Returns a number below `limit`, or 0 if `limit` is 0.
     pub fn below(&mut self, limit: u64) -> u64 {
         // SplitMix64.
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
@@ -443,7 +443,7 @@ impl Dice {
         (mixed ^ (mixed >> 31)) % limit.max(1)
     }
 
-    /// One of the choices.
+    /// Returns one of the choices at random.
     pub fn pick<'a, T, const N: usize>(&mut self, choices: &'a [T; N]) -> &'a T {
         const { assert!(N > 0) };
         #[allow(

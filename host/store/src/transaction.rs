@@ -6,14 +6,14 @@ use bytes::Bytes;
 use crate::read::lower_bound;
 use crate::{Read, StoreError, Visit};
 
-/// One read-modify-write, before it is written. It sees its own changes; nobody else does.
+/// An uncommitted read-modify-write transaction. Its changes are visible only to itself.
 pub struct Transaction<'a> {
     base: &'a dyn Read,
     changes: Changes,
     revision: u64,
 }
 
-/// What a transaction wants: a value for each key, or its absence.
+/// The pending changes of a transaction: the new value for each key, or `None` to delete it.
 pub(crate) type Changes = BTreeMap<Bytes, Option<Bytes>>;
 
 impl<'a> Transaction<'a> {
@@ -35,7 +35,7 @@ impl<'a> Transaction<'a> {
         self.changes.insert(key.into(), Some(value.into()));
     }
 
-    /// Removes `key`, if it is there.
+    /// Removes `key`, if it exists.
     pub fn delete(&mut self, key: impl Into<Bytes>) {
         self.changes.insert(key.into(), None);
     }
@@ -66,7 +66,7 @@ impl Read for Transaction<'_> {
             .peekable();
         let mut stopped = false;
         self.base.scan(prefix, after, &mut |key, value| {
-            // The own changes up to this key come first; one of this very key replaces it.
+            // Visit the transaction's own changes up to this key first. A change to this key replaces the stored entry.
             while let Some((changed, change)) =
                 changes.next_if(|(changed, _)| changed.as_ref() <= key)
             {

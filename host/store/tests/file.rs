@@ -152,7 +152,7 @@ fn damaged_files_are_refused() {
     ));
 }
 
-/// A process that ended while it made the file has left one aside, of which nothing is sure.
+/// A process that exited while creating the file has left a temporary file with arbitrary content.
 #[test]
 fn a_file_is_made_aside_and_whole() {
     let folder = tempfile::tempdir().unwrap();
@@ -168,7 +168,7 @@ fn a_file_is_made_aside_and_whole() {
     assert_eq!(open(&path).unwrap().revision().unwrap(), 0);
 }
 
-/// A child process counts up two keys together and prints each number that is durable; it is killed in the middle.
+/// A child process increments two keys in one transaction and prints each number once it is durable. The test kills it midway.
 #[test]
 fn a_killed_process_loses_nothing_that_it_reported() {
     const CHILD: &str = "CONFIGURATOR_STORE_TEST_CHILD";
@@ -207,7 +207,7 @@ fn a_killed_process_loses_nothing_that_it_reported() {
         let mut seen = 0;
         while seen < 20 * round {
             let line = lines.next().expect("the child goes on").unwrap();
-            // The first line may share its place with the test harness's own output.
+            // The first line may also contain output of the test harness.
             if let Some((_, count)) = line.rsplit_once("count ") {
                 reported = count.parse().unwrap();
                 seen += 1;

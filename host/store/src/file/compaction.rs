@@ -1,26 +1,27 @@
-//! Giving space back that is free in the file.
+//! Compaction, which returns the free space in the file to the file system.
 
 use std::sync::{PoisonError, TryLockError};
 
 use super::Shared;
 use super::failure::{Failure, guarded};
 
-/// A file that is shorter is left as it is.
+/// The minimum length in bytes of a file that is compacted.
 const SHORTEST: u64 = 4 << 20;
 
 impl Shared {
-    /// Whether so much was removed that looking how much is free is worth a walk through the file.
+    /// Returns whether enough data was removed to justify scanning the file for free space.
     pub(super) fn may_be_worth_compacting(&self, removed: u64) -> bool {
         let length = self.length.get();
         self.free_percent < 100 && length >= SHORTEST && removed >= length / 4
     }
 
-    /// Compacts the file if more than the allowed part of it is free, and no more than `most_used` bytes are in use. Writers wait meanwhile, and
-    /// so do readers if it is compacted. False if it should be compacted but a reader is there: nobody waits for it.
+    /// Compacts the file if more than the allowed percentage is free and at most `most_used` bytes are in use. Writers wait during the call,
+    /// and readers wait during the compaction itself. Returns false if an active reader prevents compaction. The function never waits for
+    /// readers.
     ///
-    /// A failure is logged, and leaves the file to be opened again: nothing that was written is touched by it.
+    /// A failure is logged and closes the file, which is reopened later. Data that was already written is unaffected.
     pub(super) fn compact_if_worth(&self, most_used: u64) -> bool {
-        // In most cases this spares the walk through the file.
+        // Checking for readers first usually avoids scanning the file.
         if matches!(self.database.try_write(), Err(TryLockError::WouldBlock)) {
             return false;
         }
@@ -37,7 +38,7 @@ impl Shared {
         })
     }
 
-    /// Walks through the file. Readers do not wait.
+    /// Scans the file to decide whether to compact it. Does not block readers.
     fn is_worth_compacting(&self, most_used: u64) -> Result<bool, Failure> {
         let slot = self.database.read().unwrap_or_else(PoisonError::into_inner);
         let Some(database) = slot.as_ref() else {
@@ -51,7 +52,7 @@ impl Shared {
             let write = database.begin_write()?;
             let stats = write.stats()?;
             write.abort()?;
-            // Pages that the last transactions have freed still count as allocated: what is in use is what the trees hold.
+            // Pages that recent transactions freed still count as allocated, so measure the data that the trees hold instead.
             let allocated = stats
                 .allocated_pages()
                 .saturating_mul(stats.page_size() as u64);
@@ -65,7 +66,7 @@ impl Shared {
         Ok(free > allowed && used <= most_used)
     }
 
-    /// Compacts the file. False if a reader is there.
+    /// Compacts the file. Returns false if a reader is active.
     fn compact(&self) -> Result<bool, Failure> {
         let mut slot = match self.database.try_write() {
             Ok(slot) => slot,

@@ -1,4 +1,4 @@
-//! What redb reports when it fails, as the errors of this crate.
+//! Converts redb failures to the errors of this crate.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
@@ -7,7 +7,7 @@ use std::sync::Arc;
 use crate::error::panic_message;
 use crate::{OpenError, StoreError};
 
-/// What went wrong inside redb.
+/// A failure inside redb.
 pub(super) enum Failure {
     Error(redb::Error),
     /// redb asserts its invariants; a file with flipped bits makes it panic.
@@ -20,7 +20,7 @@ impl From<redb::Error> for Failure {
     }
 }
 
-/// Calls into redb. A panic there means a damaged file, which must not end the program.
+/// Calls into redb and catches panics. A panic in redb indicates a damaged file, which must not terminate the program.
 pub(super) fn guarded<T>(call: impl FnOnce() -> Result<T, redb::Error>) -> Result<T, Failure> {
     match catch_unwind(AssertUnwindSafe(call)) {
         Ok(result) => result.map_err(Failure::Error),

@@ -1,4 +1,4 @@
-//! A transaction on its way through the writer.
+//! A transaction that is queued for, or being processed by, the writer.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -8,15 +8,15 @@ use crate::error::panic_message;
 use crate::transaction::Changes;
 use crate::{Read, StoreError, Transaction, WriteError};
 
-/// A transaction on its way through the writer.
+/// A transaction that is queued for, or being processed by, the writer.
 pub(super) trait Job: Send {
-    /// Runs the transaction's code. Empty changes: it wrote nothing or was refused.
+    /// Runs the transaction's code. Returns no changes if it wrote nothing or was refused.
     fn run(&mut self, base: &dyn Read, revision: u64) -> Changes;
 
-    /// Tells the caller, unless it knows by now, how it ended. Runs the callback if it was written.
+    /// Reports the outcome to the caller, unless the caller has already been notified. Runs the callback if the transaction was written.
     fn finish(self: Box<Self>, ended: Result<(), StoreError>);
 
-    /// Tells the caller that the end is unknown. It is still to be finished.
+    /// Reports to the caller that the outcome is unknown. The job must still be finished later.
     fn leave_open(&mut self, error: StoreError);
 }
 
@@ -54,7 +54,7 @@ where
             return Changes::new();
         };
         let mut transaction = Transaction::new(base, revision);
-        // One caller's panic must not take the others of its group along.
+        // A panic in one transaction must not fail the other transactions of its group.
         match catch_unwind(AssertUnwindSafe(|| change(&mut transaction))) {
             Ok(Ok(value)) => {
                 self.result = Some(Ok(value));
@@ -75,7 +75,7 @@ where
 
     fn finish(mut self: Box<Self>, ended: Result<(), StoreError>) {
         let result = match (self.result, ended) {
-            // A refusal falls too: it may rest on what an earlier transaction of the group wrote.
+            // The error also replaces a refusal, which may depend on what an earlier transaction of the group wrote.
             (_, Err(error)) => Err(WriteError::Store(error)),
             (Some(Ok(value)), Ok(())) => {
                 (self.then)(&value);
@@ -85,7 +85,7 @@ where
             (None, Ok(())) => Err(WriteError::Store(StoreError::Closed)),
         };
         if let Some(answer) = self.answer.take() {
-            // The caller may have gone.
+            // The caller may have dropped the future.
             let _ = answer.send(result);
         }
     }
@@ -100,7 +100,7 @@ where
 /// Finishes all transactions of a group, in order.
 pub(super) fn finish_all(group: Vec<Box<dyn Job>>, ended: &Result<(), StoreError>) {
     for job in group {
-        // A callback that panics harms only its own caller.
+        // A callback that panics affects only its own caller.
         let _ = catch_unwind(AssertUnwindSafe(|| job.finish(ended.clone())));
     }
 }

@@ -147,13 +147,13 @@ impl File {
 }
 
 impl Drop for File {
-    /// Waits for the writer, so that the file is free when the last handle has gone.
+    /// Waits for the writer to exit, so that the file is released when the last handle is dropped.
     fn drop(&mut self) {
         self.queue = None;
         if let Some(writer) = self.writer.take()
             && writer.thread().id() != std::thread::current().id()
         {
-            // The writer catches panics; nothing is lost if it ended by one all the same.
+            // The writer catches panics. Even if a panic ended it, no data is lost.
             let _ = writer.join();
         }
     }
@@ -166,15 +166,16 @@ struct Shared {
     length: Length,
     cache_bytes: usize,
     free_percent: u8,
-    /// Empty between a failure and the next successful opening. Readers hold it shared, so nobody closes it under them.
+    /// The database, or `None` between a failure and the next successful open. Readers hold the read lock, so the database cannot be closed
+    /// while they use it.
     database: RwLock<Option<Database>>,
     open_group: Mutex<Option<OpenGroup>>,
 }
 
-/// A group whose commit failed, until the file shows whether it was written.
+/// A group whose commit failed. It is kept until the reopened file shows whether it was written.
 struct OpenGroup {
     jobs: Vec<Box<dyn Job>>,
-    /// The revision that the file has if it was written.
+    /// The revision that the file has if the group was written.
     revision: u64,
     error: StoreError,
 }
@@ -195,8 +196,8 @@ impl Shared {
         slot.as_ref().ok_or(StoreError::Closed).and_then(work)
     }
 
-    /// Opens the database where it is not open: after an input or output error redb refuses to go on. Nobody sees the file before the group
-    /// whose commit failed has been finished, so callbacks keep the order and miss nothing.
+    /// Reopens the database if it is closed. This is needed because redb is unusable after an I/O error. The group whose commit failed is
+    /// finished before any caller can access the file, so callbacks stay in order and none is skipped.
     fn reopen(&self) -> Result<(), StoreError> {
         let mut slot = self
             .database
@@ -224,7 +225,7 @@ impl Shared {
         Ok(())
     }
 
-    /// Finishes a group that failed: at once if it is certain how it ended, else when the file can be opened again.
+    /// Finishes a failed group. This happens immediately if the outcome is certain, and otherwise when the file can be reopened.
     fn recover(&self, jobs: Vec<Box<dyn Job>>, failed: Failed) {
         let Failed { error, committing } = failed;
         tracing::error!(jobs = jobs.len(), "transactions failed: {error}");
@@ -255,7 +256,8 @@ impl Shared {
             .unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Closes the database and leaves this group to be finished. The next caller that opens the database finishes it, also if it only reads.
+    /// Closes the database and stores this group for later. The next caller that opens the database finishes the group, even if that caller
+    /// only reads.
     fn close(&self, group: Option<OpenGroup>) {
         let mut slot = self
             .database
@@ -268,8 +270,8 @@ impl Shared {
     }
 }
 
-/// Makes the file at `path` if there is none: under another name first, so that a crash never leaves half a file under its own. Of a file that
-/// is there, the system forgets [what it has cached](forget_cached).
+/// Creates the file at `path` if it does not exist. The file is created under a temporary name first, so that a crash never leaves a partial
+/// file at `path`. For an existing file, drops [the cached pages](forget_cached) instead.
 fn prepare(path: &Path, cache_bytes: usize) -> Result<(), OpenError> {
     let io = |source| OpenError::Io {
         path: path.to_owned(),
@@ -279,7 +281,7 @@ fn prepare(path: &Path, cache_bytes: usize) -> Result<(), OpenError> {
         return forget_cached(path).map_err(io);
     }
     let aside = path.with_extension(format!("{}.new", std::process::id()));
-    // An earlier process may have left one.
+    // An earlier process may have left a temporary file behind.
     match fs::remove_file(&aside) {
         Err(error) if error.kind() != ErrorKind::NotFound => return Err(io(error)),
         Ok(()) | Err(_) => {}
@@ -296,13 +298,13 @@ fn prepare(path: &Path, cache_bytes: usize) -> Result<(), OpenError> {
     let linked = fs::hard_link(&aside, path);
     fs::remove_file(&aside).map_err(io)?;
     match linked {
-        // Another process was quicker.
+        // `AlreadyExists` means that another process created the file first.
         Err(error) if error.kind() != ErrorKind::AlreadyExists => Err(io(error)),
         Ok(()) | Err(_) => Ok(()),
     }
 }
 
-/// Opens the database, makes sure that its tables are there and reads its revision.
+/// Opens the database, creates its tables if they are missing, and reads its revision.
 fn open_database(
     opener: &Opener,
     unsynced: &Unsynced,

@@ -29,7 +29,7 @@ impl Snapshot {
     }
 }
 
-/// Something readable, with the path for its error messages.
+/// A readable state, with the file path for its error messages.
 pub(super) struct Located<'a, T> {
     pub(super) path: &'a Path,
     pub(super) inner: T,
@@ -99,7 +99,7 @@ fn scan(
     let mut entries = guarded(|| Ok(table.range::<&[u8]>(range)?))
         .map_err(|failure| failure.into_store_error(path))?;
     loop {
-        // Only redb is guarded: a panic of the visitor is not the file's fault.
+        // Guard only the redb call, because a panic in the visitor does not indicate a damaged file.
         let next = guarded(|| Ok(entries.next().transpose()?))
             .map_err(|failure| failure.into_store_error(path))?;
         let Some((key, value)) = next else {

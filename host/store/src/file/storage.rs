@@ -1,4 +1,4 @@
-//! The storage under redb, and what of it may not be durable.
+//! The storage backend for redb, which tracks writes that may not be durable.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -11,10 +11,10 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use redb::backends::FileBackend;
 use redb::{BackendError, StorageBackend};
 
-/// Opens the storage, each time that the database is opened.
+/// A function that opens the storage. It is called each time the database is opened.
 pub(crate) type Opener = dyn Fn() -> io::Result<Box<dyn StorageBackend>> + Send + Sync;
 
-/// Opens the file at `path`, creating it if there is none. Its name is durable afterwards.
+/// Opens the file at `path`, and creates it if it does not exist. Its directory entry is durable afterward.
 pub(super) fn open_file(path: &Path) -> io::Result<Box<dyn StorageBackend>> {
     let file = fs::OpenOptions::new()
         .read(true)
@@ -22,35 +22,37 @@ pub(super) fn open_file(path: &Path) -> io::Result<Box<dyn StorageBackend>> {
         .create(true)
         .truncate(false)
         .open(path)?;
-    // Without this a power loss takes a new file away, whatever was synced in it.
+    // Without syncing the directory, a power loss can remove a new file even if its contents were synced.
     let folder = path.parent().filter(|path| !path.as_os_str().is_empty());
     fs::File::open(folder.unwrap_or(Path::new(".")))?.sync_all()?;
     let backend = FileBackend::new(file).map_err(io::Error::other)?;
     Ok(Box::new(backend))
 }
 
-/// From here on, what is read of the file at `path` is what is on the disk. On systems other than Linux, it is what the system has cached.
+/// Drops the cached pages of the file at `path`, so that later reads return what is on the disk. On systems other than Linux, reads may
+/// still come from the cache.
 ///
-/// An earlier process may have met a failed sync, and may have ended before it wrote again what was [not durable](Unsynced). Such pages can be
-/// read, but nothing makes them durable. A store that builds upon them is lost with the next power loss. What the disk has instead is what
-/// every crash leaves.
+/// An earlier process may have had a failed sync and exited before it rewrote the data that was [not durable](Unsynced). Such pages are
+/// readable, but nothing makes them durable. A store that builds on them is lost at the next power loss. The data on the disk, in contrast,
+/// is a state that any crash could leave.
 pub(super) fn forget_cached(path: &Path) -> io::Result<()> {
     let file = fs::OpenOptions::new().read(true).write(true).open(path)?;
-    // Only pages that are clean can be forgotten.
+    // Only clean pages can be dropped from the cache.
     file.sync_data()?;
     #[cfg(target_os = "linux")]
     rustix::fs::fadvise(&file, 0, None, rustix::fs::Advice::DontNeed)?;
     Ok(())
 }
 
-/// The parts of the storage that were written since the last sync that succeeded: offset and length.
+/// The ranges (offset and length) of the storage that were written since the last successful sync.
 ///
-/// After a failed sync, most file systems count what was written as clean. It can still be read, but no later sync makes it durable. What is
-/// in here is therefore written again before anything is read. What an earlier process left is [forgotten](forget_cached) instead.
+/// After a failed sync, most file systems mark the written pages as clean. They remain readable, but no later sync makes them durable. These
+/// ranges are therefore rewritten before anything is read. Pages that an earlier process left are [dropped from the cache](forget_cached)
+/// instead.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Unsynced(Arc<Mutex<BTreeMap<u64, usize>>>);
 
-/// The length of the storage, as it was last known.
+/// The last known length of the storage.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Length(Arc<AtomicU64>);
 
@@ -75,7 +77,7 @@ impl Unsynced {
         *longest = length.max(*longest);
     }
 
-    /// Makes durable what can be read.
+    /// Rewrites and syncs the ranges, so that all readable data is durable.
     fn write_again(&self, backend: &dyn StorageBackend) -> io::Result<()> {
         let mut parts = self.parts();
         let end = backend.len()?;
@@ -91,7 +93,7 @@ impl Unsynced {
     }
 }
 
-/// A storage that keeps account of what may not be durable.
+/// A storage backend that tracks writes that may not be durable.
 #[derive(Debug)]
 pub(super) struct Storage {
     backend: Box<dyn StorageBackend>,
@@ -100,7 +102,7 @@ pub(super) struct Storage {
 }
 
 impl Storage {
-    /// Opens the storage. Whatever can be read in it is durable.
+    /// Opens the storage. Afterward, all readable data is durable.
     pub(super) fn open(opener: &Opener, unsynced: &Unsynced, length: &Length) -> io::Result<Self> {
         let backend = opener()?;
         unsynced.write_again(&*backend)?;

@@ -60,12 +60,12 @@ fn a_panicking_transaction_leaves_no_trace() {
     assert_eq!(put(&file, "b", vec![]).unwrap(), 1);
 }
 
-/// So long that each key has a page of its own, which writing another key leaves as it is.
+/// Returns a value long enough to give each key its own page, so that writing another key leaves that page unchanged.
 fn content(revision: u64) -> String {
     format!("{revision:<3000}")
 }
 
-/// Writes a key and notes the revision once it is published. With `only_new`, a key that is there is refused.
+/// Writes a key and records the revision once it is published. With `only_new`, an existing key is refused.
 async fn publish(
     store: &Store,
     published: &Published,
@@ -87,7 +87,7 @@ async fn publish(
         .await
 }
 
-/// A group of three writes meets a fault, then the disk works again, then the power goes.
+/// Injects a fault into a group of three writes, repairs the disk, and then cuts the power.
 async fn meet(after: u64, fault: Fault) -> bool {
     let disk = Disk::default();
     let store = disk.store().unwrap();
@@ -126,8 +126,8 @@ async fn meet(after: u64, fault: Fault) -> bool {
     has_met
 }
 
-/// Wherever one operation fails: an error says that nothing was written, unless it says that nobody knows; what was written is
-/// published, and durable.
+/// Whichever operation fails, an error means that nothing was written, unless it reports an unknown outcome. Every written transaction is
+/// published and durable.
 #[tokio::test]
 async fn an_error_means_that_nothing_was_written() {
     for fault in [
@@ -144,8 +144,8 @@ async fn an_error_means_that_nothing_was_written() {
     }
 }
 
-/// A process meets a sync that fails, and is killed before it has written again what was lost. The next one does not build upon what can be
-/// read but is not on the disk: wherever the power then goes, the store opens.
+/// A process has a failed sync and is killed before it rewrites the lost data. The next process must not build on data that is readable but
+/// not on the disk. The store must open after a power loss at any point.
 #[test]
 fn what_a_failed_sync_of_an_earlier_process_left_is_not_built_upon() {
     let mut positions = 0;
@@ -154,7 +154,7 @@ fn what_a_failed_sync_of_an_earlier_process_left_is_not_built_upon() {
         let store = disk.store().unwrap();
         put(&store, "a", vec![1; 3_000]).unwrap();
         let at = disk.fail(positions, Fault::Forgotten);
-        // The process does not get to open the file again.
+        // The process cannot reopen the file.
         disk.fail(positions + 1, Fault::Permanent);
         let written = put(&store, "b", vec![2; 3_000]).is_ok();
         if disk.operations() <= at {
@@ -190,7 +190,7 @@ fn what_a_failed_sync_of_an_earlier_process_left_is_not_built_upon() {
     assert!(positions > 3, "{positions}");
 }
 
-/// While the disk does not work, nobody knows what became of a transaction that was being flushed. Later it is published after all.
+/// While the disk is broken, the outcome of a transaction that was being flushed is unknown. The transaction is still published later.
 #[tokio::test]
 async fn an_outcome_that_was_unknown_is_published_later() {
     let mut unknown = 0;
@@ -237,12 +237,12 @@ fn sparse(disk: &Disk) -> Store {
     store
 }
 
-/// One more turn of the writer, which writes nothing.
+/// Runs one more iteration of the writer, with an empty transaction.
 fn turn(store: &Store) {
     store.write_blocking(|_| Ok::<_, ()>(())).unwrap();
 }
 
-/// Gives the writer turns until it has found time to compact: it does so only when nothing waits.
+/// Runs the writer until it compacts the file, which it does only when its queue is empty.
 fn wait_for_compaction(store: &Store, disk: &Disk) {
     for _ in 0..100_000 {
         if disk.file_length() < 8_000_000 {
@@ -298,7 +298,7 @@ fn a_file_too_large_to_compact_while_open_is_compacted_when_it_is_opened() {
     assert_eq!(value(&store, "kept").unwrap(), Some(2_000_000));
 }
 
-/// Wherever a compaction is interrupted, the content stays.
+/// An interrupted compaction never loses data.
 #[test]
 fn a_compaction_that_fails_loses_nothing() {
     let disk = Disk::default();
@@ -349,7 +349,7 @@ fn a_compaction_that_fails_loses_nothing() {
     }
 }
 
-/// Whatever bits flip, there is an error or an answer, never a panic or a hang.
+/// Flipped bits lead to an error or a result, never to a panic or a hang.
 #[test]
 fn flipped_bits_are_an_error_at_worst() {
     let disk = Disk::default();
@@ -360,7 +360,7 @@ fn flipped_bits_are_an_error_at_worst() {
         }
     }
     let sound = disk.image();
-    // The database is mostly empty space: flip in the parts that hold something.
+    // The database is mostly empty space, so flip bits only in the parts that hold data.
     let used: Vec<usize> = (0..sound.len())
         .step_by(64)
         .filter(|&at| {
@@ -393,7 +393,7 @@ fn a_write_that_failed_is_answered_though_a_reader_opens_the_file_again() {
         for _ in 0..2 {
             scope.spawn(|| {
                 while !is_over.load(Ordering::Relaxed) {
-                    // It fails as often as the disk does.
+                    // The read may fail whenever the disk does.
                     let _ = value(&store, "a");
                 }
             });

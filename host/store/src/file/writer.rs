@@ -17,7 +17,7 @@ pub(super) struct Writer {
     pub(super) jobs: mpsc::Receiver<Box<dyn Job>>,
     pub(super) group_length: usize,
     pub(super) compact_open_bytes: u64,
-    /// Bytes that were replaced or removed since the last look at how much of the file is free.
+    /// The number of bytes replaced or removed since the last check of the file's free space.
     pub(super) removed: u64,
 }
 
@@ -101,9 +101,9 @@ impl Writer {
     }
 }
 
-/// A group was not written, as far as is known.
+/// The failure of a group, which is not known to have been written.
 pub(super) struct Failed {
     pub(super) error: StoreError,
-    /// The commit itself failed: if the file has this revision, the group was written all the same.
+    /// Set if the commit itself failed. If the file has this revision, the group was written despite the error.
     pub(super) committing: Option<u64>,
 }
