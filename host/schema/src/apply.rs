@@ -22,12 +22,13 @@ pub struct ApplyRequest<'a> {
     pub schema: &'a Schema,
     /// The stored object, if it exists.
     pub live: Option<&'a Value>,
-    /// What is applied: everything that this manager wants, no more. Without `metadata.managedFields`, and without what the
-    /// request cannot change (`status` in an apply to the object itself, all but `status` in one to its status).
+    /// The applied configuration: exactly the fields that this manager wants. It must exclude `metadata.managedFields` and the fields that
+    /// the request cannot change. Those are `status` in an apply to the object itself, and everything except `status` in an apply to its
+    /// status.
     pub config: Value,
-    /// Who applies.
+    /// The manager that applies the configuration.
     pub writer: Writer<'a>,
-    /// Take fields from other managers instead of reporting conflicts.
+    /// True to take fields from other managers instead of reporting conflicts.
     pub force: bool,
 }
 
@@ -37,7 +38,7 @@ pub enum ApplyError {
     /// Other managers own fields with other values: 409 Conflict.
     #[error("{0}")]
     Conflicts(Conflicts),
-    /// The configuration does not fit the schema: 400 Bad Request.
+    /// The configuration does not match the schema: 400 Bad Request.
     #[error("failed to create typed patch object: {0}")]
     Malformed(String),
 }
@@ -87,14 +88,14 @@ impl fmt::Display for Conflicts {
     }
 }
 
-/// The object as it is after the apply, with `metadata.managedFields`.
+/// Applies a configuration, and returns the resulting object with its `metadata.managedFields`.
 ///
-/// Fields that the manager applied before and leaves out now go, unless somebody else owns them. Fields of others stay.
-/// An apply that changes neither the object nor who owns what returns an object equal to `live`. Defaults are not set:
-/// set them in the result, so that nobody owns them.
+/// Fields that the manager applied before and now omits are removed, unless another manager owns them. Fields of other managers are kept. If
+/// the apply changes neither the object nor field ownership, the result equals `live`. This function sets no defaults. Set them in the
+/// result, so that no manager owns them.
 ///
 /// # Errors
-/// [`ApplyError`]; nothing is applied then.
+/// Fails with an [`ApplyError`]. In that case nothing is applied.
 pub fn apply(request: ApplyRequest<'_>) -> Result<Value, ApplyError> {
     let ApplyRequest {
         schema,
@@ -142,7 +143,7 @@ pub fn apply(request: ApplyRequest<'_>) -> Result<Value, ApplyError> {
     }
 
     if !managed.entries.is_empty() {
-        // That `live` has managed fields and `after` has none shows up as removed, and nobody owns them.
+        // `live` has managed fields and `after` does not, so they appear as removed. No manager owns them.
         let nothing = Value::Object(Map::new());
         let found = root.compare(live.unwrap_or(&nothing), &after);
         take_fields(&mut managed, &found, force)?;
@@ -159,7 +160,7 @@ pub fn apply(request: ApplyRequest<'_>) -> Result<Value, ApplyError> {
         return Ok(live.clone());
     }
     if !fields.is_empty() {
-        // The time is that of the last change of the object, which an apply of what is there already is not.
+        // The time records the last change of the object, so an apply that changes nothing keeps it.
         let time = match (same, last) {
             (Some(_), last) => last.and_then(|last| last.time),
             (None, _) => Some(stamp(writer.now)),
@@ -204,7 +205,7 @@ fn take_fields(managed: &mut Managed, found: &Comparison, force: bool) -> Result
     }
 }
 
-/// Removes what was applied last time and is claimed by nobody now.
+/// Removes the fields that were applied last time and that no manager owns now.
 fn prune(root: &Node, merged: Value, last: &FieldSet, claimed: &FieldSet) -> Value {
     let empty = || Value::Object(Map::new());
     let keep = Entry {
@@ -217,7 +218,7 @@ fn prune(root: &Node, merged: Value, last: &FieldSet, claimed: &FieldSet) -> Val
     let left =
         |value: Value, set: &FieldSet| root.without(value, set, Some(&keep)).unwrap_or_else(empty);
 
-    // All that was applied last time, then back with what somebody claims, then back with what was never applied.
+    // Remove all fields that were applied last time. Then restore the fields that a manager owns, and then those that were never applied.
     let without_last = left(merged.clone(), &last);
     let kept = root
         .with_named_parents(&root.field_set(&without_last))
@@ -229,8 +230,8 @@ fn prune(root: &Node, merged: Value, last: &FieldSet, claimed: &FieldSet) -> Val
     left(merged, &all.difference(&kept).intersection(&last))
 }
 
-/// Whether two objects are equal but for `metadata.managedFields` of the first. Unlike a comparison of fields this sees the
-/// order of items.
+/// Returns whether two objects are equal, ignoring the `metadata.managedFields` of the first. Unlike a field comparison, this also compares
+/// the order of items.
 fn is_same(live: &Value, after: &Value) -> bool {
     let (Value::Object(live), Value::Object(after)) = (live, after) else {
         return false;
@@ -248,7 +249,7 @@ fn is_same(live: &Value, after: &Value) -> bool {
             })
 }
 
-/// A copy without `metadata.managedFields`.
+/// Returns a copy without `metadata.managedFields`.
 fn without_managed_fields(live: Option<&Value>) -> Value {
     let mut copy = Map::new();
     for (name, value) in live.and_then(Value::as_object).into_iter().flatten() {

@@ -48,7 +48,7 @@ impl Node {
         }
     }
 
-    /// A null item or map entry becomes the default, where there is one and null is none of its values.
+    /// Replaces a null item or map entry with the default, if a default exists and the schema does not allow null.
     fn fill(&self, value: &mut Value) {
         if value.is_null()
             && !self.accepts_null()
@@ -62,7 +62,7 @@ impl Node {
         self.nullable || self.kind == Kind::Any
     }
 
-    /// Quantities in canonical form, no nulls, no empty maps and lists where an API server writes none.
+    /// Canonicalizes quantities, and removes nulls and the empty maps and lists that an API server omits.
     pub(crate) fn canonicalize(&self, value: &mut Value) {
         match value {
             Value::Object(map) => {
@@ -103,7 +103,7 @@ impl Node {
         }
     }
 
-    /// Whether an API server leaves out a field with this value: an empty map or list, of the fields that may be absent.
+    /// Returns whether an API server omits a field with this value, which is the case for an optional map or list that is empty.
     fn is_left_out(&self, name: &str, value: &Value) -> bool {
         match value {
             Value::Array(items) => {
@@ -120,7 +120,7 @@ impl Node {
     }
 }
 
-/// Lists of built-in kinds that are written also when they are empty.
+/// The lists of built-in kinds that are serialized even when they are empty.
 const KEPT_LISTS: [&str; 15] = [
     "addresses",
     "admissionReviewVersions",

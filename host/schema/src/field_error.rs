@@ -1,19 +1,19 @@
-//! A fault in one field of an object, in the words of Kubernetes.
+//! An error in one field of an object, with the messages of Kubernetes.
 
 use std::fmt;
 
 use serde_json::Value;
 
-/// One field that is wrong, where it is, and why.
+/// The path of an invalid field, and the reason why it is invalid.
 ///
 /// `Display` prints it as a Kubernetes API server does: `spec.replicas: Invalid value: -1: must be greater than or equal to 0`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FieldError {
     /// The path of the field, as `spec.containers[0].name`; empty for the whole object.
     pub path: String,
-    /// The class of the fault.
+    /// The class of the error.
     pub reason: Reason,
-    /// What is wrong, without the path: the `message` of a cause in a `Status`.
+    /// The description of the error, without the path. It is the `message` of a cause in a `Status`.
     pub message: String,
 }
 
@@ -28,7 +28,7 @@ pub enum Reason {
     NotSupported,
     /// The value occurs twice where it must be unique.
     Duplicate,
-    /// The value has another type than the schema says.
+    /// The type of the value does not match the schema.
     TypeInvalid,
     /// A string is too long.
     TooLong,
@@ -36,14 +36,14 @@ pub enum Reason {
     TooMany,
     /// The field may not be set (or changed) here.
     Forbidden,
-    /// What the field refers to does not exist.
+    /// The field refers to something that does not exist.
     NotFound,
     /// The check itself failed.
     Internal,
 }
 
 impl Reason {
-    /// Whether rules cannot be asked about an object with such a fault: they may rely on the field.
+    /// Returns whether this error prevents the evaluation of CEL rules, which may rely on the field.
     pub(crate) fn blocks_rules(self) -> bool {
         match self {
             Reason::Required
@@ -59,7 +59,7 @@ impl Reason {
         }
     }
 
-    /// The name that Kubernetes gives it in `Status.details.causes[].reason`.
+    /// Returns the name that Kubernetes uses in `Status.details.causes[].reason`.
     pub fn as_str(self) -> &'static str {
         match self {
             Reason::Required => "FieldValueRequired",
@@ -77,12 +77,12 @@ impl Reason {
 }
 
 impl FieldError {
-    /// A required field is absent. `detail` may be empty.
+    /// Creates the error for a required field that is absent. `detail` may be empty.
     pub fn required(path: impl Into<String>, detail: &str) -> Self {
         Self::new(path, Reason::Required, join("Required value", detail))
     }
 
-    /// The value is malformed.
+    /// Creates the error for a malformed value.
     pub fn invalid(path: impl Into<String>, value: &Value, detail: impl AsRef<str>) -> Self {
         Self::new(
             path,
@@ -91,7 +91,7 @@ impl FieldError {
         )
     }
 
-    /// The value has another type than it should.
+    /// Creates the error for a value of the wrong type.
     pub fn type_invalid(path: impl Into<String>, value: &Value, detail: impl AsRef<str>) -> Self {
         Self::new(
             path,
@@ -100,7 +100,7 @@ impl FieldError {
         )
     }
 
-    /// The value is not among `supported`.
+    /// Creates the error for a value that is not among `supported`.
     pub fn not_supported<'a>(
         path: impl Into<String>,
         value: &Value,
@@ -119,7 +119,7 @@ impl FieldError {
         )
     }
 
-    /// The value occurs twice.
+    /// Creates the error for a duplicate value.
     pub fn duplicate(path: impl Into<String>, value: &Value) -> Self {
         Self::new(
             path,
@@ -128,12 +128,12 @@ impl FieldError {
         )
     }
 
-    /// The field may not be set here.
+    /// Creates the error for a field that may not be set here.
     pub fn forbidden(path: impl Into<String>, detail: &str) -> Self {
         Self::new(path, Reason::Forbidden, join("Forbidden", detail))
     }
 
-    /// A string of more than `max` bytes or characters.
+    /// Creates the error for a string of more than `max` bytes or characters.
     pub fn too_long(path: impl Into<String>, max: u64) -> Self {
         Self::new(
             path,
@@ -142,7 +142,7 @@ impl FieldError {
         )
     }
 
-    /// A list or map of more than `max` entries.
+    /// Creates the error for a list or map of more than `max` entries.
     pub fn too_many(path: impl Into<String>, actual: usize, max: u64) -> Self {
         Self::new(
             path,
@@ -151,7 +151,7 @@ impl FieldError {
         )
     }
 
-    /// The check itself could not be done.
+    /// Creates the error for a check that could not be performed.
     pub fn internal(path: impl Into<String>, detail: impl AsRef<str>) -> Self {
         Self::new(
             path,
@@ -160,7 +160,7 @@ impl FieldError {
         )
     }
 
-    /// An error with a message of its own.
+    /// Creates an error with a custom message.
     pub fn new(path: impl Into<String>, reason: Reason, message: impl Into<String>) -> Self {
         Self {
             path: path.into(),
@@ -169,7 +169,7 @@ impl FieldError {
         }
     }
 
-    /// The same error of an object that lies at `prefix` in a larger one.
+    /// Prepends `prefix` to the path, for an object that is nested in a larger one.
     #[must_use]
     pub fn under(mut self, prefix: &str) -> Self {
         self.path = joined(prefix, &self.path);
@@ -180,7 +180,7 @@ impl FieldError {
 impl fmt::Display for FieldError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.path.is_empty() {
-            // Kubernetes names a nil path so.
+            // Kubernetes prints a nil path this way.
             write!(f, "<nil>: {}", self.message)
         } else {
             write!(f, "{}: {}", self.path, self.message)
@@ -190,7 +190,7 @@ impl fmt::Display for FieldError {
 
 impl std::error::Error for FieldError {}
 
-/// `prefix` and `path` as one path; either may be empty.
+/// Joins `prefix` and `path` into one path. Either may be empty.
 pub(crate) fn joined(prefix: &str, path: &str) -> String {
     let mut joined = prefix.to_owned();
     append(&mut joined, path);
@@ -213,7 +213,7 @@ fn join(head: &str, detail: &str) -> String {
     }
 }
 
-/// The value as Kubernetes shows it in a message: compact JSON, cut where it would drown the message.
+/// Formats a value as Kubernetes does in a message: as compact JSON, truncated if it is too long.
 fn shown(value: &Value) -> String {
     const LIMIT: usize = 10 << 10;
     let mut text = value.to_string();
@@ -227,7 +227,7 @@ fn shown(value: &Value) -> String {
     }
     text
 }
-/// A value as the Go language prints it by `%v`.
+/// Formats a value like Go's `%v`.
 pub fn in_go(value: &Value) -> String {
     match value {
         Value::Null => "<nil>".to_owned(),
@@ -249,7 +249,7 @@ pub fn in_go(value: &Value) -> String {
     }
 }
 
-/// A scalar as the Go language prints it by `%#v`.
+/// Formats a value like Go's `%#v`.
 pub(crate) fn in_go_syntax(value: &Value) -> String {
     match value {
         Value::Null => "interface {}(nil)".to_owned(),

@@ -1,4 +1,4 @@
-//! Sets of fields of an object: what a field manager owns.
+//! Sets of an object's fields, which record what a field manager owns.
 
 use std::cmp::Ordering;
 
@@ -7,33 +7,33 @@ use thiserror::Error;
 
 /// A set of fields, in the form of `FieldsV1`.
 ///
-/// Each step of a path is kept as Kubernetes writes it: `f:name` for a field, `k:{"name":"x"}` for the item of a list with
-/// keys, `v:"x"` for the item of a set, `i:0` for a place in a list. Steps are sorted, and there are no empty branches.
+/// Each step of a path is stored as Kubernetes writes it: `f:name` for a field, `k:{"name":"x"}` for an item of a keyed list, `v:"x"` for an
+/// item of a set, and `i:0` for a list index. Steps are sorted, and the set has no empty branches.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FieldSet {
     entries: Vec<(Box<str>, Entry)>,
 }
 
-/// A step: whether the field itself is in the set, and what below it is.
+/// The entry for one step: whether the field itself is in the set, and which of its descendants are.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Entry {
     pub member: bool,
     pub children: FieldSet,
 }
 
-/// Why a value is no `FieldsV1`.
+/// An error from parsing a `FieldsV1`.
 #[derive(Debug, Error, PartialEq, Eq)]
 pub enum FieldSetError {
     /// A step has no known prefix, or its JSON is malformed.
     #[error("unknown step {0:?} in fieldsV1; steps start with f:, k:, v: or i:")]
     Step(String),
-    /// What stands below a step is no object.
+    /// The value under a step is not an object.
     #[error("the value of {0:?} in fieldsV1 is no object")]
     NoObject(String),
 }
 
 impl Entry {
-    /// The field itself, nothing below.
+    /// Returns an entry for the field itself, without descendants.
     pub(crate) fn leaf() -> Entry {
         Entry {
             member: true,
@@ -50,7 +50,7 @@ impl FieldSet {
     /// Reads a `FieldsV1`.
     ///
     /// # Errors
-    /// [`FieldSetError`] names the step.
+    /// Fails with a [`FieldSetError`] that names the invalid step.
     pub fn from_value(fields: &Value) -> Result<FieldSet, FieldSetError> {
         let Value::Object(map) = fields else {
             return Err(FieldSetError::NoObject(String::new()));
@@ -97,12 +97,12 @@ impl FieldSet {
         }
     }
 
-    /// Whether it has no field.
+    /// Returns whether the set is empty.
     pub fn is_empty(&self) -> bool {
         self.entries.is_empty()
     }
 
-    /// Adds a field by the names on its way.
+    /// Adds a field, given the field names along its path.
     pub fn insert(&mut self, path: &[&str]) {
         let Some((first, rest)) = path.split_first() else {
             return;
@@ -127,7 +127,7 @@ impl FieldSet {
         }
     }
 
-    /// The set without one field of the object and all below.
+    /// Removes a top-level field and all its descendants.
     pub(crate) fn without_field(mut self, name: &str) -> FieldSet {
         self.entries
             .retain(|(step, _)| compare_field(step, name).is_ne());
@@ -184,7 +184,7 @@ impl FieldSet {
         self.entries.get(at).map(|(_, e)| e)
     }
 
-    /// What is in either.
+    /// Returns the fields that are in either set.
     #[must_use]
     pub fn union(&self, other: &FieldSet) -> FieldSet {
         if self.is_empty() {
@@ -200,7 +200,7 @@ impl FieldSet {
         })
     }
 
-    /// What is in both.
+    /// Returns the fields that are in both sets.
     #[must_use]
     pub fn intersection(&self, other: &FieldSet) -> FieldSet {
         self.zip(other, |a, b| match (a, b) {
@@ -212,7 +212,7 @@ impl FieldSet {
         })
     }
 
-    /// What is in this one but not in `other`. A field does not stand for what is below it.
+    /// Returns the fields that are in this set but not in `other`. A field does not imply its descendants.
     #[must_use]
     pub fn difference(mut self, other: &FieldSet) -> FieldSet {
         self.subtract(other);
@@ -233,7 +233,7 @@ impl FieldSet {
         });
     }
 
-    /// Whether every field of this one is in `other`.
+    /// Returns whether every field of this set is in `other`.
     pub fn is_subset(&self, other: &FieldSet) -> bool {
         self.entries.iter().all(|(step, a)| {
             other
@@ -267,7 +267,7 @@ impl FieldSet {
         }
     }
 
-    /// The fields as Kubernetes writes paths, `.spec.containers[name="x"].image`, parents first.
+    /// Returns the fields as Kubernetes paths, such as `.spec.containers[name="x"].image`, with parents first.
     pub fn paths(&self) -> Vec<String> {
         let mut out = Vec::new();
         self.collect_paths("", &mut out);
@@ -284,16 +284,16 @@ impl FieldSet {
         }
     }
 
-    /// `object` without these fields, and without what becomes empty by that. Needs no schema.
+    /// Returns `object` without these fields, and without the containers that become empty as a result. Needs no schema.
     ///
-    /// Takes time in proportion to the object and the set.
+    /// The running time is proportional to the sizes of the object and the set.
     #[must_use]
     pub fn remove_from(&self, object: &Value) -> Value {
         self.strip(object)
             .unwrap_or_else(|| Value::Object(Map::new()))
     }
 
-    /// Nothing if nothing is left.
+    /// Removes these fields from a value. Returns `None` if nothing remains.
     fn strip(&self, value: &Value) -> Option<Value> {
         match value {
             Value::Object(map) => {
@@ -360,7 +360,8 @@ impl ItemStep {
         }
     }
 
-    /// A key that the item lacks stands for its default; then nobody owns that key.
+    /// Returns whether this step identifies the item. A key that the item lacks is assumed to have its default value, provided that the
+    /// entry does not own that key.
     fn matches(&self, at: usize, item: &Value, entry: &Entry) -> bool {
         match self {
             ItemStep::Keys(keys) => {
@@ -379,7 +380,7 @@ impl ItemStep {
     }
 }
 
-/// Orders a step against `f:` and a name, without building the string.
+/// Compares a step with `f:` followed by a name, without building that string.
 fn compare_field(step: &str, name: &str) -> Ordering {
     match step.get(..2) {
         Some("f:") => step.get(2..).unwrap_or_default().cmp(name),
@@ -388,7 +389,7 @@ fn compare_field(step: &str, name: &str) -> Ordering {
     }
 }
 
-/// A step with its JSON in one form, so that equal steps are equal strings.
+/// Canonicalizes the JSON in a step, so that equal steps are equal strings.
 fn canonical(step: &str) -> Result<Box<str>, FieldSetError> {
     let wrong = || FieldSetError::Step(step.to_owned());
     if step.starts_with("f:") {
@@ -447,7 +448,7 @@ pub(crate) fn value_step(value: &Value) -> Box<str> {
     format!("v:{value}").into()
 }
 
-/// A JSON string; the common case needs no escapes.
+/// Writes a JSON string, with a fast path for strings that need no escapes.
 fn write_string(out: &mut String, text: &str) {
     if text.bytes().any(|b| b < 0x20 || b == b'"' || b == b'\\') {
         out.push_str(&Value::String(text.to_owned()).to_string());
@@ -458,7 +459,7 @@ fn write_string(out: &mut String, text: &str) {
     }
 }
 
-/// A step as Kubernetes writes it in a path.
+/// Formats a step as Kubernetes writes it in a path.
 pub(crate) fn shown(step: &str) -> String {
     if let Some(name) = step.strip_prefix("f:") {
         return format!(".{name}");

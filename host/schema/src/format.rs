@@ -2,7 +2,7 @@
 
 use std::net::{Ipv4Addr, Ipv6Addr};
 
-/// Whether `text` is of the format. A format that is not known holds always, as in Kubernetes.
+/// Returns whether `text` matches the format. As in Kubernetes, an unknown format matches everything.
 pub(crate) fn is_valid(format: &str, text: &str) -> bool {
     match format {
         "date-time" | "datetime" => is_date_time(text),
@@ -31,7 +31,7 @@ pub(crate) fn is_valid(format: &str, text: &str) -> bool {
     }
 }
 
-/// RFC 1123 label: at most 63 of a-z, 0-9 and '-', which is not first or last.
+/// Returns whether `text` is an RFC 1123 label: at most 63 characters from a-z, 0-9 and '-', with no '-' at either end.
 pub(crate) fn is_dns_label(text: &str) -> bool {
     let inner = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-';
     (1..=63).contains(&text.len())
@@ -40,7 +40,8 @@ pub(crate) fn is_dns_label(text: &str) -> bool {
         && !text.ends_with('-')
 }
 
-/// RFC 1123 subdomain: labels with dots between, at most 253 in all. A label may be longer than 63, as in Kubernetes.
+/// Returns whether `text` is an RFC 1123 subdomain: dot-separated labels with at most 253 characters in total. As in Kubernetes, a label may
+/// be longer than 63 characters.
 pub(crate) fn is_dns_name(text: &str) -> bool {
     let inner = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-';
     (1..=253).contains(&text.len())
@@ -196,7 +197,7 @@ fn is_base64(text: &str) -> bool {
         .is_ok()
 }
 
-/// How many digits there are, if there is nothing but digits and separators.
+/// Counts the digits. Returns `None` if the text contains anything other than digits and separators.
 fn digits_in(text: &str, separators: &[char]) -> Option<usize> {
     text.chars()
         .all(|c| c.is_ascii_digit() || separators.contains(&c))

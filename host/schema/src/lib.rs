@@ -1,9 +1,10 @@
 //! Schemas of API objects: validation, defaults, pruning, patches, apply and tables.
 //!
-//! Everything here is a pure function of its arguments: no I/O, no clock, no global state but caches of
-//! built-in schemas. A server or an offline validator brings the objects, as [`serde_json::Value`].
+//! Every function is pure: it uses no I/O, no clock, and no global state except caches of built-in schemas. A server or an offline validator
+//! supplies the objects as [`serde_json::Value`].
 //!
-//! Start at [`Schema`]: [`builtin`](fn@builtin) gives that of a built-in kind, [`Schema::from_crd`] that of a custom one.
+//! Start with [`Schema`]. [`builtin`](fn@builtin) returns the schema of a built-in kind, and [`Schema::from_crd`] returns the schema of a
+//! custom kind.
 
 pub mod apply;
 pub mod builtin;

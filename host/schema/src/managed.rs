@@ -1,4 +1,4 @@
-//! Who owns which field: `metadata.managedFields`.
+//! Field ownership, as recorded in `metadata.managedFields`.
 
 use std::collections::BTreeMap;
 
@@ -11,10 +11,10 @@ use crate::{
     field_set::{FieldSet, FieldSetError},
 };
 
-/// More entries of updates than this are merged, oldest first, into one called `ancient-changes`.
+/// The maximum number of `Update` entries. Excess entries are merged, oldest first, into one named `ancient-changes`.
 const UPDATE_MANAGERS_MAX: usize = 10;
 
-/// Who writes, through which version and subresource, and when.
+/// The manager, API version, subresource and time of a write.
 #[derive(Clone, Copy, Debug)]
 pub struct Writer<'a> {
     /// The field manager's name.
@@ -23,16 +23,16 @@ pub struct Writer<'a> {
     pub api_version: &'a str,
     /// The subresource, as `status`; empty for the object itself.
     pub subresource: &'a str,
-    /// The time for `managedFields[].time`, cut to seconds.
+    /// The time for `managedFields[].time`, which is truncated to seconds.
     pub now: Timestamp,
 }
 
-/// Records a create, update or patch in `after.metadata.managedFields`: Operation Update.
+/// Records a create, update or patch in `after.metadata.managedFields`, with the operation `Update`.
 ///
-/// `before` is the stored object (none for a create). `after` is complete: defaults are set, system fields are filled in.
-/// What the write adds or changes becomes the writer's; what it changes or removes is taken from all others. Entries that a
-/// client sends in `after` count, as long as they are well-formed and the write is to no subresource; one empty entry, `[{}]`,
-/// resets. An object whose entries were reset is not tracked until the next apply.
+/// `before` is the stored object, or `None` for a create. `after` must be complete, with defaults and system fields set. The writer takes
+/// ownership of the fields that it adds or changes. All other managers lose the fields that it changes or removes. Entries that a client
+/// sends in `after` are honored if they are well-formed and the write is not to a subresource. A single empty entry, `[{}]`, resets the
+/// entries. After a reset, the object is not tracked until the next apply.
 pub fn record_update(
     schema: &Schema,
     before: Option<&Value>,
@@ -66,9 +66,9 @@ pub fn record_update(
     set_managed_fields(after, managed.to_value());
 }
 
-/// The fields that the managers for which `predicate` holds own, of all operations and subresources. Malformed entries have none.
+/// Returns the fields owned by the managers that satisfy `predicate`, across all operations and subresources. Ignores malformed entries.
 ///
-/// `managed_fields` is the value of `metadata.managedFields`. Takes time in proportion to its size.
+/// `managed_fields` is the value of `metadata.managedFields`. The running time is proportional to its size.
 pub fn fields_of(managed_fields: &Value, predicate: impl Fn(&str) -> bool) -> FieldSet {
     let mut set = FieldSet::default();
     for entry in managed_fields.as_array().into_iter().flatten() {
@@ -96,12 +96,12 @@ pub(crate) enum ManagedError {
     Fields(#[from] FieldSetError),
 }
 
-/// What tells entries apart. The order is that of the entries in an object, but for the time.
+/// The identity of an entry. IDs are ordered like the entries in an object, except that the time is ignored.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Id {
     pub apply: bool,
     pub manager: String,
-    /// Empty for applies: one manager has one entry, whatever version it applies in.
+    /// The API version. Empty for applies, because a manager has one apply entry regardless of the version.
     version: String,
     pub subresource: String,
 }
@@ -124,7 +124,7 @@ impl Id {
         }
     }
 
-    /// As messages about conflicts name it.
+    /// Formats the manager as it appears in conflict messages.
     pub(crate) fn shown(&self, api_version: &str) -> String {
         let mut text = format!("{:?}", self.manager);
         if !self.subresource.is_empty() {
@@ -205,7 +205,7 @@ impl Managed {
         Ok(managed)
     }
 
-    /// Nothing if there are no entries.
+    /// Serializes the entries. Returns `None` if the list would be empty.
     pub(crate) fn to_value(&self) -> Option<Value> {
         let mut sorted: Vec<(&Id, &Owned)> = self.entries.iter().collect();
         sorted.sort_by(|(a, owned_a), (b, owned_b)| {
@@ -254,7 +254,7 @@ impl Managed {
         (!list.is_empty()).then_some(Value::Array(list))
     }
 
-    /// Charges the difference between two versions of an object to `id`.
+    /// Attributes the difference between two versions of an object to `id`.
     pub(crate) fn update(
         &mut self,
         schema: &Schema,
@@ -267,7 +267,7 @@ impl Managed {
         let found = schema.root.compare(before.unwrap_or(&nothing), after);
         let mut touched = found.added.union(&found.modified);
         if schema.builtin && id.subresource.is_empty() {
-            // Only writes to the status change it; what is there at the start is the server's.
+            // Only writes to the status subresource change the status. The server sets the initial status.
             touched = touched.without_field("status");
         }
         let version = id.version.clone();
@@ -285,7 +285,7 @@ impl Managed {
                 fields: FieldSet::default(),
             });
             entry.fields = entry.fields.union(&mine);
-            // Of what is written through a Scale the servers of Kubernetes note no time.
+            // Kubernetes servers record no time for writes through the `scale` subresource.
             entry.time = (!is_scale).then(|| stamp(now));
         }
         self.drop_empty();
@@ -295,7 +295,7 @@ impl Managed {
         self.entries.retain(|_, owned| !owned.fields.is_empty());
     }
 
-    /// Merges the oldest updates until no more than the limit are left.
+    /// Merges the oldest `Update` entries until their number is within the limit.
     fn cap(&mut self) {
         let mut updates: Vec<(String, Id)> = self
             .entries
@@ -341,8 +341,8 @@ impl Managed {
 }
 
 impl Schema {
-    /// What an object looks like before it is created. The types of built-in kinds have some objects always, if empty: so
-    /// nobody comes to own `spec` itself.
+    /// Returns the empty object that a create is compared against. Built-in types always contain some nested objects, even if empty, so no
+    /// manager gains ownership of `spec` itself.
     fn hollow(&self, after: &Value) -> Value {
         let mut object = Map::new();
         object.insert("metadata".to_owned(), json!({}));
@@ -384,7 +384,7 @@ impl Schema {
                 if after.get("containers").is_some() {
                     insert(spec, "containers", Value::Null);
                 }
-                // Those of a Namespace are the server's.
+                // The server sets the `spec.finalizers` of a Namespace.
                 if let Some(finalizers) = after.get("finalizers") {
                     insert(spec, "finalizers", finalizers.clone());
                 }
@@ -445,7 +445,7 @@ pub(crate) fn system_fields() -> &'static FieldSet {
     })
 }
 
-/// The time of an entry: RFC 3339, whole seconds, UTC.
+/// Formats the time of an entry in RFC 3339, in whole seconds and UTC.
 pub(crate) fn stamp(now: Timestamp) -> String {
     now.strftime("%Y-%m-%dT%H:%M:%SZ").to_string()
 }
@@ -455,7 +455,7 @@ pub(crate) fn managed_fields(object: &Value) -> Option<&Value> {
     object.get("metadata")?.get("managedFields")
 }
 
-/// Replaces `metadata.managedFields`; none removes it.
+/// Replaces `metadata.managedFields`. `None` removes it.
 pub(crate) fn set_managed_fields(object: &mut Value, value: Option<Value>) {
     let Some(Value::Object(metadata)) = object.get_mut("metadata") else {
         return;
@@ -474,7 +474,7 @@ fn is_reset(value: &Value) -> bool {
     matches!(value.as_array().map(Vec::as_slice), Some([Value::Object(entry)]) if entry.is_empty())
 }
 
-/// Times of whole seconds in UTC sort as text.
+/// Returns the time of an entry as a sort key. UTC times in whole seconds sort correctly as text.
 fn seconds(owned: &Owned) -> &str {
     owned.time.as_deref().unwrap_or_default()
 }

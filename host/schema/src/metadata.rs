@@ -7,12 +7,12 @@ use crate::{
     format::{is_dns_label, is_dns_name},
 };
 
-/// All annotations together, in bytes.
+/// The maximum total size of all annotations, in bytes.
 const ANNOTATIONS_SIZE_MAX: usize = 256 << 10;
 
-/// What is wrong with labels, annotations, finalizers and owner references of an object of any kind, custom ones included.
+/// Validates the labels, annotations, finalizers and owner references of an object of any kind, including custom kinds.
 ///
-/// The name is not checked: what it may be depends on the kind.
+/// The name is not checked, because its rules depend on the kind.
 pub fn validate_metadata(object: &Value) -> Vec<FieldError> {
     let mut errors = Vec::new();
     let Some(metadata) = object.get("metadata") else {
@@ -119,7 +119,7 @@ fn owners(metadata: &Value, errors: &mut Vec<FieldError>) {
     }
 }
 
-/// Brings the `metadata` of an object of any kind into the form that an API server stores: without nulls, empty maps and lists.
+/// Converts the `metadata` of an object of any kind to the form that an API server stores, without nulls, empty maps or empty lists.
 pub fn canonicalize_metadata(metadata: &mut Value) {
     crate::builtin::object_meta().canonicalize(metadata);
 }
@@ -137,7 +137,7 @@ pub(crate) fn labels(labels: Option<&Value>, path: &str, errors: &mut Vec<FieldE
     }
 }
 
-/// Why a text is no value of a label.
+/// Returns the reason why a label value is invalid, if any.
 fn label_value(text: &str) -> Option<String> {
     if text.len() > 63 {
         return Some("must be no more than 63 bytes".to_owned());
@@ -150,7 +150,7 @@ fn label_value(text: &str) -> Option<String> {
     })
 }
 
-/// Why a text is no key of a label or annotation.
+/// Returns the reason why a label or annotation key is invalid, if any.
 pub(crate) fn qualified_name(text: &str) -> Option<String> {
     let (prefix, name) = match text.split_once('/') {
         Some((prefix, name)) => (Some(prefix), name),
@@ -185,7 +185,7 @@ const DNS_NAME: &str = "a lowercase RFC 1123 subdomain must consist of lower cas
      and end with an alphanumeric character (e.g. 'example.com', regex used for validation is \
      '[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*')";
 
-/// Why a text is no DNS label.
+/// Returns the reason why a DNS label is invalid, if any.
 pub(crate) fn dns_label(text: &str) -> Option<String> {
     if text.len() > 63 {
         return Some("must be no more than 63 bytes".to_owned());
@@ -197,7 +197,7 @@ pub(crate) fn dns_label(text: &str) -> Option<String> {
     })
 }
 
-/// Why a text is no DNS label that begins with a letter.
+/// Returns the reason why a DNS-1035 label is invalid, if any. Such a label must start with a letter.
 pub(crate) fn dns_1035_label(text: &str) -> Option<String> {
     if text.len() > 63 {
         return Some("must be no more than 63 bytes".to_owned());
@@ -209,12 +209,12 @@ pub(crate) fn dns_1035_label(text: &str) -> Option<String> {
     })
 }
 
-/// Why a text is no name with dots.
+/// Returns the reason why a DNS subdomain is invalid, if any.
 pub(crate) fn dns_name(text: &str) -> Option<String> {
     (!is_dns_name(text)).then(|| DNS_NAME.to_owned())
 }
 
-/// Why a text is no key of a ConfigMap or Secret.
+/// Returns the reason why a ConfigMap or Secret key is invalid, if any.
 pub(crate) fn config_key(text: &str) -> Option<String> {
     if text.len() > 253 {
         return Some("must be no more than 253 bytes".to_owned());

@@ -1,7 +1,7 @@
 //! OpenAPI documents, as `kubectl explain` and `kubectl apply` read them.
 //!
-//! Documents are made at each call from the generated types and the schemas of custom resources, and are large: keep their
-//! bytes (or their digest), not the values.
+//! Each call builds the document from the generated types and the schemas of custom resources. Documents are large, so cache their bytes or
+//! their digest rather than the values.
 
 mod reduce;
 
@@ -26,11 +26,11 @@ pub struct Resource<'a> {
     pub kind: &'a str,
     /// The plural resource name, as `pods`.
     pub plural: &'a str,
-    /// Whether objects live in namespaces.
+    /// True if the resource is namespaced.
     pub namespaced: bool,
     /// The subresources, as `status` and `scale`.
     pub subresources: &'a [&'a str],
-    /// The `openAPIV3Schema` of a custom resource; none for a built-in kind.
+    /// The `openAPIV3Schema` of a custom resource. `None` for a built-in kind.
     pub crd_schema: Option<&'a Value>,
 }
 
@@ -39,7 +39,7 @@ impl Resource<'_> {
         json!({"group": self.group, "version": self.version, "kind": self.kind})
     }
 
-    /// The name of its definition: `io.k8s.api.core.v1.Pod`, or of a custom kind `com.example.v1.Widget`.
+    /// Returns the name of its definition, such as `io.k8s.api.core.v1.Pod`, or `com.example.v1.Widget` for a custom kind.
     fn definition(&self) -> String {
         match kinds::find(self.group, self.version, self.kind) {
             Some((_, known)) if self.crd_schema.is_none() => known.definition.to_owned(),
@@ -156,7 +156,7 @@ fn definitions(resources: &[Resource<'_>]) -> Map<String, Value> {
     schemas
 }
 
-/// The schema of a custom resource, with what every object has.
+/// Returns the schema of a custom resource, with `apiVersion`, `kind` and `metadata` added.
 fn custom(schema: &Value) -> Value {
     let mut schema = schema.clone();
     if let Value::Object(map) = &mut schema {
@@ -284,7 +284,7 @@ fn operations(
         });
         let schema = json!({"$ref": format!("{V3}{answer}")});
         let types: &[&str] = if *verb == "patch" {
-            // Custom kinds know no strategic merge, and clients choose from what is offered.
+            // Custom kinds do not support strategic merge patches, and clients choose from the listed types.
             let is_custom = resource.crd_schema.is_some();
             if is_custom { &PATCHES[..3] } else { &PATCHES }
         } else {
@@ -394,7 +394,7 @@ fn set_kind(item: &mut Value, gvk: &Value) {
     }
 }
 
-/// In v3, a reference with something beside it stands in an `allOf`.
+/// Wraps each reference that has sibling keys in an `allOf`, as OpenAPI v3 requires.
 fn wrap_references(value: &mut Value) {
     match value {
         Value::Object(map) => {
@@ -446,7 +446,7 @@ mod tests {
         }
     }
 
-    /// Every reference leads somewhere.
+    /// Checks that every reference resolves.
     fn check_references(value: &Value, root: &Value) {
         match value {
             Value::Object(map) => {

@@ -1,13 +1,13 @@
-//! Removal of fields that a schema does not know.
+//! Removes fields that a schema does not declare.
 
 use serde_json::Value;
 
 use crate::schema::Node;
 
-/// The most bytes of recorded paths, unless the first one is longer.
+/// The maximum total size in bytes of the recorded paths. The first path is recorded even if it is longer.
 const MAX_PATH_BYTES: usize = 16 << 10;
 
-/// The paths of removed fields. Bounded: the paths of a document can be longer than the document by far.
+/// The paths of removed fields. Their size is bounded, because the paths of a document can be far longer than the document itself.
 #[derive(Default)]
 pub(crate) struct UnknownFields {
     pub(crate) paths: Vec<String>,
@@ -24,7 +24,7 @@ impl UnknownFields {
 }
 
 impl Node {
-    /// Removes unknown fields and records their paths. `path` is that of `value`, and is restored.
+    /// Removes unknown fields and records their paths. `path` is the path of `value`, and is restored on return.
     pub(crate) fn prune(&self, value: &mut Value, path: &mut String, unknown: &mut UnknownFields) {
         let length = path.len();
         match value {
@@ -63,7 +63,7 @@ impl Node {
     }
 }
 
-/// What every object has.
+/// Returns whether every object has a field of this name.
 fn is_header(name: &str) -> bool {
     matches!(name, "apiVersion" | "kind" | "metadata")
 }
@@ -85,7 +85,7 @@ mod tests {
         let paths = schema.prune(&mut object);
         assert_eq!(object, json!({}));
         assert!(paths.iter().map(String::len).sum::<usize>() <= MAX_PATH_BYTES);
-        // One path is recorded however long it is, so that the object is refused where unknown fields are.
+        // The first path is always recorded, regardless of its length, so that strict validation rejects the object.
         let mut object = json!({"x".repeat(MAX_PATH_BYTES + 1): 1});
         assert_eq!(schema.prune(&mut object).len(), 1);
     }

@@ -1,4 +1,4 @@
-//! Quantities such as `500m` and `1Gi`, exactly.
+//! Exact quantities, such as `500m` and `1Gi`.
 
 use std::{cmp::Ordering, fmt};
 
@@ -20,7 +20,7 @@ enum Format {
     Exponent,
 }
 
-/// Why a text is no quantity; the words are those of Kubernetes.
+/// The error for a malformed quantity, with the message of Kubernetes.
 #[derive(Debug, Error, PartialEq, Eq)]
 #[error(
     "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'"
@@ -46,7 +46,7 @@ impl Quantity {
     /// Reads a quantity.
     ///
     /// # Errors
-    /// [`QuantityError`] if it is malformed. What is beyond the largest quantity is cut to it.
+    /// Fails with [`QuantityError`] if the text is malformed. A value beyond the largest quantity is clamped to it.
     pub fn parse(text: &str) -> Result<Quantity, QuantityError> {
         let (negative, rest) = match text.strip_prefix('-') {
             Some(rest) => (true, rest),
@@ -82,7 +82,7 @@ impl Quantity {
     /// Reads a quantity that is written as a string or a number.
     ///
     /// # Errors
-    /// [`QuantityError`] if it is neither, or malformed.
+    /// Fails with [`QuantityError`] if the value has another type or is malformed.
     pub fn from_json(value: &Value) -> Result<Quantity, QuantityError> {
         match value {
             Value::String(text) => Quantity::parse(text),
@@ -91,12 +91,12 @@ impl Quantity {
         }
     }
 
-    /// Whether it is below zero.
+    /// Returns whether the quantity is negative.
     pub fn is_negative(self) -> bool {
         self.nanos < 0
     }
 
-    /// The sum; the suffix is of the kind of the first.
+    /// Returns the sum, with the suffix format of `self`.
     #[must_use]
     pub fn plus(self, other: Quantity) -> Quantity {
         Quantity {
@@ -105,7 +105,7 @@ impl Quantity {
         }
     }
 
-    /// The difference; the suffix is of the kind of the first.
+    /// Returns the difference, with the suffix format of `self`.
     #[must_use]
     pub fn minus(self, other: Quantity) -> Quantity {
         Quantity {
@@ -114,14 +114,14 @@ impl Quantity {
         }
     }
 
-    /// The value, if it is whole and fits.
+    /// Returns the value if it is a whole number that fits in an `i64`.
     pub fn as_integer(self) -> Option<i64> {
         (self.nanos % NANO == 0)
             .then(|| i64::try_from(self.nanos / NANO).ok())
             .flatten()
     }
 
-    /// In units of 10⁻⁹, as a quantity: equal quantities are equal texts.
+    /// Formats the quantity in units of 10⁻⁹, so that equal quantities are equal strings.
     pub(crate) fn in_nanos(self) -> String {
         format!("{}n", self.nanos)
     }
@@ -140,7 +140,7 @@ impl PartialOrd for Quantity {
 }
 
 impl fmt::Display for Quantity {
-    /// The canonical form: no fraction, the largest suffix that loses nothing.
+    /// Writes the canonical form, which has no fraction and uses the largest suffix that loses no precision.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.nanos == 0 {
             return f.write_str("0");
@@ -189,7 +189,7 @@ fn suffix_of(suffix: &str) -> Result<(Format, i32, i128), QuantityError> {
     Ok((Format::Exponent, exponent.clamp(-100, 100), 1))
 }
 
-/// `mantissa · 10^exponent`, rounded up, cut to what fits.
+/// Returns `mantissa · 10^exponent`, rounded up and saturating on overflow.
 fn scaled(mantissa: i128, exponent: i32) -> i128 {
     let power = 10_i128.checked_pow(exponent.unsigned_abs());
     if exponent >= 0 {

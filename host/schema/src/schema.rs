@@ -12,7 +12,7 @@ use crate::{
     validate::{self, Checks},
 };
 
-/// A structural schema. Immutable, and cheap to share: parts that occur in several kinds are held once.
+/// A structural schema. It is immutable and cheap to share. Parts that occur in several kinds are stored once.
 #[derive(Clone, Debug)]
 pub struct Schema {
     pub(crate) root: Arc<Node>,
@@ -22,47 +22,48 @@ pub struct Schema {
 impl Schema {
     /// Reads the `openAPIV3Schema` of a version of a CustomResourceDefinition.
     ///
-    /// `apiVersion`, `kind` and `metadata` are added as every object has them. CEL rules are compiled here.
+    /// Adds `apiVersion`, `kind` and `metadata`, which every object has. Also compiles the CEL rules.
     ///
     /// # Errors
-    /// Every breach of the rules of structural schemas, with its path below `openAPIV3Schema`; see [`FieldError::under`].
+    /// Fails with every violation of the rules of structural schemas. The paths are relative to `openAPIV3Schema`. See
+    /// [`FieldError::under`].
     pub fn from_crd(schema: &Value) -> Result<Schema, Vec<FieldError>> {
         structural::read(schema)
     }
 
-    /// What is wrong with `object`; `old` is the version before an update, for transition rules. In the order of the fields.
+    /// Validates `object` and returns the errors in field order. For an update, `old` is the previous version, which transition rules use.
     ///
-    /// For built-in kinds this checks types only; [`builtin_validate`](crate::builtin_validate) has their rules.
+    /// For built-in kinds this checks only types. [`builtin_validate`](crate::builtin_validate) checks their other rules.
     pub fn validate(&self, object: &Value, old: Option<&Value>) -> Vec<FieldError> {
         validate::object(&self.root, object, old)
     }
 
-    /// Sets what is absent and has a default, also inside items of lists and maps. Applying it twice changes nothing more.
+    /// Sets the defaults of absent fields, including those inside items of lists and maps. The function is idempotent.
     ///
-    /// A null where none is allowed counts as absent: it is replaced by the default, or dropped where there is none.
+    /// A null in a non-nullable field counts as absent. It is replaced by the default, or removed if the field has no default.
     pub fn default(&self, object: &mut Value) {
         self.root.default_children(object, true);
     }
 
-    /// Removes the fields that the schema does not know, and returns their paths, as `spec.containers[0].bar`. Returns at least one path, and no more
-    /// than 16 KiB of further ones.
+    /// Removes the fields that the schema does not declare, and returns their paths, such as `spec.containers[0].bar`. The first path is
+    /// always returned. Further paths are limited to 16 KiB.
     pub fn prune(&self, object: &mut Value) -> Vec<String> {
         let mut unknown = UnknownFields::default();
         self.root.prune(object, &mut String::new(), &mut unknown);
         unknown.paths
     }
 
-    /// Why an object of a built-in kind cannot be read, in the words of a Kubernetes server: the first value of a wrong type.
+    /// Returns the error that a Kubernetes server reports for the first value of the wrong type in an object of a built-in kind.
     ///
-    /// None if there is none, or it cannot be told in these words.
+    /// Returns `None` if all types are correct, or if that server's message cannot be reproduced.
     pub fn unmarshal_fault(&self, object: &Value) -> Option<String> {
         self.builtin
             .then(|| crate::unmarshal::fault(&self.root, object))
             .flatten()
     }
 
-    /// Brings the values of a built-in kind into the form that an API server stores: quantities canonical, no nulls.
-    /// Objects of custom kinds are left alone.
+    /// Converts the values of a built-in kind to the form that an API server stores, with canonical quantities and no nulls. Leaves objects
+    /// of custom kinds unchanged.
     pub fn canonicalize(&self, object: &mut Value) {
         if self.builtin {
             self.root.canonicalize(object);
@@ -70,10 +71,10 @@ impl Schema {
     }
 }
 
-/// What kind of value stands at a place.
+/// The type of value that a schema node describes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Kind {
-    /// Anything; unknown to the schema.
+    /// Any value. The schema does not specify a type.
     Any,
     Object,
     Array,
@@ -106,40 +107,40 @@ impl Kind {
 /// How two versions of a list merge in server-side apply.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) enum ListType {
-    /// As a whole.
+    /// The list merges as a whole.
     #[default]
     Atomic,
-    /// Item by item; items are scalars.
+    /// The list merges item by item. The items are scalars.
     Set,
-    /// Item by item; items are objects, told apart by these fields (sorted by name).
+    /// The list merges item by item. The items are objects, identified by these fields (sorted by name).
     Map(Box<[Box<str>]>),
 }
 
 /// How a field merges in a strategic merge patch, where that is not the default.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct PatchStrategy {
-    /// The list merges, by this field of its items, or as a set of scalars where it is empty. None: the list is replaced.
+    /// The field by which the items of a list merge. An empty name merges the list as a set of scalars. `None` replaces the list.
     pub merge_key: Option<&'static str>,
-    /// Fields that are not in the patch's `$retainKeys` are cleared.
+    /// True if fields that are not in the patch's `$retainKeys` are cleared.
     pub retain_keys: bool,
-    /// The object is replaced instead of merged.
+    /// True if the object is replaced instead of merged.
     pub replace: bool,
 }
 
-/// One place in a schema.
+/// One node of a schema.
 #[derive(Debug)]
 pub(crate) struct Node {
     pub kind: Kind,
     pub nullable: bool,
-    /// Fields that are not named here stay.
+    /// True if undeclared fields are preserved.
     pub preserve_unknown: bool,
-    /// The value is an object with apiVersion, kind and metadata of its own.
+    /// True if the value is an object with its own `apiVersion`, `kind` and `metadata`.
     pub embedded: bool,
-    /// A map that merges as a whole.
+    /// True if the map merges as a whole.
     pub atomic_map: bool,
-    /// Sorted by name.
+    /// The declared fields, sorted by name.
     pub properties: Vec<(Box<str>, Arc<Node>)>,
-    /// What stands under names that are not in `properties`.
+    /// The schema of fields that are not in `properties`.
     pub additional: Option<Arc<Node>>,
     pub items: Option<Arc<Node>>,
     pub list: ListType,
@@ -147,16 +148,16 @@ pub(crate) struct Node {
     pub default: Option<Box<Value>>,
     pub checks: Option<Box<Checks>>,
     pub rules: Vec<Rule>,
-    /// Whether there are rules here or below.
+    /// True if this node or any descendant has rules.
     pub has_rules: bool,
-    /// Of an object of built-in kinds: its type in the Go language, as `v1.Container`, for messages.
+    /// The Go type of an object in a built-in kind, such as `v1.Container`. Used in messages.
     pub go_name: Option<Box<str>>,
-    /// Of a scalar of built-in kinds: its format, as `int32`, for messages.
+    /// The format of a scalar in a built-in kind, such as `int32`. Used in messages.
     pub go_format: Option<Box<str>>,
 }
 
 impl Node {
-    /// A place without constraints of its own.
+    /// Creates a node without constraints of its own.
     pub(crate) fn new(kind: Kind) -> Node {
         Node {
             kind,
@@ -187,14 +188,14 @@ impl Node {
         self.properties.get(at).map(|(_, node)| node)
     }
 
-    /// What stands under this name: the declared field, else what the map holds, else nothing is known.
+    /// Returns the schema of a field: the declared property, or else the schema of the map's values. Returns `None` if the field is unknown.
     pub(crate) fn field(&self, name: &str) -> Option<&Node> {
         self.property(name)
             .or(self.additional.as_ref())
             .map(Arc::as_ref)
     }
 
-    /// Whether a value here merges field by field or item by item.
+    /// Returns whether a value at this node merges field by field or item by item, rather than as a whole.
     pub(crate) fn merges(&self, value: &Value) -> bool {
         match value {
             Value::Object(_) => !self.atomic_map && matches!(self.kind, Kind::Object | Kind::Any),
@@ -204,7 +205,7 @@ impl Node {
     }
 }
 
-/// The place about which nothing is known.
+/// Returns the node that accepts any value.
 pub(crate) fn anything() -> &'static Node {
     static ANY: std::sync::OnceLock<Node> = std::sync::OnceLock::new();
     ANY.get_or_init(|| Node::new(Kind::Any))

@@ -1,4 +1,4 @@
-//! From the schema of a CustomResourceDefinition to nodes, with the rules of structural schemas.
+//! Converts the schema of a CustomResourceDefinition to nodes, and enforces the rules of structural schemas.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -18,10 +18,10 @@ use crate::{
     validate::{Bound, Checks},
 };
 
-/// Schemas nest no deeper.
+/// The maximum nesting depth of a schema.
 const DEPTH_MAX: usize = 100;
 
-/// The compiled form of one pattern is no larger, in bytes.
+/// The maximum size of one compiled pattern, in bytes.
 const PATTERN_SIZE_MAX: usize = 1 << 20;
 
 /// Reads a schema; errors are sorted by their text, as an API server reports them.
@@ -69,7 +69,7 @@ fn text() -> Arc<Node> {
     Arc::new(Node::new(Kind::String))
 }
 
-/// `metadata` with what the schema demands of the names.
+/// Returns the `metadata` node with the schema's constraints on the names.
 fn with_checks(meta: &Node, declared: &Arc<Node>) -> Node {
     let mut node = Node::new(Kind::Object);
     node.properties = meta.properties.clone();
@@ -90,7 +90,7 @@ enum Level {
 
 struct Reader {
     errors: Vec<FieldError>,
-    /// The list or map around the current place, if an update cannot match what is in it with what was.
+    /// The enclosing list or map, if an update cannot match its new contents with the old ones.
     unmatched: Option<String>,
     /// The compiled patterns, by their source. Generated schemas repeat a few patterns hundreds of times.
     patterns: HashMap<String, Result<Regex, regex::Error>>,
@@ -177,7 +177,7 @@ impl Reader {
             self.rules(schema, &mut node, path, false);
         }
         if embedded {
-            // It has its own headers, whatever is declared.
+            // An embedded resource always has `apiVersion`, `kind` and `metadata`, even if they are not declared.
             for (name, header) in [
                 ("apiVersion", text()),
                 ("kind", text()),
@@ -313,7 +313,7 @@ impl Reader {
         self.unmatched = around;
     }
 
-    /// At the root only the names may be restricted.
+    /// Checks the schema of the root `metadata`, which may restrict only `name` and `generateName`.
     fn metadata(&mut self, schema: &Value, path: &str) {
         let names_only = schema
             .get("properties")
@@ -595,7 +595,7 @@ impl Reader {
         node.rules = rules;
     }
 
-    /// A default must be what an object could hold there; unknown fields in it are refused.
+    /// Checks that a default is valid for its node and has no unknown fields.
     fn default(&mut self, default: &Value, node: &mut Node, path: &str, level: Level) {
         let at = join(path, "default");
         if level == Level::Root {
@@ -613,7 +613,7 @@ impl Reader {
         node.default_children(&mut value, false);
         let mut errors = crate::validate::part(node, &value, &at);
         for error in &mut errors {
-            // A default is checked as a value by itself, which has no path.
+            // A default is validated as a standalone value, which has no path.
             error.message = error.message.replace(&format!("{at} in body"), " in body");
         }
         if errors.is_empty() {

@@ -1,7 +1,7 @@
-//! Objects read through their schema: which fields they have, how two of them differ, merge, and lose fields.
+//! Schema-aware operations on objects: listing, comparing, merging and removing fields.
 //!
-//! The rules are those of structured merge and diff: a leaf is a scalar, an atomic list or map, or an empty container;
-//! everything else is told apart field by field and item by item.
+//! The rules follow structured merge and diff. A leaf is a scalar, an atomic list or map, or an empty container. Everything else is handled
+//! field by field and item by item.
 
 use std::collections::{BTreeMap, HashMap, HashSet, VecDeque};
 use std::fmt::Display;
@@ -21,7 +21,7 @@ pub(crate) struct Comparison {
     pub removed: FieldSet,
 }
 
-/// The differences at one place, on the way to a [`Comparison`].
+/// The differences at one node, from which a [`Comparison`] is built.
 #[derive(Default)]
 struct Difference {
     added: Entry,
@@ -30,7 +30,7 @@ struct Difference {
 }
 
 impl Node {
-    /// The fields of `value`, as an apply of it owns them.
+    /// Returns the fields that an apply of `value` would own.
     pub(crate) fn field_set(&self, value: &Value) -> FieldSet {
         let mut set = FieldSet::default();
         if !self.merges(value) {
@@ -73,7 +73,7 @@ impl Node {
         }
     }
 
-    /// How `right` differs from `left`.
+    /// Returns how `right` differs from `left`.
     pub(crate) fn compare(&self, left: &Value, right: &Value) -> Comparison {
         let found = self.difference(Some(left), Some(right));
         Comparison {
@@ -141,7 +141,7 @@ impl Node {
             pairs.entry(step).or_default().1.push(item);
         }
         for (step, (ls, rs)) in pairs {
-            // Items that occur twice are compared as one leaf: nobody can say which is which.
+            // Duplicate items cannot be matched to each other, so they are compared as one leaf.
             let inner = match (ls.as_slice(), rs.as_slice()) {
                 (l @ ([] | [_]), r @ ([] | [_])) => self
                     .item()
@@ -186,7 +186,7 @@ impl Node {
             .collect()
     }
 
-    /// `config` laid over `live`: every field of `config` wins; items keep the order of `live` where `config` allows it.
+    /// Merges `config` over `live`. Every field of `config` wins. Items keep the order of `live` where `config` allows it.
     pub(crate) fn merge(&self, live: Value, config: Value) -> Value {
         if config.is_null() && self.merges(&live) && !is_hollow(&live) {
             return live;
@@ -216,7 +216,7 @@ impl Node {
             return Value::Array(config);
         };
         let in_right: HashSet<&str> = right.iter().map(AsRef::as_ref).collect();
-        // Shared items wait here for their turn; what occurs twice in `live` is not merged.
+        // Items that are in both lists are held here until they are placed. Items that occur twice in `live` are not merged.
         let mut shared: HashMap<&str, Option<Value>> = HashMap::new();
         let mut own: VecDeque<(&str, Option<Value>)> = VecDeque::with_capacity(live.len());
         for (step, item) in left.iter().zip(live) {
@@ -239,7 +239,7 @@ impl Node {
         let mut theirs = right.iter().zip(config).peekable();
         let mut done: HashSet<&str> = HashSet::new();
         loop {
-            // First what `live` has in front of the next item: its own items; shared ones go to the place `config` gives them.
+            // First emit the items that only `live` has and that precede the next item. Shared items take their position from `config`.
             while let Some((step, mine)) = own.front_mut() {
                 if let Some(item) = mine.take() {
                     out.push(item);
@@ -267,7 +267,8 @@ impl Node {
         Value::Array(out)
     }
 
-    /// `value` without the fields in `set`; nothing if nothing is left. What becomes empty goes as well, unless it is in `keep`.
+    /// Returns `value` without the fields in `set`, or `None` if nothing remains. Containers that become empty are removed too, unless they
+    /// are in `keep`.
     pub(crate) fn without(
         &self,
         value: Value,
@@ -278,7 +279,7 @@ impl Node {
             return Some(value);
         }
         if !self.merges(&value) {
-            // An atomic container goes as a whole.
+            // An atomic container is removed as a whole.
             return if value.is_object() || value.is_array() {
                 None
             } else {
@@ -325,7 +326,7 @@ impl Node {
         }
     }
 
-    /// `set` and the declared fields on the way to what is in it.
+    /// Returns `set` together with the declared parent fields of its members.
     pub(crate) fn with_named_parents(&self, set: &FieldSet) -> FieldSet {
         let mut out = FieldSet::default();
         for (step, entry) in set.entries() {
@@ -346,7 +347,7 @@ impl Node {
         out
     }
 
-    /// Checks that `config` can be applied: known fields, right types, list items that can be told apart.
+    /// Checks that `config` can be applied: its fields are known, its types are correct, and its list items are distinguishable.
     pub(crate) fn check_config(&self, config: &Value, path: &dyn Display) -> Result<(), String> {
         if config.is_null() || self.kind == Kind::Any {
             return Ok(());
@@ -388,7 +389,7 @@ impl Node {
                 && item.is_object()
                 && self.item_step(item).is_err();
             let key = if self.list == ListType::Atomic || unkeyed {
-                // An item without any key is the rules' to refuse: each key is required, or has a default.
+                // Validation rejects an item without any key later, because each key is required or has a default.
                 format!("[{at}]")
             } else {
                 let step = self
@@ -406,17 +407,17 @@ impl Node {
         Ok(())
     }
 
-    /// What stands under a name; of an unknown field nothing is known.
+    /// Returns the schema of a field. An unknown field accepts any value.
     pub(crate) fn child(&self, name: &str) -> &Node {
         self.field(name).unwrap_or_else(|| anything())
     }
 
-    /// What an item is.
+    /// Returns the schema of a list item.
     pub(crate) fn item(&self) -> &Node {
         self.items.as_deref().unwrap_or_else(|| anything())
     }
 
-    /// Whether the items of a list can be told apart; what is no list counts as such.
+    /// Returns whether every item of a list has a key. Returns true for a value that is not a list.
     fn keyed(&self, value: &Value) -> bool {
         value
             .as_array()
@@ -436,7 +437,7 @@ impl Node {
         }
     }
 
-    /// The steps of all items, or nothing if one of them has none.
+    /// Returns the steps of all items, or `None` if any item lacks a step.
     fn item_steps(&self, items: &[Value]) -> Option<Vec<Box<str>>> {
         items.iter().map(|item| self.item_step(item).ok()).collect()
     }
@@ -488,7 +489,7 @@ impl Node {
     }
 }
 
-/// A value of a wrong type, as a server of the Go language shows it.
+/// Formats a value of the wrong type as a Go server does.
 fn shown_value(expected: &str, value: &Value) -> String {
     match value {
         Value::String(_) if expected.starts_with("numeric") => "string".to_owned(),
@@ -518,7 +519,7 @@ impl Difference {
     }
 }
 
-/// Null, or a container with nothing in it.
+/// Returns whether a value is null or an empty container.
 fn is_hollow(value: &Value) -> bool {
     match value {
         Value::Null => true,

@@ -1,10 +1,11 @@
-//! Values of a wrong type in objects of built-in kinds, in the words of a server of the Go language.
+//! Reports values of the wrong type in objects of built-in kinds, with the messages of a Go server.
 
 use serde_json::Value;
 
 use crate::schema::{Kind, Node};
 
-/// The first value that cannot be read, and why; none if there is no such value, or it cannot be told in these words.
+/// Returns the error for the first value that cannot be unmarshaled. Returns `None` if all values are valid, or if the Go message cannot be
+/// reproduced.
 pub(crate) fn fault(root: &Node, object: &Value) -> Option<String> {
     let place = Place {
         owner: root,
@@ -13,7 +14,7 @@ pub(crate) fn fault(root: &Node, object: &Value) -> Option<String> {
     place.fault(root, object)
 }
 
-/// Where a value stands: in a field of the innermost struct around it.
+/// The location of a value: a field of the innermost enclosing struct.
 struct Place<'a> {
     owner: &'a Node,
     /// The place of the struct, and the name of the field. `None`: the root.
@@ -75,7 +76,7 @@ impl Place<'_> {
     }
 }
 
-/// None for what reads itself.
+/// Returns the Go type name of a node, or `None` for a type with its own unmarshaler.
 fn type_name(node: &Node) -> Option<String> {
     Some(match node.kind {
         Kind::String => match node.go_format.as_deref() {

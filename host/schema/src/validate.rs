@@ -12,10 +12,10 @@ use crate::{
     schema::{Kind, ListType, Node},
 };
 
-/// No more faults of one object than this are reported.
+/// The maximum number of errors reported for one object.
 const ERRORS_MAX: usize = 100;
 
-/// The value validations of one place; all must hold.
+/// The value constraints of one node. All of them must hold.
 #[derive(Debug, Default)]
 pub(crate) struct Checks {
     pub required: Vec<Box<str>>,
@@ -44,12 +44,12 @@ pub(crate) struct Bound {
     pub exclusive: bool,
 }
 
-/// What is wrong with an object.
+/// Validates an object.
 pub(crate) fn object(root: &Node, object: &Value, old: Option<&Value>) -> Vec<FieldError> {
     let mut errors = Vec::new();
     root.validate(object, old, &mut String::new(), &mut errors);
     errors.truncate(ERRORS_MAX);
-    // Rules may rely on what the schema says, so they are asked last.
+    // CEL rules may rely on the schema's constraints, so they are evaluated last.
     if root.has_rules {
         if errors.iter().any(|error| error.reason.blocks_rules()) {
             errors.push(FieldError::invalid(
@@ -66,7 +66,7 @@ pub(crate) fn object(root: &Node, object: &Value, old: Option<&Value>) -> Vec<Fi
     errors
 }
 
-/// What is wrong with a value that stands at `path`.
+/// Validates a value at `path`.
 pub(crate) fn part(node: &Node, value: &Value, path: &str) -> Vec<FieldError> {
     let mut errors = Vec::new();
     node.validate(value, None, &mut path.to_owned(), &mut errors);
@@ -77,8 +77,8 @@ pub(crate) fn part(node: &Node, value: &Value, path: &str) -> Vec<FieldError> {
 }
 
 impl Node {
-    /// What is wrong with `value`, apart from rules. A value that an update leaves alone is not checked again, so that a
-    /// schema can be made stricter while objects exist. `path` is that of `value`, and is restored.
+    /// Validates `value` without evaluating CEL rules. A value that an update leaves unchanged is not checked again, so that a schema can
+    /// become stricter while objects exist. `path` is the path of `value`, and is restored on return.
     fn validate(
         &self,
         value: &Value,
@@ -139,7 +139,7 @@ impl Node {
         }
     }
 
-    /// The item of the old list that is the same by its keys.
+    /// Returns the item of the old list that has the same keys.
     pub(crate) fn counterpart<'a>(
         &self,
         item: &Value,
@@ -186,7 +186,7 @@ impl Node {
         }
     }
 
-    /// Whether a nested validation holds.
+    /// Returns whether a value satisfies a nested schema.
     fn holds(&self, value: &Value, path: &str) -> bool {
         let mut errors = Vec::new();
         self.validate(value, None, &mut path.to_owned(), &mut errors);
@@ -343,7 +343,7 @@ impl Checks {
     }
 }
 
-/// A path in a message; of the object itself Kubernetes leaves it empty.
+/// Returns a path as it appears in a message. Kubernetes leaves it empty for the object itself.
 fn named(path: &str) -> &str {
     path
 }
@@ -361,12 +361,12 @@ pub(crate) fn type_name(value: &Value) -> &'static str {
     }
 }
 
-/// Whole numbers count as integers however they are written.
+/// Returns whether a value is a whole number, regardless of how it is written.
 fn is_integer(value: &Value) -> bool {
     value.is_i64() || value.is_u64() || value.as_f64().is_some_and(|f| f.fract() == 0.0)
 }
 
-/// Exact between integers.
+/// Compares two numbers. The comparison is exact if both are integers.
 fn compare(a: &Number, b: &Number) -> Ordering {
     match (whole(a), whole(b)) {
         (Some(a), Some(b)) => a.cmp(&b),

@@ -55,7 +55,7 @@ fn config_map(data: Value) -> Value {
     json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "c", "namespace": "d"}, "data": data})
 }
 
-/// The object without managed fields, and who owns what.
+/// Checks the object without its managed fields, and the fields that each manager owns.
 fn check(object: &Value, want: &Expect) {
     let mut bare = object.clone();
     let managed = bare["metadata"]

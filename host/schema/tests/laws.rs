@@ -86,7 +86,7 @@ fn spec() -> impl Strategy<Value = Value> {
             put(
                 "keyed",
                 keyed.map(|m| {
-                    // The default of a key makes ("a", none) and ("a", "d") one: no "d" is drawn.
+                    // The key's default would make ("a", none) equal to ("a", "d"), so "d" is never generated.
                     m.into_iter()
                         .map(|((k, l), v)| {
                             let mut item = json!({"k": k});
@@ -129,7 +129,7 @@ fn owned(object: &Value, manager: &str) -> FieldSet {
         .unwrap_or_default()
 }
 
-/// Whether all of `part` is in `whole`, where lists count as sets.
+/// Returns whether `whole` contains all of `part`, treating lists as sets.
 fn contains(whole: &Value, part: &Value) -> bool {
     match (whole, part) {
         (Value::Object(w), Value::Object(p)) => p
@@ -160,7 +160,7 @@ proptest! {
         let both = run(&schema, Some(&alone), &second, "two", 1);
         let after = run(&schema, Some(&both), &json!({}), "two", 2);
         prop_assert!(owned(&after, "two").paths().iter().all(|p| p == ".spec"), "{:?}", owned(&after, "two").paths());
-        // What the first still owned is still there.
+        // The first manager keeps the fields that it still owned.
         let kept = owned(&both, "one");
         prop_assert_eq!(kept.paths(), owned(&after, "one").paths());
     }
@@ -225,7 +225,7 @@ proptest! {
     }
 }
 
-/// Objects with the names that code looks for.
+/// Generates objects with the field names that the code looks for.
 fn json_value() -> impl Strategy<Value = Value> {
     let name = prop_oneof![
         Just("metadata"),
@@ -280,7 +280,7 @@ fn json_value() -> impl Strategy<Value = Value> {
 
 #[test]
 fn a_real_application_is_valid_and_applies_once() {
-    // Below the package, where cargo runs tests.
+    // The path is relative to the package directory, where cargo runs tests.
     let path = Path::new("../../../shared/data/online-boutique.yaml");
     let Ok(text) = std::fs::read_to_string(path) else {
         // Unlike `eprintln!`, a direct write is shown for a test that passes.

@@ -1,4 +1,4 @@
-//! From generated definitions to nodes.
+//! Converts generated definitions to schema nodes.
 
 use std::{
     collections::HashMap,
@@ -13,14 +13,14 @@ use crate::schema::{Kind, ListType, Node, PatchStrategy};
 const REFERENCE: &str = "#/components/schemas/";
 const QUANTITY: &str = "io.k8s.apimachinery.pkg.api.resource.Quantity";
 
-/// Definitions that hold any JSON, or themselves: nothing below them is checked here.
+/// Returns whether a definition holds arbitrary JSON or is recursive. The contents of such a definition are not checked here.
 fn is_opaque(definition: &str) -> bool {
     let name = definition.rsplit('.').next().unwrap_or(definition);
     matches!(name, "JSON" | "RawExtension" | "FieldsV1" | "Patch")
         || name.starts_with("JSONSchemaProps")
 }
 
-/// The node of a definition; each is built once for all kinds that use it.
+/// Returns the node of a definition. Each node is built once and shared by all kinds that use it.
 pub(super) fn node(definition: &str, definitions: &Map<String, Value>) -> Arc<Node> {
     static NODES: OnceLock<Mutex<HashMap<String, Arc<Node>>>> = OnceLock::new();
     let nodes = NODES.get_or_init(Mutex::default);
@@ -31,7 +31,7 @@ pub(super) fn node(definition: &str, definitions: &Map<String, Value>) -> Arc<No
     {
         return node.clone();
     }
-    // Not under the lock: a definition is built from others. Built twice at worst.
+    // Build without holding the lock, because a definition is built from other definitions. At worst, a node is built twice.
     let node = Arc::new(match definitions.get(definition) {
         _ if is_opaque(definition) => Node::new(Kind::Any),
         _ if definition == QUANTITY => Node::new(Kind::Quantity),
@@ -67,7 +67,7 @@ fn object(definition: &str, schema: &Value, definitions: &Map<String, Value>) ->
     node
 }
 
-/// The field with its rule. Only lists and maps have rules, so what is below is shared.
+/// Returns a copy of the field with its merge rule. Only lists and maps have rules, so the child nodes are shared.
 fn ruled(field: &Node, rule: MergeRule) -> Node {
     let mut node = Node::new(field.kind);
     node.preserve_unknown = field.preserve_unknown;
@@ -149,7 +149,7 @@ fn place(schema: &Value, definitions: &Map<String, Value>) -> Arc<Node> {
     }
 }
 
-/// Adds to definitions how their lists and maps merge, in the words of OpenAPI extensions.
+/// Annotates definitions with the OpenAPI extensions that describe how their lists and maps merge.
 pub(super) fn annotate(definitions: &mut Map<String, Value>) {
     for (definition, schema) in definitions {
         if lists::is_atomic(definition) {

@@ -1,14 +1,14 @@
-//! What an API server sets in objects of the built-in kinds.
+//! The defaults that an API server sets in objects of the built-in kinds.
 
 use serde_json::{Map, Value, json};
 
 use super::{builtin, pod_defaults};
 use crate::quantity::Quantity;
 
-/// Sets what an API server sets in an object of a built-in kind: defaults, and values in canonical form.
+/// Sets the defaults in an object of a built-in kind and canonicalizes its values, as an API server does.
 ///
-/// Nulls go, quantities become canonical, `stringData` of a Secret moves to `data`, and a `status` that is absent gets the
-/// form that the kind starts with. Applying it twice changes nothing more. Other kinds are left alone.
+/// Removes nulls, canonicalizes quantities, moves the `stringData` of a Secret to `data`, and sets an absent `status` to the kind's initial
+/// status. The function is idempotent. It leaves other kinds unchanged.
 pub fn builtin_defaults(group: &str, version: &str, kind: &str, object: &mut Value) {
     let Some(schema) = builtin(group, version, kind) else {
         return;
@@ -25,7 +25,7 @@ pub fn builtin_defaults(group: &str, version: &str, kind: &str, object: &mut Val
         }
         ("batch", "CronJob") => cron_job(object),
         ("rbac.authorization.k8s.io", "RoleBinding" | "ClusterRoleBinding") => role_binding(object),
-        // Of the fields that may be absent only this one is written all the same.
+        // This is the only optional field that is serialized even when it is absent.
         ("rbac.authorization.k8s.io", "Role" | "ClusterRole") => {
             set(object, "rules", Value::Null);
         }
@@ -61,7 +61,7 @@ pub fn builtin_defaults(group: &str, version: &str, kind: &str, object: &mut Val
     condition_times(group, kind, object);
 }
 
-/// The times of a condition are written also where nobody has set them.
+/// Sets the unset timestamps of conditions to null, because an API server always serializes them.
 fn condition_times(group: &str, kind: &str, object: &mut Value) {
     let names: &[&str] = match (group, kind) {
         ("", "Pod" | "PersistentVolumeClaim") | ("batch", "Job") => {
@@ -246,7 +246,7 @@ fn service(object: &mut Value) {
     if kind == "LoadBalancer" {
         set(spec, "allocateLoadBalancerNodePorts", json!(true));
     }
-    // The first of the addresses is the address; the list is made where addresses are given out.
+    // `clusterIP` defaults to the first of `clusterIPs`. The list itself is set when addresses are allocated.
     if spec.get("clusterIP").is_none()
         && let Some(one) = spec.get("clusterIPs").and_then(|list| list.get(0)).cloned()
     {
@@ -255,7 +255,7 @@ fn service(object: &mut Value) {
     set(object_at(object, "status"), "loadBalancer", json!({}));
 }
 
-/// `stringData` is written only; it overrides `data`.
+/// Sets the defaults of a Secret. `stringData` is write-only and overrides `data`.
 fn secret(object: &mut Value) {
     use base64::Engine;
     set(object, "type", json!("Opaque"));
@@ -378,7 +378,7 @@ fn cron_job(object: &mut Value) {
     set(spec, "suspend", json!(false));
     set(spec, "successfulJobsHistoryLimit", json!(3));
     set(spec, "failedJobsHistoryLimit", json!(1));
-    // Of the job's own defaults only those of its Pods are set here; the rest is set when it is created.
+    // Only the Job's Pod template gets defaults here. The other defaults are set when the Job is created.
     if let Some(job) = spec.get_mut("jobTemplate") {
         set(job, "metadata", json!({}));
         let inner = object_at(job, "spec");
@@ -427,7 +427,7 @@ fn networking(kind: &str, object: &mut Value) {
     }
 }
 
-/// The number of the template that the kind had before it had revisions.
+/// Sets the template generation annotation, which DaemonSets used before they had revisions.
 fn template_generation(object: &mut Value) {
     let metadata = object_at(object, "metadata");
     set(
@@ -563,7 +563,8 @@ fn at<'a>(object: &'a Value, pointer: &str) -> Option<&'a Value> {
     object.pointer(pointer)
 }
 
-/// Sets what is absent, or as good as: empty texts, lists and maps count as absent, as Go has no other way to say so.
+/// Sets a field if it is absent. Null, an empty string and an empty list count as absent, because Go cannot distinguish them from an unset
+/// field.
 pub(super) fn set(object: &mut Value, name: &str, value: Value) {
     let Value::Object(map) = object else { return };
     let absent = match map.get(name) {
@@ -589,7 +590,8 @@ fn remove(object: &mut Value, name: &str) {
     }
 }
 
-/// The object under a name, made if it is absent. What is no object is left as it is, and then nothing is set in it.
+/// Returns the object under a name, and creates it if it is absent. A value of another type is left unchanged, and later calls set nothing
+/// in it.
 pub(super) fn object_at<'a>(object: &'a mut Value, name: &str) -> &'a mut Value {
     match object {
         Value::Object(map) => map.entry(name).or_insert_with(|| Value::Object(Map::new())),
@@ -597,7 +599,7 @@ pub(super) fn object_at<'a>(object: &'a mut Value, name: &str) -> &'a mut Value 
     }
 }
 
-/// The items of a list under a name; none if there is no list.
+/// Returns the items of the list under a name. Yields nothing if the field is not a list.
 pub(super) fn items<'a>(object: &'a mut Value, name: &str) -> impl Iterator<Item = &'a mut Value> {
     object
         .get_mut(name)
@@ -614,7 +616,7 @@ pub(super) fn text(object: &Value, name: &str) -> String {
         .to_owned()
 }
 
-/// Whether a quantity is there and is not zero.
+/// Returns whether a quantity is present and nonzero.
 pub(super) fn is_positive(value: Option<&Value>) -> bool {
     value.is_some_and(|v| Quantity::from_json(v).is_ok_and(|q| q.as_integer() != Some(0)))
 }

@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::rules::{Report, list, text};
 use crate::{FieldError, Reason, Schema, metadata, table::Table};
 
-/// Names, versions, and the schema and columns of each version.
+/// Validates the names and versions of a CRD, and the schema and columns of each version.
 pub(super) fn validate(report: &mut Report, object: &Value, old: Option<&Value>) {
     let spec = object.get("spec").unwrap_or(&Value::Null);
     let group = text(spec, "group");
@@ -76,7 +76,7 @@ pub(super) fn validate(report: &mut Report, object: &Value, old: Option<&Value>)
     stored_versions(report, object, spec);
 }
 
-/// Groups of Kubernetes itself are not for others.
+/// Requires the approval annotation for groups that are reserved for Kubernetes.
 fn protected_group(report: &mut Report, object: &Value, group: &str) {
     let is_protected = ["k8s.io", "kubernetes.io"]
         .iter()
@@ -115,7 +115,7 @@ fn conversion(report: &mut Report, conversion: &Value) {
     }
 }
 
-/// A version under which objects may be stored has to stay.
+/// Checks that every version in which objects may be stored is still defined.
 fn stored_versions(report: &mut Report, object: &Value, spec: &Value) {
     let has = |name: &str| {
         list(spec, "versions")
@@ -143,7 +143,8 @@ fn stored_versions(report: &mut Report, object: &Value, spec: &Value) {
     }
 }
 
-/// Where faults of a version are shown: what is the same in all of them is shown as one of the whole definition.
+/// The field paths at which the errors of a version are reported. A part that is identical in all versions is reported at the level of the
+/// whole CRD.
 struct Places {
     schema: String,
     columns: String,
@@ -217,7 +218,7 @@ fn versions(report: &mut Report, spec: &Value) {
             errors.extend(faults.into_iter().map(|fault| {
                 let mut fault = fault.under(places.columns.trim_end_matches('.'));
                 if places.is_one_column_list {
-                    // As the field is called where it belongs to the whole definition.
+                    // Use the name that the field has at the level of the whole CRD.
                     fault.path = fault.path.replace(".jsonPath", ".JSONPath");
                 }
                 fault
@@ -231,7 +232,7 @@ fn versions(report: &mut Report, spec: &Value) {
             );
         }
     }
-    // What is shown at one place is found in each version.
+    // An error at the level of the whole CRD is found once per version, so remove duplicates.
     let mut told: Vec<FieldError> = Vec::new();
     for error in errors {
         if !told.contains(&error) {

@@ -1,4 +1,4 @@
-//! Which built-in kinds there are.
+//! The table of built-in kinds.
 
 use k8s_openapi::{
     Resource,
@@ -43,7 +43,7 @@ impl BuiltinKind {
         }
     }
 
-    /// Its definition and all that it refers to, with references as in OpenAPI v3. A large value: drop it soon.
+    /// Returns the kind's definition and all definitions that it refers to, with OpenAPI v3 references. The value is large, so drop it soon.
     pub(crate) fn definitions(&self) -> Map<String, Value> {
         let mut generator = generator();
         self.add_to(&mut generator);
@@ -56,7 +56,7 @@ impl BuiltinKind {
     }
 }
 
-/// A generator of definitions with references as in OpenAPI v3.
+/// Returns a generator of definitions with OpenAPI v3 references.
 pub(crate) fn generator() -> SchemaGenerator {
     SchemaSettings::openapi3().into_generator()
 }
@@ -68,7 +68,7 @@ pub(crate) fn definitions_of<T: JsonSchema>() -> Map<String, Value> {
     generator.take_definitions(false)
 }
 
-/// A kind and its place in the table.
+/// Looks up a kind, and returns it with its index in the table.
 pub(crate) fn find(
     group: &str,
     version: &str,

@@ -1,7 +1,7 @@
 //! How lists and maps of the built-in kinds merge.
 //!
-//! Facts of the Kubernetes API that the generated types do not carry. Definitions of `io.k8s.api` go without that prefix;
-//! what is not listed is atomic if it is a list, and granular if it is a map or an object.
+//! The generated types lack this part of the Kubernetes API. Definition names omit the `io.k8s.api` prefix. An unlisted list is atomic, and
+//! an unlisted map or object is granular.
 
 use MergeRule::{
     AtomicMap, Keys, Merged, MergedRetain, MergedSet, PatchOnly, Replace, RetainKeys, Set,
@@ -10,13 +10,13 @@ use MergeRule::{
 /// How one field merges.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum MergeRule {
-    /// Apply: items are told apart by these fields. Strategic merge patch: replaced.
+    /// A list whose items an apply identifies by these fields. A strategic merge patch replaces the list.
     Keys(&'static [&'static str]),
-    /// As `Keys`; a strategic merge patch merges by the second.
+    /// Like `Keys`, but a strategic merge patch merges by the second value.
     Merged(&'static [&'static str], &'static str),
-    /// As `Merged` with one key; in a patch, `$retainKeys` of an item are honoured.
+    /// Like `Merged` with one key. A patch also honors the `$retainKeys` of an item.
     MergedRetain(&'static str),
-    /// Apply: atomic. Strategic merge patch: merged by this field.
+    /// A list that is atomic for an apply. A strategic merge patch merges it by this field.
     PatchOnly(&'static str),
     /// A set for apply, replaced by a patch.
     Set,
@@ -24,7 +24,7 @@ pub(super) enum MergeRule {
     MergedSet,
     /// A map that merges as a whole.
     AtomicMap,
-    /// An object whose `$retainKeys` are honoured.
+    /// An object whose `$retainKeys` are honored.
     RetainKeys,
     /// An object that a patch replaces.
     Replace,
@@ -41,7 +41,7 @@ pub(super) fn rules(definition: &str) -> &'static [(&'static str, MergeRule)] {
         .unwrap_or_default()
 }
 
-/// Whether values of a definition merge as a whole.
+/// Returns whether values of a definition merge as a whole.
 pub(super) fn is_atomic(definition: &str) -> bool {
     ATOMIC.binary_search(&short(definition)).is_ok()
 }

@@ -23,9 +23,9 @@ mod workload_rules;
 pub use defaults::builtin_defaults;
 pub use rules::builtin_validate;
 
-/// The schema of a built-in kind, or nothing if there is none of that name.
+/// Returns the schema of a built-in kind, or `None` if the kind is unknown.
 ///
-/// Built at the first call and kept; parts that several kinds share are built once.
+/// The schema is built on the first call and cached. Parts that several kinds share are built once.
 pub fn builtin(group: &str, version: &str, kind: &str) -> Option<Arc<Schema>> {
     static SCHEMAS: OnceLock<Mutex<HashMap<usize, Arc<Schema>>>> = OnceLock::new();
     let (at, known) = kinds::find(group, version, kind)?;
@@ -54,7 +54,7 @@ pub(crate) fn object_meta() -> Arc<crate::schema::Node> {
     .clone()
 }
 
-/// Adds what the generated definitions lack: how lists and maps merge.
+/// Adds the merge rules of lists and maps, which the generated definitions lack.
 pub(crate) fn annotate(definitions: &mut Map<String, Value>) {
     convert::annotate(definitions);
 }

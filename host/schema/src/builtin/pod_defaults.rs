@@ -1,4 +1,4 @@
-//! Defaults of Pods and of the templates that make Pods.
+//! Defaults of Pods and Pod templates.
 
 use serde_json::{Value, json};
 
@@ -6,7 +6,7 @@ use super::defaults::{is_positive, items, object_at, set, set_always, text};
 
 const CONTAINERS: [&str; 3] = ["initContainers", "containers", "ephemeralContainers"];
 
-/// A template of Pods.
+/// Sets the defaults of a Pod template.
 pub(super) fn template(template: &mut Value) {
     if let Value::Object(map) = template {
         map.entry("metadata").or_insert_with(|| json!({}));
@@ -14,14 +14,14 @@ pub(super) fn template(template: &mut Value) {
     spec(object_at(template, "spec"));
 }
 
-/// The spec of a Pod or of a template.
+/// Sets the defaults of the spec of a Pod or a Pod template.
 pub(super) fn spec(spec: &mut Value) {
     set(spec, "restartPolicy", json!("Always"));
     set(spec, "dnsPolicy", json!("ClusterFirst"));
     set(spec, "schedulerName", json!("default-scheduler"));
     set(spec, "terminationGracePeriodSeconds", json!(30));
     set(spec, "securityContext", json!({}));
-    // Two names of one field.
+    // `serviceAccount` is an alias of `serviceAccountName`.
     match (
         text(spec, "serviceAccountName"),
         text(spec, "serviceAccount"),
@@ -37,7 +37,7 @@ pub(super) fn spec(spec: &mut Value) {
     items(spec, "volumes").for_each(volume);
 }
 
-/// What is set in Pods, but not in templates.
+/// Sets the defaults that apply to Pods but not to templates.
 pub(super) fn pod_only(spec: &mut Value) {
     set(spec, "enableServiceLinks", json!(true));
     for list in ["initContainers", "containers"] {
@@ -131,7 +131,7 @@ fn volume(volume: &mut Value) {
     volume_source(volume);
 }
 
-/// Defaults of what stands behind a volume.
+/// Sets the defaults of a volume source.
 pub(super) fn volume_source(volume: &mut Value) {
     for name in ["secret", "configMap", "downwardAPI", "projected"] {
         if let Some(source) = volume.get_mut(name) {
@@ -178,7 +178,7 @@ fn field_ref(item: &mut Value) {
     }
 }
 
-/// Whether an image's tag is `latest`, said or unsaid. One with a digest and no tag has no tag.
+/// Returns whether an image's tag is `latest`, explicitly or by default. The default does not apply to an image with a digest.
 fn is_latest(image: &str) -> bool {
     let (name, digest) = match image.split_once('@') {
         Some((name, _)) => (name, true),
@@ -190,7 +190,7 @@ fn is_latest(image: &str) -> bool {
     }
 }
 
-/// The class of service that follows from requests and limits.
+/// Returns the quality of service (QoS) class that follows from requests and limits.
 pub(super) fn qos_class(spec: &Value) -> &'static str {
     let mut any = false;
     let mut guaranteed = true;

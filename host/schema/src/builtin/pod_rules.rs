@@ -1,4 +1,4 @@
-//! Rules of Pods and of the templates that make Pods.
+//! Validation rules for Pods and Pod templates.
 
 use std::collections::HashSet;
 
@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::rules::{Report, list, text};
 use crate::{FieldError, Reason, metadata, quantity::Quantity};
 
-/// The spec of a Pod or of a template, at `path`.
+/// Validates the spec of a Pod or a Pod template at `path`.
 pub(super) fn spec(report: &mut Report, spec: &Value, path: &str) {
     report.one_of(
         spec,
@@ -78,12 +78,12 @@ pub(super) fn spec(report: &mut Report, spec: &Value, path: &str) {
     }
 }
 
-/// Most of a Pod cannot change.
+/// Validates an update of a Pod. Most of its spec is immutable.
 pub(super) fn update(report: &mut Report, new: &Value, old: &Value) {
     let frozen = |spec: &Value| {
         let mut spec = spec.clone();
         if let Value::Object(map) = &mut spec {
-            // What people may change, and what the scheduler sets.
+            // Ignore the fields that users may change or that the scheduler sets.
             for name in [
                 "activeDeadlineSeconds",
                 "tolerations",
@@ -130,7 +130,7 @@ pub(super) fn update(report: &mut Report, new: &Value, old: &Value) {
     }
 }
 
-/// The names of the volumes.
+/// Validates the volumes and returns their names.
 fn volumes<'a>(report: &mut Report, spec: &'a Value, path: &str) -> HashSet<&'a str> {
     let mut names = HashSet::new();
     for (at, volume) in list(spec, "volumes").iter().enumerate() {
@@ -336,7 +336,7 @@ fn environment(report: &mut Report, container: &Value, path: &str) {
     }
 }
 
-/// Requests are no larger than limits.
+/// Checks that requests and limits are not negative, and that requests do not exceed limits.
 fn resources(report: &mut Report, resources: &Value, path: &str) {
     let of = |field: &str| resources.get(field).and_then(Value::as_object);
     for field in ["limits", "requests"] {

@@ -1,6 +1,6 @@
-//! What an API server's own rules find wrong with objects of the built-in kinds.
+//! The validation rules that an API server applies to objects of the built-in kinds.
 //!
-//! Those that people meet: required fields, ranges, names, references within the object, fields that cannot change.
+//! This covers the rules that users commonly hit: required fields, ranges, names, references within the object, and immutable fields.
 
 use serde_json::Value;
 
@@ -11,13 +11,13 @@ use crate::{
     schema::{Kind, Node},
 };
 
-/// The largest ConfigMap or Secret, in bytes of its values.
+/// The maximum total size in bytes of the values of a ConfigMap or Secret.
 const DATA_SIZE_MAX: usize = 1 << 20;
 
-/// What an API server's own rules find wrong with an object of a built-in kind; `old` is the version before an update.
+/// Validates an object of a built-in kind with the rules of an API server. For an update, `old` is the previous version.
 ///
-/// The object has its defaults; its types fit the schema (what does not fit is passed over here). A kind that is not built in
-/// has no rules.
+/// The object must already have its defaults, and its types should match the schema. Values of the wrong type are skipped. A kind that is
+/// not built in has no rules.
 pub fn builtin_validate(
     group: &str,
     version: &str,
@@ -113,7 +113,7 @@ pub fn builtin_validate(
     report.errors
 }
 
-/// Collects what is wrong.
+/// A collector of validation errors.
 pub(super) struct Report {
     pub errors: Vec<FieldError>,
 }
@@ -141,7 +141,7 @@ impl Report {
         self.errors.push(FieldError::invalid(path, value, detail));
     }
 
-    /// The text must be one of these, if it is there.
+    /// Checks that a field, if present, is one of the allowed strings.
     pub(super) fn one_of(&mut self, object: &Value, name: &str, path: &str, allowed: &[&str]) {
         if let Some(value) = object.get(name)
             && !value.as_str().is_some_and(|v| allowed.contains(&v))
@@ -166,7 +166,7 @@ impl Report {
         }
     }
 
-    /// The number must be a port, if it is there.
+    /// Checks that a number, if present, is a valid port.
     pub(super) fn port(&mut self, value: Option<&Value>, path: &str) {
         if let Some(value) = value
             && value.as_i64().is_some_and(|n| !(1..=65535).contains(&n))
@@ -181,7 +181,7 @@ impl Report {
         }
     }
 
-    /// Quantities must be well-formed, wherever they stand.
+    /// Checks that all quantities are well-formed, at any depth.
     fn quantities(&mut self, node: &Node, value: &Value, path: &str) {
         match value {
             Value::Object(map) if node.kind != Kind::Any => {
@@ -263,7 +263,7 @@ impl Report {
                 .unwrap_or_default(),
             text(about, "namespace"),
         );
-        // What has no namespace is reported in the default one.
+        // Events about an object without a namespace belong in the `default` namespace.
         let matches = own == other || other.is_empty() && own == "default";
         if !matches {
             self.invalid(
@@ -314,7 +314,7 @@ impl Report {
             "kubernetes.io/dockerconfigjson" => &[".dockerconfigjson"],
             "kubernetes.io/dockercfg" => &[".dockercfg"],
             "kubernetes.io/ssh-auth" => &["ssh-privatekey"],
-            // One of the two is enough.
+            // Either key is sufficient.
             "kubernetes.io/basic-auth" => {
                 let has = |key: &str| {
                     object
@@ -345,7 +345,7 @@ impl Report {
             .flatten()
         {
             if !crate::format::is_valid("byte", value.as_str().unwrap_or_default()) {
-                // The value may be a secret that somebody forgot to encode: it is not shown.
+                // Omit the value, because it may be a secret that was accidentally left unencoded.
                 self.push(
                     format!("{field}[{key}]"),
                     Reason::Invalid,
@@ -453,7 +453,7 @@ impl Report {
             let frozen = |s: &Value| {
                 let mut s = s.clone();
                 if let Value::Object(map) = &mut s {
-                    // What may change, and what is set when the claim is bound.
+                    // Ignore the fields that may change or that are set when the claim is bound.
                     for name in ["resources", "volumeAttributesClassName"] {
                         map.remove(name);
                     }

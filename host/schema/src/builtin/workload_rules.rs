@@ -1,4 +1,4 @@
-//! Rules of what makes Pods: Deployments and their like, Jobs, autoscalers.
+//! Validation rules for workloads, such as Deployments and Jobs, and for autoscalers.
 
 use serde_json::Value;
 
@@ -95,7 +95,7 @@ impl Report {
         }
     }
 
-    /// Its selector is a plain map, and may change.
+    /// Validates a ReplicationController. Its selector is a plain map and may change.
     pub(super) fn replication_controller(&mut self, spec: &Value) {
         let mut spec = spec.clone();
         if let Some(selector) = spec.get_mut("selector") {
@@ -185,7 +185,7 @@ impl Report {
         {
             let place = format!("{path}.restartPolicy");
             self.errors.push(match restart {
-                // What is the default elsewhere is as good as absent.
+                // `Always` is the general default, so it counts as unset here.
                 ["OnFailure", "Never"] if policy == "Always" => {
                     FieldError::required(place, "valid values: \"OnFailure\", \"Never\"")
                 }
@@ -281,7 +281,7 @@ impl Report {
     }
 }
 
-/// Whether a label selector matches labels.
+/// Returns whether a label selector matches the labels.
 fn selects(selector: &Value, labels: &Value) -> bool {
     let pairs = selector.get("matchLabels").and_then(Value::as_object);
     pairs

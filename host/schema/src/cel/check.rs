@@ -1,4 +1,4 @@
-//! What can be said of a rule before it runs: whether its names exist, and what it may cost.
+//! Static checks of a rule: that its names exist, and an upper bound on its cost.
 
 use cel::{
     Program,
@@ -8,18 +8,18 @@ use cel::{
 use super::value::{Size, escape};
 use crate::schema::{Kind, Node};
 
-/// Deeper expressions are refused: evaluation recurses.
+/// The maximum nesting depth of an expression. Evaluation is recursive, so deeper expressions are rejected.
 const DEPTH_MAX: usize = 120;
 
-/// What bounds the steps of an evaluation.
+/// The properties of an expression that bound its number of evaluation steps.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Cost {
     nodes: u64,
-    /// How deep loops nest.
+    /// The maximum nesting depth of loops.
     loops: u32,
-    /// Calls that can make strings longer than the sum of their inputs.
+    /// The number of calls that can return a string longer than the sum of their inputs.
     multipliers: u32,
-    /// Concatenations and literals: what makes lists longer.
+    /// A measure of the concatenations and literals that make lists longer.
     growth: u64,
 }
 
@@ -40,7 +40,7 @@ impl Cost {
     }
 }
 
-/// Functions that rules may call, beside the operators.
+/// The functions that rules may call, in addition to the operators.
 const FUNCTIONS: &[&str] = &[
     "add",
     "all",
@@ -134,7 +134,7 @@ const FUNCTIONS: &[&str] = &[
     "quote",
 ];
 
-/// Checks the names of a rule against the schema, and finds what it may cost.
+/// Checks the names in a rule against the schema, and estimates its maximum cost.
 pub(super) fn check(program: &Program, node: &Node, root: bool) -> Result<Cost, String> {
     let mut check = Check {
         root: root.then_some(std::ptr::from_ref(node)),
@@ -147,7 +147,7 @@ pub(super) fn check(program: &Program, node: &Node, root: bool) -> Result<Cost, 
     Ok(check.cost)
 }
 
-/// Finds what an expression may cost that knows one variable, of which nothing is known.
+/// Estimates the maximum cost of an expression over one variable of unknown type.
 pub(super) fn check_over(program: &Program, variable: &str) -> Result<Cost, String> {
     let mut check = Check {
         root: None,
@@ -158,7 +158,7 @@ pub(super) fn check_over(program: &Program, variable: &str) -> Result<Cost, Stri
     Ok(check.cost)
 }
 
-/// Whether a `fieldPath` such as `.spec.x['y']` names a declared field.
+/// Returns whether a `fieldPath` such as `.spec.x['y']` names a declared field.
 pub(super) fn path_exists(node: &Node, path: &str) -> bool {
     let Ok(steps) = crate::table::jsonpath::names(path) else {
         return false;
@@ -175,13 +175,13 @@ pub(super) fn path_exists(node: &Node, path: &str) -> bool {
 
 struct Check<'a> {
     root: Option<*const Node>,
-    /// Variables, innermost last, with what they hold where that is known.
+    /// The variables in scope, innermost last, each with its schema if known.
     scopes: Vec<(&'a str, Option<&'a Node>)>,
     cost: Cost,
 }
 
 impl<'a> Check<'a> {
-    /// Returns what the expression yields, where that is known.
+    /// Checks an expression, and returns the schema of its result if known.
     fn visit(
         &mut self,
         expr: &'a IdedExpr,
@@ -229,7 +229,7 @@ impl<'a> Check<'a> {
                         self.cost.multipliers += 1;
                         None
                     }
-                    // A filter keeps what its range holds.
+                    // A filter returns the same type as its range.
                     "filter" => target,
                     _ => None,
                 })
@@ -352,7 +352,7 @@ impl<'a> Check<'a> {
     }
 }
 
-/// What indexing yields.
+/// Returns the schema of the result of indexing a list or map.
 fn element(node: &Node) -> Option<&Node> {
     match node.kind {
         Kind::Array => Some(node.item()),

@@ -6,29 +6,29 @@ use serde_json::Value;
 use super::{RULE_LENGTH_MAX, STEPS_MAX, check, environment, value};
 use crate::schema::anything;
 
-/// The variable that a condition is over.
+/// The name of the variable that holds the object.
 const OBJECT: &str = "object";
 
-/// A CEL expression over `object` that is true or false, with the functions that validation rules of Kubernetes have.
+/// A boolean CEL expression over `object`. It can use the same functions as Kubernetes validation rules.
 #[derive(Debug)]
 pub struct Condition {
     program: Program,
     cost: check::Cost,
 }
 
-/// Why there is no answer.
+/// An error from compiling or evaluating a condition.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ConditionError {
-    /// The expression is none.
+    /// The expression is invalid.
     #[error("the expression cannot be compiled: {0}")]
     Compile(String),
-    /// It failed on this object, as by a field that the object does not have.
+    /// Evaluation failed on this object, for example because a field is missing.
     #[error("the expression failed: {0}")]
     Evaluate(String),
-    /// It gave something else.
+    /// The result is not a bool.
     #[error("the expression gives a {0}, and must give a bool")]
     NoBool(String),
-    /// It could take too long on an object of this size.
+    /// Evaluation could take too long on an object of this size.
     #[error("the expression could take too long on an object of this size")]
     TooCostly,
 }
@@ -37,7 +37,7 @@ impl Condition {
     /// Compiles an expression.
     ///
     /// # Errors
-    /// When it is none, names anything but `object`, is longer than 4096 bytes or nested too deep.
+    /// Fails if the expression is invalid, uses a variable other than `object`, is longer than 4096 bytes, or is nested too deeply.
     pub fn compile(source: &str) -> Result<Self, ConditionError> {
         if source.len() > RULE_LENGTH_MAX {
             let message = format!("it is longer than {RULE_LENGTH_MAX} bytes");
@@ -50,10 +50,10 @@ impl Condition {
         Ok(Self { program, cost })
     }
 
-    /// Whether it holds for this object.
+    /// Returns whether the condition holds for this object.
     ///
     /// # Errors
-    /// When it fails, gives no bool, or could take too long.
+    /// Fails if evaluation fails, does not return a bool, or could take too long.
     pub fn holds(&self, object: &Value) -> Result<bool, ConditionError> {
         let (object, size) = value::convert(anything(), object, false);
         if self.cost.steps(size) > STEPS_MAX {

@@ -1,6 +1,6 @@
 //! The functions of Kubernetes' CEL libraries that CEL itself lacks: lists, regular expressions, quantities, URLs, addresses.
 //!
-//! A quantity is handed on as a text of nano units, so that equal quantities are equal values.
+//! A quantity is represented as a string of nano units, so that equal quantities are equal values.
 
 use std::{cmp::Ordering, net::IpAddr, sync::Arc};
 
@@ -18,10 +18,10 @@ use crate::quantity::Quantity;
 
 type Answer<'b, 'v> = Result<CowVal<'b, 'v>, ExecutionError>;
 
-/// All that rules may call.
+/// Builds the environment with all functions that rules may call.
 pub(super) fn environment() -> Env {
     let mut env = Env::stdlib();
-    // A name that is taken twice would be a fault of this table; what is there first stays.
+    // A duplicate name would be a bug in this table. The first registration wins.
     let _ = env.add_extension(extensions::strings);
     for (name, id, target, args, function) in members() {
         let _ = env.add_member_overload(name, id, target, args, function);
@@ -409,7 +409,7 @@ fn family<'b, 'v>(args: Vec<CowVal<'b, 'v>>) -> Answer<'b, 'v> {
     of_ip(&args, |ip| Value::Int(if ip.is_ipv4() { 4 } else { 6 }))
 }
 
-/// The address and the length of the prefix.
+/// Parses a CIDR into its address and prefix length.
 fn network(text: &str) -> Option<(IpAddr, u32)> {
     let (address, length) = text.split_once('/')?;
     let address: IpAddr = address.parse().ok()?;

@@ -1,8 +1,8 @@
 //! Validation rules in CEL: `x-kubernetes-validations`.
 //!
-//! A rule cannot hang its host. Its size and nesting are limited when it is compiled. Before it is evaluated, its cost is
-//! bounded from above: steps are nodes of the expression times the largest list, map or (for functions that multiply strings)
-//! string, to the power of how deep its loops nest. What would exceed the budget of one object fails instead of running.
+//! A rule cannot hang its host. Compilation limits its size and nesting. Before evaluation, its steps are bounded from above by the number
+//! of expression nodes times `size` to the power of the loop nesting depth. Here `size` is that of the largest list or map or, for functions
+//! that multiply strings, of the longest string. A rule that would exceed the budget of one object fails instead of running.
 
 use std::sync::{Arc, OnceLock};
 
@@ -22,10 +22,10 @@ mod value;
 
 pub use self::condition::{Condition, ConditionError};
 
-/// The longest rule, in bytes.
+/// The maximum length of a rule in bytes.
 const RULE_LENGTH_MAX: usize = 4096;
 
-/// Steps that the rules of one object may take together.
+/// The maximum total number of steps for all rules of one object.
 const STEPS_MAX: u64 = 20_000_000;
 
 /// One rule, compiled.
@@ -37,9 +37,9 @@ pub(crate) struct Rule {
     message_expression: Option<Program>,
     reason: Reason,
     field_path: Option<String>,
-    /// Compares with the old value: evaluated only if there is one.
+    /// True if the rule compares with the old value. Such a rule is evaluated only if an old value exists.
     transition: bool,
-    /// The old value is an optional, and the rule is evaluated also without.
+    /// True if `oldSelf` is an optional, so that the rule is evaluated even without an old value.
     optional_old: bool,
     cost: check::Cost,
 }
@@ -55,9 +55,9 @@ impl Default for Budget {
 }
 
 impl Rule {
-    /// Compiles one entry of `x-kubernetes-validations` of `node`; `root` if that is the whole object.
+    /// Compiles one entry of the `x-kubernetes-validations` of `node`. `root` is true if `node` describes the whole object.
     ///
-    /// Errors have paths below the entry.
+    /// Error paths are relative to the entry.
     pub(crate) fn compile(entry: &Value, node: &Node, root: bool) -> Result<Rule, Vec<FieldError>> {
         let text = |name: &str| entry.get(name).and_then(Value::as_str).unwrap_or_default();
         let given = |name: &str| {
@@ -149,7 +149,7 @@ impl Rule {
         })
     }
 
-    /// Whether it compares with the old value.
+    /// Returns whether the rule compares with the old value.
     pub(crate) fn is_transition(&self) -> bool {
         self.transition
     }
@@ -190,7 +190,7 @@ impl Rule {
                     Reason::Forbidden => FieldError::forbidden(at, &message),
                     Reason::Required => FieldError::required(at, &message),
                     Reason::Duplicate => FieldError::duplicate(at, &shown),
-                    // The value is not shown: it may be large, and the message says what is wrong.
+                    // Omit the value, because it may be large and the message already explains the error.
                     _ => FieldError::new(at, Reason::Invalid, format!("Invalid value: {message}")),
                 })
             }
@@ -226,7 +226,7 @@ impl Rule {
 }
 
 impl Node {
-    /// Evaluates the rules of `value` and of all below. `old` is the value before an update, where the two can be matched.
+    /// Evaluates the rules of `value` and of all its descendants. `old` is the corresponding value before an update, if one can be matched.
     pub(crate) fn evaluate(
         &self,
         value: &Value,

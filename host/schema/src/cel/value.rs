@@ -1,4 +1,4 @@
-//! JSON as CEL values, by the schema.
+//! Converts JSON to CEL values according to the schema.
 
 use std::{
     collections::HashMap,
@@ -13,16 +13,16 @@ use serde_json::Value;
 
 use crate::schema::{Kind, Node, anything};
 
-/// How large a value is: what bounds the cost of a rule.
+/// The size of a value, which bounds the cost of a rule.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Size {
-    /// The largest list or map in it.
+    /// The number of entries in the largest list or map.
     pub entries: u64,
-    /// The longest string in it, in bytes.
+    /// The length of the longest string, in bytes.
     pub text: u64,
 }
 
-/// The CEL value, and its size. Of the metadata of the whole object only the names are visible.
+/// Converts a value to CEL, and returns it with its size. In the root object's metadata, only the names are visible.
 pub(super) fn convert(node: &Node, value: &Value, root: bool) -> (CelValue, Size) {
     let mut size = Size::default();
     let converted = walk(node, value, root, &mut size);
@@ -94,7 +94,7 @@ fn walk(node: &Node, value: &Value, root: bool, size: &mut Size) -> CelValue {
     }
 }
 
-/// Strings with some formats are values of another type.
+/// Converts a string. Some formats, such as `date-time`, convert to another CEL type.
 fn string(node: &Node, text: &str) -> CelValue {
     static TIMESTAMP: OnceLock<Option<Program>> = OnceLock::new();
     static DURATION: OnceLock<Option<Program>> = OnceLock::new();
@@ -123,7 +123,7 @@ fn call(program: &Option<Program>, text: &str) -> Option<CelValue> {
     program.as_ref()?.execute(&context).ok()
 }
 
-/// The name under which a rule finds a field: what CEL cannot spell is escaped.
+/// Returns the name by which a rule refers to a field. Escapes characters and reserved words that CEL identifiers cannot use.
 pub(crate) fn escape(name: &str) -> String {
     const RESERVED: [&str; 21] = [
         "true",

@@ -1,4 +1,4 @@
-//! Reduces schemas to what OpenAPI v2 can say, as the conversion of a real server does
+//! Reduces schemas to what OpenAPI v2 can express, like the conversion of a real server
 //! (`apiextensions-apiserver/pkg/controller/openapi/v2/conversion.go`).
 
 use serde_json::{Map, Value};

@@ -4,16 +4,17 @@ use serde_json::Value;
 
 use super::PatchError;
 
-/// More operations are refused, as an API server does.
+/// The maximum number of operations in a patch, as on an API server.
 const OPERATIONS_MAX: usize = 10_000;
 
-/// A `copy` can double a document; what grows beyond this many nodes is refused.
+/// The maximum number of nodes in a patched document. Each `copy` can double its size.
 const NODES_MAX: usize = 1_000_000;
 
-/// JSON Patch (RFC 6902). On error, `target` may be partly patched.
+/// Applies a JSON Patch (RFC 6902). On error, `target` may be partly patched.
 ///
 /// # Errors
-/// [`PatchError::Malformed`] if the patch is no list of operations, [`PatchError::Inapplicable`] if an operation fails.
+/// Fails with [`PatchError::Malformed`] if the patch is not a list of operations, with `PatchError::TooLarge` if it has too many, and with
+/// [`PatchError::Inapplicable`] if an operation fails.
 pub fn json(target: &mut Value, patch: &Value) -> Result<(), PatchError> {
     let count = patch.as_array().map_or(0, Vec::len);
     if count > OPERATIONS_MAX {
@@ -24,7 +25,7 @@ pub fn json(target: &mut Value, patch: &Value) -> Result<(), PatchError> {
     }
     let mut patch = patch.clone();
     for operation in patch.as_array_mut().into_iter().flatten() {
-        // A value that is not there is null, as the servers of Kubernetes read it.
+        // Kubernetes servers treat a missing value as null.
         if let Value::Object(fields) = operation
             && matches!(
                 fields.get("op").and_then(Value::as_str),
@@ -37,7 +38,7 @@ pub fn json(target: &mut Value, patch: &Value) -> Result<(), PatchError> {
     let patch: json_patch::Patch = serde_json::from_value(patch)
         .map_err(|e| PatchError::Malformed(format!("error decoding patch: {e}")))?;
     for mut operation in patch.0 {
-        // To replace a field that is not there is to add it.
+        // Replacing a missing field adds it.
         if let json_patch::PatchOperation::Replace(replace) = &operation
             && target.pointer(replace.path.as_str()).is_none()
             && let Some((parent, _)) = replace.path.as_str().rsplit_once('/')

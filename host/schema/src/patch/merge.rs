@@ -2,7 +2,7 @@
 
 use serde_json::{Map, Value};
 
-/// JSON Merge Patch (RFC 7396): objects merge, null removes, everything else replaces.
+/// Applies a JSON Merge Patch (RFC 7396). Objects merge, null removes a field, and any other value replaces it.
 pub fn merge(target: &mut Value, patch: &Value) {
     let Value::Object(fields) = patch else {
         *target = patch.clone();

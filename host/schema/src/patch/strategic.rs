@@ -12,13 +12,13 @@ const RETAIN: &str = "$retainKeys";
 const ORDER: &str = "$setElementOrder/";
 const DELETE: &str = "$deleteFromPrimitiveList/";
 
-/// Strategic merge patch, for built-in kinds only. On error `target` may be half-patched: patch a copy.
+/// Applies a strategic merge patch, which only built-in kinds support. On error, `target` may be partly patched, so patch a copy.
 ///
-/// Lists merge by the keys that the kind declares. `$patch: replace | delete | merge`, `$retainKeys`,
-/// `$deleteFromPrimitiveList/<field>` and `$setElementOrder/<field>` are honoured.
+/// Lists merge by the keys that the kind declares. `$patch: replace | delete | merge`, `$retainKeys`, `$deleteFromPrimitiveList/<field>` and
+/// `$setElementOrder/<field>` are honored.
 ///
 /// # Errors
-/// [`PatchError::Malformed`], with the messages of an API server.
+/// Fails with [`PatchError::Malformed`], using the messages of an API server.
 pub fn strategic(schema: &Schema, target: &mut Value, patch: &Value) -> Result<(), PatchError> {
     let (Value::Object(target), Value::Object(patch)) = (target, patch) else {
         return Err(PatchError::Malformed(
@@ -95,7 +95,7 @@ fn merge_map(
             }
         }
     }
-    // An order without items: the list is only sorted.
+    // A `$setElementOrder` directive without items only sorts the list.
     for name in patch.keys().filter_map(|n| n.strip_prefix(ORDER)) {
         if !patch.contains_key(name)
             && let Some(Value::Array(have)) = target.get_mut(name)
@@ -194,7 +194,8 @@ fn merge_list(
     Ok(())
 }
 
-/// Brings items into the order that the patch asks for. What it does not name keeps its place relative to its old neighbours.
+/// Sorts items into the order that the patch requests. Items that the patch does not name keep their position relative to their old
+/// neighbors.
 fn sort(key: &str, items: &mut Vec<Value>, before: &[Value], order: Option<&[Value]>) {
     let Some(order) = order else { return };
     let id = |item: &Value| -> String {
@@ -241,7 +242,7 @@ fn sort(key: &str, items: &mut Vec<Value>, before: &[Value], order: Option<&[Val
     }
 }
 
-/// The fields of a patch that are no directives.
+/// Returns the fields of a patch, excluding directives.
 fn fields(patch: &Map<String, Value>) -> impl Iterator<Item = (&String, &Value)> {
     patch.iter().filter(|(name, _)| !is_directive(name))
 }
@@ -250,7 +251,7 @@ fn is_directive(name: &str) -> bool {
     name == PATCH || name == RETAIN || name.starts_with(ORDER) || name.starts_with(DELETE)
 }
 
-/// A part of a patch as a value of its own: without directives, without nulls in objects, without items to delete.
+/// Converts part of a patch to a plain value. Removes directives, nulls in objects, and items marked for deletion.
 fn clean(value: &Value) -> Value {
     match value {
         Value::Object(map) => Value::Object(

@@ -1,4 +1,4 @@
-//! What stands below `allOf`, `anyOf`, `oneOf` and `not`: it may restrict what is declared, and declare nothing.
+//! Subschemas of the junctors `allOf`, `anyOf`, `oneOf` and `not`. They may restrict declared fields, but may not declare anything.
 
 use std::sync::Arc;
 
@@ -10,14 +10,14 @@ use crate::{
     schema::{Kind, Node},
 };
 
-/// What a place above allows below its junctors.
+/// The exceptions that a parent schema allows inside its junctors.
 pub(super) struct Junctors {
-    /// `anyOf: [{type: integer}, {type: string}]` is the one use of types there.
+    /// True to allow `anyOf: [{type: integer}, {type: string}]`, the only valid use of types inside a junctor.
     pub(super) skip_any_of: bool,
 }
 
 impl Reader {
-    /// A schema below a junctor: it may restrict, not declare. `owner` is the place that it speaks of.
+    /// Reads a schema inside a junctor, which may restrict fields but not declare them. `owner` is the node that it applies to.
     pub(super) fn nested(
         &mut self,
         schema: &Value,
@@ -129,7 +129,7 @@ impl Reader {
         node
     }
 
-    /// A field that is restricted must be declared, unless anything may stand there.
+    /// Reports a field that is restricted but not declared, unless its parent accepts any value.
     fn missing(&mut self, owner: &Node, at: &str, path: &str, name: &str) {
         if name == "metadata" {
             self.errors.push(FieldError::forbidden(

@@ -3,7 +3,7 @@
 use jiff::Timestamp;
 use serde_json::Value;
 
-/// Two or three significant figures: `5s`, `5m12s`, `2d3h`, `3y10d`.
+/// Formats a duration with two or three significant figures, such as `5s`, `5m12s`, `2d3h` or `3y10d`.
 pub(crate) fn human_duration(seconds: i64) -> String {
     let (minutes, hours) = (seconds / 60, seconds / 3600);
     let two = |a: i64, unit: char, b: i64, rest: char| {
@@ -28,7 +28,7 @@ pub(crate) fn human_duration(seconds: i64) -> String {
     }
 }
 
-/// How long ago a time was; `<unknown>` if there is none.
+/// Formats the time elapsed since a timestamp. Returns `<unknown>` if the timestamp is missing or invalid.
 pub(crate) fn since(time: Option<&Value>, now: Timestamp) -> String {
     match seconds_since(time, now) {
         Some(seconds) => human_duration(seconds),
@@ -36,7 +36,7 @@ pub(crate) fn since(time: Option<&Value>, now: Timestamp) -> String {
     }
 }
 
-/// Whole seconds from a time till `now`.
+/// Returns the whole seconds between a time and `now`.
 pub(crate) fn seconds_since(time: Option<&Value>, now: Timestamp) -> Option<i64> {
     let time: Timestamp = time?.as_str()?.parse().ok()?;
     Some((now.as_millisecond() - time.as_millisecond()) / 1000)

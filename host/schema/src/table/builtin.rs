@@ -1,14 +1,14 @@
-//! Which columns the built-in kinds have, and the rows of the small ones.
+//! The columns of the built-in kinds, and the rows of the simple kinds.
 
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
 use super::{age::since, cluster, network, workload};
 
-/// Makes the cells of a row.
+/// A function that builds the cells of a row.
 pub(super) type Cells = fn(&Value, Timestamp) -> Vec<Value>;
 
-/// The columns of a kind, in the short form, and its cells.
+/// Returns the columns of a kind in short form, and the function that builds its cells.
 pub(super) fn of(group: &str, kind: &str) -> Option<(&'static str, Cells)> {
     let found: (&'static str, Cells) = match (group, kind) {
         ("", "Pod") => (
@@ -218,7 +218,7 @@ fn node(o: &Value, now: Timestamp) -> Vec<Value> {
     ]
 }
 
-/// Events of both groups: the newer one has other names for the same fields.
+/// Builds the row for an Event of either group. The newer group uses different names for the same fields.
 fn event(o: &Value, now: Timestamp) -> Vec<Value> {
     let pick = |a: &str, b: &str| {
         o.pointer(a)
@@ -505,7 +505,7 @@ pub(super) fn list<'a>(o: &'a Value, pointer: &str) -> &'a [Value] {
         .unwrap_or_default()
 }
 
-/// How many entries a list or map has.
+/// Returns the number of entries in a list or map.
 pub(super) fn count(o: &Value, pointer: &str) -> usize {
     match o.pointer(pointer) {
         Some(Value::Array(items)) => items.len(),

@@ -11,7 +11,7 @@ pub(crate) struct JsonPath {
 #[derive(Clone, Debug, PartialEq)]
 enum Step {
     Name(String),
-    /// Negative counts from the end.
+    /// A list index. A negative index counts from the end.
     Index(i64),
     All,
     Filter {
@@ -44,7 +44,7 @@ const OPERATORS: [(&str, Operator); 6] = [
 ];
 
 impl JsonPath {
-    /// Reads a path; it may stand in braces.
+    /// Parses a path, which may be enclosed in braces.
     pub(crate) fn parse(text: &str) -> Result<JsonPath, String> {
         let inner = text.trim();
         let inner = inner
@@ -77,12 +77,12 @@ impl JsonPath {
         Ok(JsonPath { steps })
     }
 
-    /// The first value that it finds.
+    /// Returns the first value that matches the path.
     pub(crate) fn first<'a>(&self, value: &'a Value) -> Option<&'a Value> {
         self.all(value).into_iter().next()
     }
 
-    /// All values that it finds.
+    /// Returns all values that match the path.
     pub(crate) fn all<'a>(&self, value: &'a Value) -> Vec<&'a Value> {
         let mut found = vec![value];
         for step in &self.steps {
@@ -92,7 +92,7 @@ impl JsonPath {
     }
 }
 
-/// The names of a path that has nothing else.
+/// Parses a path that consists only of field names.
 pub(crate) fn names(path: &str) -> Result<Vec<String>, String> {
     JsonPath::parse(path)?
         .steps
@@ -168,7 +168,7 @@ fn reach<'a>(value: &'a Value, path: &[String]) -> Option<&'a Value> {
     path.iter().try_fold(value, |at, name| at.get(name))
 }
 
-/// A name up to the next `.` or `[`; a backslash takes the next character as it is.
+/// Reads a name up to the next `.` or `[`. A backslash escapes the next character.
 fn plain_name(text: &str) -> (String, &str) {
     let mut name = String::new();
     let mut chars = text.char_indices();
@@ -182,7 +182,7 @@ fn plain_name(text: &str) -> (String, &str) {
     (name, "")
 }
 
-/// What stands before the bracket that closes, and what follows it.
+/// Splits the text at the matching closing bracket.
 fn bracket(text: &str) -> Option<(&str, &str)> {
     let (mut quote, mut depth) = (None, 0_u32);
     for (at, c) in text.char_indices() {
@@ -215,7 +215,7 @@ fn bracket_step(content: &str) -> Option<Step> {
 
 fn filter_step(text: &str) -> Option<Step> {
     let path_of = |left: &str| names(left.trim().strip_prefix('@')?).ok();
-    // The operator that stands first; a longer one before a shorter one.
+    // Find the leftmost operator. At the same position, prefer the longer one.
     let found = OPERATORS
         .iter()
         .filter_map(|(sign, operator)| Some((text.find(sign)?, sign, operator)))

@@ -24,11 +24,11 @@ pub struct Table {
 #[derive(Debug)]
 struct Column {
     name: String,
-    /// As in OpenAPI: string, integer, number, boolean; or date.
+    /// An OpenAPI type (`string`, `integer`, `number` or `boolean`), or `date`.
     kind: String,
     format: String,
     description: String,
-    /// Above 0: only in wide output.
+    /// The priority. Columns above 0 appear only in wide output.
     priority: i64,
 }
 
@@ -36,14 +36,14 @@ struct Column {
 #[derive(Debug)]
 enum Rows {
     Builtin(builtin::Cells),
-    /// After the name, one cell of each path.
+    /// The name, followed by one cell for each path.
     Paths(Vec<JsonPath>),
     /// Name and creation time.
     Plain,
 }
 
 impl Table {
-    /// The columns of a built-in kind; of any other: name and creation time.
+    /// Returns the table of a built-in kind. Any other kind gets the name and the creation time.
     pub fn builtin(group: &str, _version: &str, kind: &str) -> Table {
         match builtin::of(group, kind) {
             Some((columns, cells)) => Table {
@@ -63,10 +63,10 @@ impl Table {
         }
     }
 
-    /// The columns of a custom kind: its `additionalPrinterColumns`, or the age if there are none.
+    /// Returns the table of a custom kind from its `additionalPrinterColumns`. Without such columns, the table shows the age.
     ///
     /// # Errors
-    /// Columns with a missing name, an unknown type or a malformed path, below `additionalPrinterColumns`.
+    /// Fails if a column has no name, an unknown type or a malformed path. The error paths start with `additionalPrinterColumns`.
     pub fn from_crd(columns: Option<&Value>) -> Result<Table, Vec<FieldError>> {
         let age =
             [json!({"name": "Age", "type": "date", "jsonPath": ".metadata.creationTimestamp"})];
@@ -162,7 +162,7 @@ impl Table {
             Rows::Builtin(cells) => {
                 let mut cells = cells(object, now);
                 for (column, cell) in self.columns.iter().zip(&mut cells) {
-                    // Numbers go out as such.
+                    // Send integers as JSON numbers.
                     if column.kind == "integer"
                         && let Some(number) =
                             cell.as_str().and_then(|text| text.parse::<i64>().ok())
@@ -194,7 +194,7 @@ impl Table {
 }
 
 impl Column {
-    /// From a short form: `*` stands behind wide columns, `#` behind integers, `?` behind booleans.
+    /// Parses a column in short form. The suffix `*` marks a wide column, `#` an integer, and `?` a boolean.
     fn read(short: &str) -> Column {
         let name = short.trim_end_matches(['*', '#', '?']);
         let kind = match short {
@@ -216,7 +216,7 @@ impl Column {
         }
     }
 
-    /// A value of a custom object in the type of the column; null if it does not fit.
+    /// Converts a value of a custom object to the type of the column. Returns null if the types do not match.
     fn cell(&self, value: &Value, now: Timestamp) -> Value {
         match (self.kind.as_str(), value) {
             (_, Value::Null) => Value::Null,

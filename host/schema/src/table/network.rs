@@ -1,4 +1,4 @@
-//! Rows of Services and of what leads to them.
+//! Rows of Services and related networking kinds.
 
 use jiff::Timestamp;
 use serde_json::{Value, json};
@@ -111,7 +111,7 @@ pub(super) fn endpoint_slice(o: &Value, now: Timestamp) -> Vec<Value> {
     ]
 }
 
-/// The first three, and how many more there are.
+/// Joins the first three entries, followed by the number of remaining entries.
 fn some_of(all: &[String], none: &str) -> String {
     const SHOWN: usize = 3;
     let first = all

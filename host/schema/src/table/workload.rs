@@ -1,4 +1,4 @@
-//! Rows of Pods and of what makes them.
+//! Rows of Pods and workloads.
 
 use jiff::Timestamp;
 use serde_json::{Value, json};
@@ -40,7 +40,7 @@ pub(super) fn pod(o: &Value, now: Timestamp) -> Vec<Value> {
     ]
 }
 
-/// What a Pod's containers amount to.
+/// A summary of the states of a Pod's containers.
 struct PodSummary<'a> {
     reason: String,
     ready: usize,
@@ -168,7 +168,7 @@ fn exit(terminated: &Value) -> String {
     }
 }
 
-/// Times in one format sort as text.
+/// Returns the later of two times. Times in the same format sort correctly as text.
 fn later<'a>(a: Option<&'a Value>, b: Option<&'a Value>) -> Option<&'a Value> {
     if b.and_then(Value::as_str) > a.and_then(Value::as_str) {
         b
@@ -208,7 +208,7 @@ pub(super) fn deployment(o: &Value, now: Timestamp) -> Vec<Value> {
 
 pub(super) fn replica_set(o: &Value, now: Timestamp) -> Vec<Value> {
     let [names, images] = containers(o, TEMPLATE);
-    // The old kind selects by plain labels.
+    // A ReplicationController selects by plain labels.
     let selector = if o.pointer("/spec/selector/matchLabels").is_some()
         || o.pointer("/spec/selector/matchExpressions").is_some()
     {
@@ -353,7 +353,7 @@ pub(super) fn autoscaler(o: &Value, now: Timestamp) -> Vec<Value> {
     ]
 }
 
-/// What an autoscaler measures, against what it wants.
+/// Formats the current and target values of an autoscaler's metrics.
 fn targets(o: &Value) -> String {
     if let Some(target) = o
         .pointer("/spec/targetCPUUtilizationPercentage")
