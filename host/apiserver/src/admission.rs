@@ -1,4 +1,4 @@
-//! What the API itself adds to objects and demands of them, beyond their schema.
+//! Admission: the defaults and checks that the API server applies to objects beyond their schema.
 
 use std::net::Ipv4Addr;
 
@@ -11,7 +11,7 @@ use crate::resource::{NameRule, Resource};
 use crate::server::Inner;
 use crate::status::{Result, Status};
 
-/// Something that only one object may have: an address or a port of a Service.
+/// A value that only one object may hold: a cluster IP or a node port of a Service.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Claim {
     pub(crate) key: String,
@@ -52,7 +52,7 @@ impl Claim {
     }
 }
 
-/// What an object holds that no other may have.
+/// Returns the cluster IP and node ports that an object holds exclusively.
 pub(crate) fn claims(resource: &Resource, object: &Value) -> Vec<Claim> {
     if !resource.is("", "services") {
         return Vec::new();
@@ -85,7 +85,7 @@ pub(crate) fn claims(resource: &Resource, object: &Value) -> Vec<Claim> {
     claims
 }
 
-/// What the metadata of any object may not be.
+/// Validates the metadata of an object of any kind.
 pub(crate) fn metadata_errors(resource: &Resource, object: &Value) -> Vec<FieldError> {
     let mut errors = Vec::new();
     let name = object::name(object);
@@ -108,7 +108,7 @@ pub(crate) fn metadata_errors(resource: &Resource, object: &Value) -> Vec<FieldE
     errors.extend(
         configurator_schema::validate_metadata(object)
             .into_iter()
-            // Only finalizers of built-in kinds are held to standard names.
+            // Only finalizers of built-in kinds must have standard names.
             .filter(|error| {
                 let is_builtin =
                     resource.custom.is_none() && &*resource.storage != crate::crd::STORAGE;
@@ -118,7 +118,7 @@ pub(crate) fn metadata_errors(resource: &Resource, object: &Value) -> Vec<FieldE
     errors
 }
 
-/// Takes out owners that are there twice, and says so.
+/// Removes duplicate owner references. Returns a warning if there were any.
 pub(crate) fn drop_repeated_owners(object: &mut Value) -> Option<String> {
     let owners = object
         .pointer_mut("/metadata/ownerReferences")
@@ -148,7 +148,7 @@ pub(crate) fn drop_repeated_owners(object: &mut Value) -> Option<String> {
     })
 }
 
-/// What a new object of a built-in kind gets: its first status, and what a cluster would allocate.
+/// Sets the initial status of a new built-in object, and the values that a cluster would allocate.
 pub(crate) fn prepare_create(
     server: &Inner,
     resource: &Resource,
@@ -186,7 +186,7 @@ pub(crate) fn prepare_create(
     Ok(())
 }
 
-/// What a Pod gets from the plugins that every cluster has: its priority, and that it outlives short failures of its node.
+/// Applies the default admission plugins to a Pod: sets its priority and adds tolerations for short node failures.
 fn admit_pod(pod: &mut Value) {
     let spec = object::child_mut(pod, "spec");
     if !spec.contains_key("priorityClassName") {
@@ -219,7 +219,7 @@ fn admit_pod(pod: &mut Value) {
     }
 }
 
-/// A Job that brings no selector owns the Pods with its uid.
+/// Generates the selector and labels with which a Job selects its Pods by uid, unless `manualSelector` is set.
 fn select_own_pods(job: &mut Value) {
     if job.pointer("/spec/manualSelector") == Some(&Value::Bool(true)) {
         return;
@@ -253,7 +253,7 @@ fn select_own_pods(job: &mut Value) {
     }
 }
 
-/// What an update of a built-in kind keeps or gets.
+/// Preserves or allocates the server-managed fields in an update of a built-in object.
 pub(crate) fn prepare_update(
     server: &Inner,
     resource: &Resource,
@@ -273,7 +273,7 @@ pub(crate) fn prepare_update(
     Ok(())
 }
 
-/// Moves the texts of a Secret to its data.
+/// Moves the `stringData` of a Secret into its `data`.
 pub(crate) fn take_string_data(resource: &Resource, object: &mut Value) {
     if resource.is("", "secrets")
         && let Some(plain) = object.get("stringData").and_then(Value::as_object).cloned()
@@ -282,7 +282,7 @@ pub(crate) fn take_string_data(resource: &Resource, object: &mut Value) {
     }
 }
 
-/// `stringData` is for writing only: it ends in `data`.
+/// Merges the write-only `stringData` into `data`.
 fn merge_string_data(object: &mut Value, plain: &serde_json::Map<String, Value>) {
     use base64::Engine;
     let data = object::child_mut(object, "data");
@@ -297,7 +297,7 @@ fn merge_string_data(object: &mut Value, plain: &serde_json::Map<String, Value>)
     object::set_field(object, "stringData", None);
 }
 
-/// Gives a Service its address and its ports, from 10.96.0.0/12 and 30000 to 32767, and keeps those it has.
+/// Allocates a Service's cluster IP from 10.96.0.0/12 and its node ports from 30000 to 32767. Keeps existing allocations.
 fn allocate_service(server: &Inner, service: &mut Value, old: Option<&Value>) -> Result<()> {
     let text = |value: &Value, pointer: &str| {
         value
@@ -340,7 +340,7 @@ fn allocate_service(server: &Inner, service: &mut Value, old: Option<&Value>) ->
     }
     spec.insert("clusterIP".to_owned(), json!(address));
     spec.insert("clusterIPs".to_owned(), json!([address]));
-    // Without an address and without Pods of its own a Service may be of any family.
+    // A headless Service without a selector may use any IP family.
     let anything = address == "None"
         && spec
             .get("selector")
@@ -387,21 +387,21 @@ fn allocate_service(server: &Inner, service: &mut Value, old: Option<&Value>) ->
             taken.push(number);
             object::set_field(port, "nodePort", Some(json!(number)));
         } else if !wants_ports && kind == "ClusterIP" {
-            // A port that was allocated for another type goes with it, as in a cluster.
+            // As in a cluster, changing the type to `ClusterIP` releases the node port.
             object::set_field(port, "nodePort", None);
         }
     }
     Ok(())
 }
 
-/// How many random places are tried before an allocation gives up.
+/// The number of random candidates to try before an allocation fails.
 const TRIES: usize = 200;
 
 fn free_address(server: &Inner) -> Result<String> {
     for _ in 0..TRIES {
         let host = random(server) & 0x000f_ffff;
         let address = Ipv4Addr::from(0x0a60_0000 | host);
-        // The first ten are for the cluster itself, and neither the network's nor the broadcast address is given away.
+        // The first ten addresses are reserved for the cluster. The network and broadcast addresses are never allocated.
         if host > 10 && host < 0x000f_ffff {
             let address = address.to_string();
             if server
@@ -441,7 +441,7 @@ fn random(server: &Inner) -> u32 {
     u32::from_le_bytes(bytes)
 }
 
-/// A uid: a random UUID of version 4.
+/// Generates a uid: a random version 4 UUID.
 pub(crate) fn new_uid(server: &Inner) -> String {
     let mut bytes = [0u8; 16];
     (server.options.random)(&mut bytes);
@@ -459,7 +459,7 @@ pub(crate) fn new_uid(server: &Inner) -> String {
     )
 }
 
-/// A generated name: the prefix, cut if need be, and five characters that make no words.
+/// Generates a name from the prefix, truncated if necessary, and five random characters that cannot form words.
 pub(crate) fn generated_name(server: &Inner, prefix: &str) -> String {
     const LETTERS: &[u8] = b"bcdfghjklmnpqrstvwxz2456789";
     let mut bytes = [0u8; 5];
@@ -472,7 +472,7 @@ pub(crate) fn generated_name(server: &Inner, prefix: &str) -> String {
     name
 }
 
-/// Whether a manager's or a prefix's name is fit for use; names with a trailing dash are made complete by the generated part.
+/// Validates a `generateName` prefix. A trailing dash is allowed, because the generated suffix completes the name.
 pub(crate) fn generate_name_errors(resource: &Resource, prefix: &str) -> Vec<FieldError> {
     let probe = format!("{prefix}x");
     match names::fault(resource.rules.names, &probe) {

@@ -8,7 +8,7 @@ use http_body::{Body, Frame, SizeHint};
 
 use crate::pieces::Pieces;
 
-/// The body of an answer: pieces that are there, or the lines of a watch as they come.
+/// A response body: either complete chunks or the streamed lines of a watch.
 pub struct ApiBody(Content);
 
 enum Content {
@@ -25,7 +25,7 @@ impl ApiBody {
         Self(Content::Stream(Box::pin(lines)))
     }
 
-    /// All of it; a stream as it is.
+    /// Returns the complete body. A stream is returned unchanged as the error.
     pub(crate) fn into_whole(self) -> Result<Bytes, Self> {
         match self.0 {
             Content::Whole(pieces) => Ok(pieces.into_bytes()),

@@ -1,4 +1,4 @@
-//! What a server has from the start.
+//! The initial resources and objects of a server.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -14,7 +14,7 @@ use crate::{admission, crd, keys, object, update};
 
 const NAMESPACES: [&str; 4] = ["default", "kube-node-lease", "kube-public", "kube-system"];
 
-/// The built-in resources and those of the stored definitions.
+/// Builds the registry from the built-in resources and the stored CRDs.
 pub(crate) fn registry(store: &Store) -> Result<Registry, OpenServerError> {
     let mut registry = Registry::builtin();
     let mut fault = None;
@@ -44,7 +44,7 @@ pub(crate) fn registry(store: &Store) -> Result<Registry, OpenServerError> {
     }
 }
 
-/// Makes the namespaces that are missing.
+/// Creates the default namespaces that are missing.
 pub(crate) async fn namespaces(server: &Arc<Inner>) -> Result<()> {
     let Some(resource) = server.registry().resource("", "v1", "namespaces") else {
         return Ok(());

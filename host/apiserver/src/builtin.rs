@@ -1,4 +1,4 @@
-//! The resources that are always there.
+//! The built-in resources.
 
 use std::sync::{Arc, OnceLock};
 
@@ -281,7 +281,7 @@ pub(crate) fn resources() -> Vec<Arc<Resource>> {
         )
         .cluster()
         .review(),
-        // The same objects as the core group's, in other words.
+        // The same objects as in the core group, with different field names.
         Row::new("events.k8s.io", "v1", "Event", "events")
             .short("ev")
             .stored_as("/events", "v1")
@@ -337,7 +337,7 @@ pub(crate) fn resources() -> Vec<Arc<Resource>> {
     .collect()
 }
 
-/// A resource while it is being described.
+/// A builder for a built-in resource.
 struct Row(Resource);
 
 impl Row {

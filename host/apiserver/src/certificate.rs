@@ -1,4 +1,4 @@
-//! The certificate authority of the served API. It lives in the store, so that a kubeconfig stays good after a restart.
+//! The certificate authority of the served API. It is persisted in the store, so that a kubeconfig stays valid after a restart.
 
 use configurator_store::{Read, Store, WriteError};
 use rcgen::{
@@ -13,7 +13,7 @@ use crate::keys;
 use crate::options::ApiServerOptions;
 use crate::serve::ServeError;
 
-/// What stays the same over restarts.
+/// The CA certificate, CA key and bearer token, which persist across restarts.
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Identity {
     pub(crate) ca_pem: String,
@@ -22,7 +22,7 @@ pub(crate) struct Identity {
 }
 
 impl Identity {
-    /// The stored identity, or a new one.
+    /// Loads the stored identity, or creates and stores a new one.
     pub(crate) async fn of(store: &Store, options: &ApiServerOptions) -> Result<Self, ServeError> {
         if let Some(stored) = store.get(keys::CERTIFICATES.as_bytes())? {
             return serde_json::from_slice(&stored)
@@ -60,7 +60,7 @@ impl Identity {
         })
     }
 
-    /// The TLS side of a server on the loopback address, with a certificate made for this start.
+    /// Builds the TLS configuration for a server on the loopback address, with a newly issued certificate.
     pub(crate) fn server_config(&self) -> Result<ServerConfig, ServeError> {
         let issuer = Issuer::new(authority()?, KeyPair::from_pem(&self.ca_key_pem)?);
         let key = KeyPair::generate()?;
@@ -96,7 +96,7 @@ impl Identity {
     }
 }
 
-/// The same authority each time; only its key is a secret.
+/// Returns the parameters of the CA, which are always the same. Only its key is secret.
 fn authority() -> Result<CertificateParams, rcgen::Error> {
     let mut params = CertificateParams::new(Vec::<String>::new())?;
     params

@@ -1,4 +1,4 @@
-//! Continue tokens: where the next page of a list begins.
+//! Continue tokens, which identify the start of the next page of a list.
 
 use std::time::Duration;
 

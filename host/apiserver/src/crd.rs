@@ -1,4 +1,4 @@
-//! Definitions of custom resources: what may be in one, and the resources that it makes.
+//! CustomResourceDefinitions (CRDs): their validation, and the resources that they define.
 
 use std::sync::{Arc, OnceLock};
 
@@ -14,10 +14,10 @@ use crate::update::timestamp;
 
 pub(crate) const STORAGE: &str = "apiextensions.k8s.io/customresourcedefinitions";
 
-/// The definition waits for its objects to go.
+/// The finalizer that keeps a CRD until its objects are deleted.
 pub(crate) const CLEANUP: &str = "customresourcecleanup.apiextensions.k8s.io";
 
-/// The resources of an established definition, one for each served version.
+/// Returns the resources of an established CRD, one for each served version.
 pub(crate) fn served_resources(definition: &Value) -> Vec<Arc<Resource>> {
     if !is_true(definition, "Established") {
         return Vec::new();
@@ -56,7 +56,7 @@ fn served_resource(
         .pointer("/schema/openAPIV3Schema")
         .cloned()
         .unwrap_or_else(|| json!({"type": "object", "x-kubernetes-preserve-unknown-fields": true}));
-    // A definition that was stored has been checked.
+    // A stored CRD has already been validated.
     let table = Table::from_crd(version.get("additionalPrinterColumns")).ok()?;
     let list = |pointer: &str| -> Vec<String> {
         let values = definition.pointer(pointer).and_then(Value::as_array);
@@ -132,7 +132,7 @@ fn served_resource(
     })
 }
 
-/// `.spec.replicas` as a JSON pointer.
+/// Converts a path such as `.spec.replicas` to a JSON pointer.
 fn pointer(path: &str) -> String {
     path.split('.')
         .filter(|part| !part.is_empty())
@@ -162,7 +162,7 @@ fn is_true(definition: &Value, kind: &str) -> bool {
         == Some(&json!("True"))
 }
 
-/// A new definition is established at once: there is nobody to wait for.
+/// Sets the defaults, finalizer and status of a new CRD. The CRD is established immediately, without waiting for a controller.
 pub(crate) fn prepare_create(server: &Inner, definition: &mut Value, now: Timestamp) {
     set_defaults(definition);
     object::set_meta(definition, "finalizers", {
@@ -318,7 +318,7 @@ fn name_conflict(server: &Inner, group: &str, definition: &str, names: &Value) -
     None
 }
 
-/// What is wrong with a definition; nothing for any other resource.
+/// Validates a CRD. Returns no errors for any other resource.
 pub(crate) fn validate(
     resource: &Resource,
     definition: &Value,
@@ -328,7 +328,7 @@ pub(crate) fn validate(
         return Vec::new();
     }
     let mut errors = Vec::new();
-    // What is well-formed but cannot be done here: nobody is called.
+    // Conversion webhooks are valid but unsupported, because this server calls no webhooks.
     if definition
         .pointer("/spec/conversion/webhook/clientConfig")
         .is_some()
@@ -359,7 +359,7 @@ pub(crate) fn validate(
     errors
 }
 
-/// The order of versions in discovery: stable before beta before alpha, newer before older.
+/// Returns the sort key of a version in discovery: stable before beta before alpha, newer before older.
 pub(crate) fn version_priority(version: &str) -> (u8, u64, u64, std::cmp::Reverse<String>) {
     let last = || (0, 0, 0, std::cmp::Reverse(version.to_owned()));
     let Some(rest) = version.strip_prefix('v') else {

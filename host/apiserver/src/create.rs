@@ -1,4 +1,4 @@
-//! POST: a new object.
+//! POST: creates an object.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ use crate::update::{self, Part};
 use crate::write::Next;
 use crate::{admission, conversion, crd, event, quota, strict};
 
-/// How many generated names are tried.
+/// The number of generated names to try.
 const NAMES: usize = 8;
 
 pub(crate) async fn create(server: &Arc<Inner>, call: &Call) -> Result<Reply> {
@@ -81,16 +81,16 @@ async fn insert(
     })
 }
 
-/// Who has already written down which fields the manager owns.
+/// The kind of write, which determines whether field ownership is already recorded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Recording {
-    /// Nobody: this is a plain write.
+    /// A plain write. Field ownership is not recorded yet.
     Update,
-    /// Server-side apply has.
+    /// A server-side apply, which has already recorded field ownership.
     Applied,
 }
 
-/// A new object as it is stored, from a decoded document.
+/// Turns a decoded document into a new object in its stored form.
 pub(crate) fn prepare(
     server: &Inner,
     call: &Call,
@@ -130,13 +130,13 @@ pub(crate) fn prepare(
     if resource.custom.is_some() || resource.rules.generation {
         object::set_meta(&mut object, "generation", json!(1));
     }
-    // Nobody sets a status beside its subresource; those who report for a node do so when they register it.
+    // The status can be set only through its subresource. Nodes are an exception, because they are registered with a status.
     if resource.status && !resource.is("", "nodes") && &*resource.storage != crd::STORAGE {
         object::set_field(&mut object, "status", None);
     }
     admission::take_string_data(resource, &mut object);
     set_defaults(resource, &mut object);
-    // What the server adds from here on is nobody's.
+    // No manager owns the fields that the server adds after this point.
     match applied {
         Some(fields) => object::set_meta(&mut object, "managedFields", fields),
         None if recording == Recording::Update => record(call, None, &mut object, Part::Main),
@@ -165,7 +165,7 @@ pub(crate) fn prepare(
     Ok(object)
 }
 
-/// Writes down which fields this request's manager owns now.
+/// Records which fields the manager of this request now owns.
 pub(crate) fn record(call: &Call, before: Option<&Value>, object: &mut Value, part: Part) {
     let Some(schema) = call.resource.schema() else {
         return;
@@ -178,7 +178,7 @@ pub(crate) fn record(call: &Call, before: Option<&Value>, object: &mut Value, pa
         now: call.now(),
     };
     if conversion::is_converted(&call.resource) {
-        // Fields are owned under the names of the version that the client speaks.
+        // Ownership is recorded under the field names of the client's API version.
         let before = before.map(|before| conversion::to_served(&call.resource, before.clone()));
         let mut shown = conversion::to_served(&call.resource, object.clone());
         managed::record_update(&schema, before.as_ref(), &mut shown, writer);
@@ -219,7 +219,7 @@ pub(crate) fn validate(
     } else {
         let (group, version) = conversion::stored_version(resource);
         let mut errors = builtin_validate(group, version, &resource.kind, object, old);
-        // A definition's own finalizer has no slash, which the rules of the core group would refuse.
+        // The cleanup finalizer of a CRD has no slash, so the rules of the core group would reject it.
         errors.retain(|error| {
             &*resource.storage != crd::STORAGE || !error.path.starts_with("metadata.finalizers")
         });
@@ -227,7 +227,7 @@ pub(crate) fn validate(
     }
 }
 
-/// Reads a document as an object of the resource: kind, namespace, unknown fields and types.
+/// Decodes a document as an object of the resource. Checks its kind, namespace, unknown fields and types.
 pub(crate) fn decode(
     call: &Call,
     mut document: Value,
@@ -340,7 +340,7 @@ fn check_kind(resource: &Resource, document: &mut Value) -> Result<()> {
     Ok(())
 }
 
-/// Where a text stops to be base64.
+/// Returns the offset at which a string stops being valid base64, or `None` if it is valid.
 fn illegal_base64(value: &Value) -> Option<usize> {
     use base64::Engine as _;
     let text = value.as_str()?;
@@ -382,7 +382,7 @@ fn check_namespace(call: &Call, document: &mut Value) -> Result<()> {
     Ok(())
 }
 
-/// Removes unknown fields, and says so as the request wants it; refuses values of a wrong type.
+/// Removes unknown fields and reports them as `fieldValidation` specifies. Rejects values of the wrong type.
 pub(crate) fn check_fields(
     call: &Call,
     document: &mut Value,
@@ -489,7 +489,7 @@ pub(crate) async fn bind(server: &Arc<Inner>, call: &Call, name: &str) -> Result
     created()
 }
 
-/// The answer to a POST that stores no object of its own.
+/// Returns the response to a POST that stores no object of its own.
 pub(crate) fn created() -> Result<Reply> {
     let mut reply = Reply::value(
         &json!({"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Success", "code": 201}),
@@ -498,7 +498,7 @@ pub(crate) fn created() -> Result<Reply> {
     Ok(reply)
 }
 
-/// Reads the configuration of an apply, which needs its kind and version. Its fields are held to the schema later.
+/// Decodes the configuration of an apply, which must include its kind and version. Its fields are validated against the schema later.
 pub(crate) fn decode_applied(call: &Call, mut document: Value) -> Result<Value> {
     let resource = &call.resource;
     let text = |field: &str| {

@@ -1,4 +1,4 @@
-//! DELETE: one object, or all that are selected.
+//! DELETE: deletes one object, or all selected objects.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use crate::update::{settle, timestamp};
 use crate::write::{Next, Outcome, Target};
 use crate::{document, keys, object, read};
 
-/// What a client may say about a deletion, in the body or as parameters.
+/// The options of a deletion, from the body or the query parameters.
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 struct DeleteOptions {
@@ -35,12 +35,12 @@ struct Preconditions {
     resource_version: Option<String>,
 }
 
-/// What becomes of the objects that this one owns.
+/// The propagation policy, which determines how the dependents of a deleted object are handled.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Propagation {
-    /// None was asked for: what an earlier deletion asked for stays.
+    /// No policy was requested. The policy of an earlier deletion stays in effect.
     Unstated,
-    /// `orphanDependents: false`: as before, but dependents are not let go.
+    /// `orphanDependents: false`. Like `Unstated`, but dependents are not orphaned.
     NotOrphan,
     Background,
     Foreground,
@@ -76,14 +76,14 @@ impl Propagation {
     }
 }
 
-/// While it is there, the object waits for its dependents to go.
+/// The finalizer that keeps an object until its dependents are deleted.
 pub(crate) const FOREGROUND: &str = "foregroundDeletion";
-/// While it is there, the object waits for its dependents to be let go.
+/// The finalizer that keeps an object until its dependents are orphaned.
 pub(crate) const ORPHAN: &str = "orphan";
 const JOB_WARNING: &str = "child pods are preserved by default when jobs are deleted; \
     set propagationPolicy=Background to remove them or set propagationPolicy=Orphan to suppress this warning";
 
-/// A checked request to delete an object.
+/// A validated request to delete an object.
 pub(crate) struct Deletion {
     preconditions: Preconditions,
     propagation: Propagation,
@@ -126,7 +126,7 @@ impl Deletion {
             grace_period_seconds,
             ..
         } = &call.query;
-        // Nothing here takes its time: no Pod runs.
+        // The grace period is ignored, because no Pod actually runs.
         let _ = grace_period_seconds;
         if let Some(other) = options.dry_run.iter().find(|value| *value != "All") {
             let error =
@@ -255,7 +255,7 @@ impl Deletion {
     }
 }
 
-/// What becomes of an object that shall be deleted in the background.
+/// Returns the write that deletes an object with background propagation.
 pub(crate) fn deletion(resource: &Resource, live: &Value, now: Timestamp) -> Next {
     if object::is_terminating(live) {
         return match settle(resource, live.clone()) {
@@ -267,14 +267,14 @@ pub(crate) fn deletion(resource: &Resource, live: &Value, now: Timestamp) -> Nex
     if held {
         marked(resource, live.clone(), now)
     } else if resource.is("", "pods") {
-        // A Pod is told to end before it goes.
+        // A Pod is marked as terminating before it is removed.
         Next::Remove(stamped(resource, live.clone(), now))
     } else {
         Next::Remove(live.clone())
     }
 }
 
-/// An object that waits for its finalizers.
+/// Marks an object as terminating, so that it waits for its finalizers.
 fn marked(resource: &Resource, object: Value, now: Timestamp) -> Next {
     let mut object = stamped(resource, object, now);
     if resource.is("", "namespaces") {
@@ -286,7 +286,7 @@ fn marked(resource: &Resource, object: Value, now: Timestamp) -> Next {
     }
 }
 
-/// The object with the time of its deletion.
+/// Sets the deletion timestamp of an object, unless it already has one.
 fn stamped(resource: &Resource, mut object: Value, now: Timestamp) -> Value {
     if object::is_terminating(&object) {
         return object;
@@ -358,9 +358,9 @@ pub(crate) async fn collection(server: &Arc<Inner>, call: &Call) -> Result<Reply
     for item in items {
         let name = object::name(&object::parse_stored(&item)?).to_owned();
         match delete(server, call, &deletion, &call.target(&name)).await {
-            // What is told is what was there when the deletion began.
+            // The response lists the objects as they were when the deletion started.
             Ok(_) => deleted.push(item),
-            // Somebody else was quicker.
+            // Another request has already deleted the object.
             Err(status) if status.code == StatusCode::NOT_FOUND => {}
             Err(status) => return Err(status),
         }
@@ -377,7 +377,7 @@ pub(crate) async fn collection(server: &Arc<Inner>, call: &Call) -> Result<Reply
         .map(|list| deletion.warn(&call.resource, Reply::ok(list)))
 }
 
-/// The object at a key of the store.
+/// Returns the target that a store key refers to.
 pub(crate) fn target_at(server: &Inner, key: &str) -> Option<Target> {
     let (storage, namespace, name) = keys::parts(key)?;
     let resource = server.registry().by_storage(storage)?;

@@ -1,4 +1,4 @@
-//! What the API has: groups, versions, resources; and the paths that are about the server itself.
+//! Discovery of groups, versions and resources, and the endpoints that describe the server itself.
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ use crate::resource::Resource;
 use crate::server::{Inner, respond};
 use crate::status::{Result, Status};
 
-/// The version of Kubernetes whose behaviour this is.
+/// The Kubernetes version that this server emulates.
 const VERSION: (&str, &str) = ("1", "33");
 
 const VERBS: [&str; 8] = [
@@ -30,7 +30,7 @@ const VERBS: [&str; 8] = [
 ];
 const AGGREGATED: &str = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList";
 
-/// Answers a path that names no resource; none if it may name one.
+/// Handles a non-resource path. Returns `None` if the path may name a resource.
 pub(crate) fn answer(
     server: &Inner,
     method: &Method,
@@ -130,9 +130,9 @@ fn group_value(group: &str, versions: &[String]) -> Value {
     json!({"name": group, "versions": versions, "preferredVersion": versions.first()})
 }
 
-/// Whether a group answers for its paths decides how they are refused.
+/// Returns the error for an unknown path in a group. Built-in groups use a different error than other groups.
 pub(crate) fn nothing_at(registry: &Registry, group: &str) -> Status {
-    // For custom kinds there is nobody who would know the group without the version.
+    // For custom kinds, no handler recognizes the group without a served version.
     if registry
         .all()
         .any(|resource| resource.group == group && resource.custom.is_none())
@@ -143,7 +143,7 @@ pub(crate) fn nothing_at(registry: &Registry, group: &str) -> Status {
     }
 }
 
-/// The resources of one group and version.
+/// Lists the resources of one group and version.
 pub(crate) fn version(registry: &Registry, path: &ResourcePath) -> Result<Response<ApiBody>> {
     if !registry.has_version(&path.group, &path.version) {
         return Err(nothing_at(registry, &path.group));

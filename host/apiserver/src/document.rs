@@ -1,4 +1,4 @@
-//! Bodies of requests: bounded, as JSON, YAML or protobuf.
+//! Parses request bodies as JSON, YAML or protobuf, within limits.
 
 use http::HeaderMap;
 use http::header::CONTENT_TYPE;
@@ -11,7 +11,7 @@ use crate::query::FieldValidation;
 use crate::status::{Result, Status};
 use crate::wire;
 
-/// The media type of a body, without its parameters; `application/json` if none is named.
+/// Returns the media type of a body without its parameters. Defaults to `application/json`.
 pub(crate) fn media_type(headers: &HeaderMap) -> &str {
     let value = headers
         .get(CONTENT_TYPE)
@@ -23,19 +23,19 @@ pub(crate) fn media_type(headers: &HeaderMap) -> &str {
     }
 }
 
-/// What a body is for, which decides how it is refused.
+/// The purpose of a body, which determines the error message if it is rejected.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Purpose<'a> {
     /// An object of this kind.
     Object(&'a str),
     Patch,
     StrategicPatch,
-    /// What goes along with a deletion.
+    /// The options of a deletion.
     Options,
 }
 
-/// Reads a document of the API, at most `depth` levels deep, and the paths of fields that it has twice. YAML with a duplicate key is
-/// refused under strict validation. Otherwise the last value wins.
+/// Parses an API document of at most `depth` levels, and returns it with the paths of its duplicate fields. Strict validation rejects YAML
+/// with a duplicate key. Otherwise the last value wins.
 pub(crate) fn parse(
     media: &str,
     body: &[u8],
@@ -51,7 +51,8 @@ pub(crate) fn parse(
             return parse_json(body, depth, purpose);
         }
         "application/yaml" => parse_yaml(body, depth, validation)?,
-        // Server-side apply sends YAML. Nearly all JSON is YAML, and is quicker to read; YAML in braces may also have comments and a last comma.
+        // Server-side apply sends YAML. Nearly all JSON is valid YAML and parses faster, so try JSON first. YAML in braces may also have
+        // comments and a trailing comma.
         "application/apply-patch+yaml" => {
             let is_braced = body.iter().find(|byte| !byte.is_ascii_whitespace()) == Some(&b'{');
             match is_braced.then(|| parse_json(body, depth, purpose)) {
@@ -74,7 +75,7 @@ pub(crate) fn parse(
 }
 
 fn parse_json(body: &[u8], depth: usize, purpose: Purpose<'_>) -> Result<(Value, Vec<String>)> {
-    // Counting is quick, and most bodies have too few brackets to be too deep.
+    // Counting is fast, and most bodies have too few brackets to exceed the depth limit.
     let has_many_brackets = memchr::memchr2_iter(b'{', b'[', body).nth(depth).is_some();
     if has_many_brackets && depth_of(body) > depth {
         return Err(too_deep(depth));
@@ -109,9 +110,9 @@ fn parse_json(body: &[u8], depth: usize, purpose: Purpose<'_>) -> Result<(Value,
     Ok(read)
 }
 
-/// What is no object of this kind, with its beginning.
+/// Returns the error for a body that is not an object of this kind. The message quotes the start of the body.
 pub(crate) fn unrecognized(kind: &str, why: &str, body: &[u8]) -> Status {
-    /// More of a body is not repeated.
+    /// The maximum number of body bytes to quote.
     const SHOWN: usize = 30;
     let head = body.get(..SHOWN).unwrap_or(body);
     let mut shown = match body.first() {
@@ -157,7 +158,7 @@ fn too_deep(depth: usize) -> Status {
     ))
 }
 
-/// How deep JSON is nested, found without building anything.
+/// Returns the nesting depth of a JSON text without parsing it into values.
 fn depth_of(body: &[u8]) -> usize {
     let (mut depth, mut deepest) = (0usize, 0usize);
     let (mut in_string, mut escaped) = (false, false);
@@ -184,7 +185,7 @@ fn depth_of(body: &[u8]) -> usize {
     deepest
 }
 
-/// Whether a value is at most `left` levels deep.
+/// Returns whether a value is at most `left` levels deep.
 fn depth_of_value(value: &Value, left: usize) -> bool {
     match value {
         Value::Array(items) => left > 0 && items.iter().all(|item| depth_of_value(item, left - 1)),

@@ -1,4 +1,4 @@
-//! Events: two groups serve the same objects in different words, and only so many are kept.
+//! Events. Two groups serve the same objects with different field names, and the number of stored events is limited.
 
 use std::collections::VecDeque;
 use std::ops::ControlFlow;
@@ -10,13 +10,13 @@ use serde_json::Value;
 use crate::object;
 use crate::{keys, object::stored_revision};
 
-/// Where events are stored, in the words of the core group.
+/// The storage name of events. They are stored with the field names of the core group.
 pub(crate) const STORAGE: &str = "/events";
 
 /// The other group that serves events.
 pub(crate) const GROUP: &str = "events.k8s.io";
 
-/// The words of the core group, and those of `events.k8s.io`.
+/// Pairs of field names: the name in the core group, and the name in `events.k8s.io`.
 const WORDS: [(&str, &str); 6] = [
     ("involvedObject", "regarding"),
     ("message", "note"),
@@ -26,7 +26,7 @@ const WORDS: [(&str, &str); 6] = [
     ("count", "deprecatedCount"),
 ];
 
-/// The core group calls these by a shorter name.
+/// The name of the reporting controller's field in the core group and in `events.k8s.io`.
 const REPORTING: (&str, &str) = ("reportingComponent", "reportingController");
 
 pub(crate) fn to_core_group(event: Value) -> Value {
@@ -35,7 +35,7 @@ pub(crate) fn to_core_group(event: Value) -> Value {
 
 pub(crate) fn to_events_group(event: Value) -> Value {
     let mut event = rename(event, "events.k8s.io/v1", |core, other| (core, other));
-    // Only the core group writes them where there is none.
+    // Only the core group serializes these fields when they are empty.
     for name in ["reportingController", "reportingInstance"] {
         if event.get(name).and_then(Value::as_str) == Some("") {
             object::set_field(&mut event, name, None);
@@ -61,7 +61,7 @@ fn rename(
     event
 }
 
-/// Which events there are, in the order in which they came.
+/// The stored events in order of creation, and the limit on their number.
 pub(crate) struct EventLimit {
     names: Mutex<VecDeque<(String, String)>>,
     limit: usize,
@@ -96,14 +96,14 @@ impl EventLimit {
         })
     }
 
-    /// Notes a new event. True if there are too many now.
+    /// Records a new event. Returns whether the limit is now exceeded.
     pub(crate) fn add(&self, name: &str, namespace: &str) -> bool {
         let mut names = self.names.lock().unwrap_or_else(PoisonError::into_inner);
         names.push_back((namespace.to_owned(), name.to_owned()));
         names.len() > self.limit
     }
 
-    /// Takes the oldest out, down to the limit.
+    /// Removes and returns the oldest events that exceed the limit.
     pub(crate) fn excess(&self) -> Vec<(String, String)> {
         let mut names = self.names.lock().unwrap_or_else(PoisonError::into_inner);
         let excess = names.len().saturating_sub(self.limit);

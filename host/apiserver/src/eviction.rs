@@ -1,4 +1,4 @@
-//! `pods/x/eviction`: deletes a Pod unless a PodDisruptionBudget forbids it. The answers are those of a kube-apiserver.
+//! `pods/x/eviction`: deletes a Pod unless a PodDisruptionBudget forbids it. The responses match those of kube-apiserver.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use crate::update::timestamp;
 use crate::write::{Next, Target};
 use crate::{create, labels, read};
 
-/// The wait that clients are asked for while the status of a budget is out of date.
+/// The retry delay for clients while the status of a budget is out of date.
 const RETRY_SECONDS: u32 = 10;
 
 pub(crate) async fn evict(server: &Arc<Inner>, call: &Call, name: &str) -> Result<Reply> {

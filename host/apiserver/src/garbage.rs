@@ -1,7 +1,8 @@
-//! What follows a deletion: dependents go, namespaces and definitions lose their content.
+//! Garbage collection after a deletion: deletes dependents, and the contents of namespaces and CRDs.
 //!
-//! Whoever deletes leaves a *chore* in the same transaction; one task does them, so a crash loses none. A chore is done when nothing
-//! is left to do now; what still waits for a finalizer is ordered again when that object goes.
+//! A deletion writes a cleanup task (a *chore*) in the same transaction, so a crash loses none. One background task processes them. A
+//! cleanup task is complete when nothing more can be done now. If an object still waits for a finalizer, the task is queued again when that
+//! object is deleted.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Weak};
@@ -23,13 +24,13 @@ use crate::update::{settle, timestamp};
 use crate::write::{Next, Target};
 use crate::{crd, keys, namespace_defaults};
 
-/// Chores, or objects, that are read at a time.
+/// The number of cleanup tasks or objects to read at a time.
 const BATCH: usize = 256;
 
-/// How long the collector rests after a failure of the store.
+/// The time that the collector waits after a store failure.
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// The collector's task: it lives as long as the server.
+/// Runs the garbage collector for the lifetime of the server.
 pub(crate) async fn run(server: Weak<Inner>, wake: Arc<Notify>) {
     loop {
         wake.notified().await;
@@ -70,13 +71,13 @@ async fn collect(server: &Arc<Inner>) -> Result<()> {
     }
 }
 
-/// Writes down a chore. The value distinguishes this order from a later one.
+/// Queues a cleanup task. The stored value distinguishes this entry from a later one for the same task.
 pub(crate) fn put_chore(tx: &mut Transaction<'_>, chore: &str) {
     let order = tx.revision().to_string();
     tx.put(format!("{}{chore}", keys::CHORES), order);
 }
 
-/// Orders chores outside of a change.
+/// Queues cleanup tasks in a transaction of their own.
 pub(crate) async fn order(server: &Inner, chores: Vec<String>) -> Result<()> {
     let ordered = server
         .store
@@ -90,7 +91,7 @@ pub(crate) async fn order(server: &Inner, chores: Vec<String>) -> Result<()> {
     ordered.map_err(status_of)
 }
 
-/// Crosses a chore off, unless it was ordered again in the meantime.
+/// Removes a completed cleanup task, unless it was queued again in the meantime.
 async fn finish(server: &Inner, key: Bytes, order: Bytes) -> Result<()> {
     let finished = server
         .store
@@ -142,7 +143,7 @@ pub(crate) fn definition_chore(name: &str) -> String {
     format!("definition {name}")
 }
 
-/// What there is to do about an object that was written.
+/// Returns the cleanup tasks for an object that was written.
 pub(crate) fn chores_of(resource: &Resource, key: &str, object: &Value) -> Vec<String> {
     let mut chores = Vec::new();
     if !object::is_terminating(object) {
@@ -160,7 +161,7 @@ pub(crate) fn chores_of(resource: &Resource, key: &str, object: &Value) -> Vec<S
     chores
 }
 
-/// Where the owners of an object are.
+/// Returns the store keys of an object's owners.
 pub(crate) fn owner_keys(
     registry: &Registry,
     namespace: &str,
@@ -198,17 +199,17 @@ fn head(stored: &[u8]) -> Option<Head> {
     serde_json::from_slice(stored).ok()
 }
 
-/// Whether a stored object is being deleted.
+/// Returns whether a stored object is being deleted.
 pub(crate) fn is_terminating(stored: &[u8]) -> bool {
     head(stored).is_some_and(|head| head.metadata.deletion_timestamp.is_some())
 }
 
-/// Whether a stored object has this identity.
+/// Returns whether a stored object has this uid.
 pub(crate) fn has_uid(stored: &[u8], uid: &str) -> bool {
     head(stored).is_some_and(|head| head.metadata.uid == uid)
 }
 
-/// The refusal of a new object in a namespace that is going.
+/// Returns the error for creating an object in a terminating namespace.
 pub(crate) fn namespace_terminating(resource: &Resource, name: &str, namespace: &str) -> Status {
     let why = format!(
         "unable to create new content in namespace {namespace} because it is being terminated"
@@ -221,7 +222,7 @@ pub(crate) fn namespace_terminating(resource: &Resource, name: &str, namespace: 
     status
 }
 
-/// Deletes an object as a client would, in the background.
+/// Deletes an object as a client would, with background propagation.
 async fn remove(server: &Arc<Inner>, target: &Target) -> Result<()> {
     let now = server.now();
     let result = server
@@ -240,7 +241,7 @@ fn ignore_absence(result: Result<()>) -> Result<()> {
     }
 }
 
-/// The dependents of an owner, a batch after a key.
+/// Returns the next batch of an owner's dependents, starting after a key.
 fn dependents(server: &Inner, uid: &str, after: Option<&str>) -> Result<Vec<String>> {
     let prefix = keys::dependents_prefix(uid);
     let after = after.map(|after| keys::dependent(uid, after));
@@ -267,7 +268,7 @@ fn dependents(server: &Inner, uid: &str, after: Option<&str>) -> Result<Vec<Stri
     Ok(found)
 }
 
-/// The owner has gone: its dependents go too, unless another owner keeps them.
+/// Deletes the dependents of a deleted owner, unless they have another owner.
 async fn collect_dependents(server: &Arc<Inner>, uid: &str) -> Result<()> {
     let mut after: Option<String> = None;
     loop {
@@ -285,7 +286,7 @@ async fn collect_dependents(server: &Arc<Inner>, uid: &str) -> Result<()> {
     }
 }
 
-/// Takes one owner from an object; one that has no other owner left goes, if `collect` says so.
+/// Removes one owner from an object. If `collect` is true and no other owner exists, deletes the object instead.
 async fn release_from(
     server: &Arc<Inner>,
     target: &Target,
@@ -308,7 +309,7 @@ async fn release_from(
                         .store
                         .get(key.as_bytes())?
                         .is_some_and(|stored| has_uid(&stored, &owner.uid)),
-                    // Of a kind that is not served now nobody knows.
+                    // The kind is not currently served, so assume that the owner still exists.
                     None => true,
                 };
             }
@@ -332,7 +333,7 @@ async fn release_from(
     ignore_absence(result.map(|_| ()))
 }
 
-/// An object that waits for its dependents, either to go or to be let go.
+/// Deletes or orphans the dependents that a terminating object waits for.
 async fn release_held(server: &Arc<Inner>, key: &str) -> Result<()> {
     let Some(target) = target_at(server, key) else {
         return Ok(());
@@ -400,7 +401,7 @@ async fn drop_finalizer(server: &Arc<Inner>, target: &Target, finalizer: &str) -
     ignore_absence(result.map(|_| ()))
 }
 
-/// An object came with owners that do not exist: it is as if they had been deleted after it.
+/// Handles an object that was written with nonexistent owners, as if those owners had been deleted afterward.
 async fn collect_ownerless(server: &Arc<Inner>, key: &str) -> Result<()> {
     let Some(target) = target_at(server, key) else {
         return Ok(());
@@ -433,7 +434,7 @@ async fn release_from_absent(
     release_from(server, target, &owner.uid, true).await
 }
 
-/// Deletes what is in a namespace that is being deleted, then the namespace.
+/// Deletes the contents of a terminating namespace, then the namespace itself.
 async fn empty_namespace(server: &Arc<Inner>, name: &str) -> Result<()> {
     let Some(namespace) = target_at(server, &keys::object("/namespaces", "", name)) else {
         return Ok(());
@@ -457,7 +458,7 @@ async fn empty_namespace(server: &Arc<Inner>, name: &str) -> Result<()> {
         }
     }
     if !left.objects.is_empty() {
-        // Each of them orders this chore again when it goes.
+        // The deletion of each remaining object queues this task again.
         return tell_what_is_left(server, &namespace, &left).await;
     }
     let result = server
@@ -488,12 +489,12 @@ async fn empty_namespace(server: &Arc<Inner>, name: &str) -> Result<()> {
     ignore_absence(result.map(|_| ()))
 }
 
-/// Objects that wait for their finalizers.
+/// Counts of the objects that still wait for their finalizers.
 #[derive(Default)]
 struct Left {
-    /// How many, by resource.
+    /// The number of objects, by resource.
     objects: BTreeMap<String, usize>,
-    /// How many, by finalizer.
+    /// The number of objects, by finalizer.
     finalizers: BTreeMap<String, usize>,
 }
 
@@ -507,7 +508,7 @@ impl Left {
     }
 }
 
-/// Writes into the status of a namespace what it waits for, as the controller of a cluster does.
+/// Reports the remaining objects and finalizers in the status of a namespace, as the namespace controller of a cluster does.
 async fn tell_what_is_left(server: &Arc<Inner>, namespace: &Target, left: &Left) -> Result<()> {
     let list = |counts: &BTreeMap<String, usize>, verb: &str| {
         let parts: Vec<String> = counts
@@ -582,7 +583,7 @@ async fn tell_what_is_left(server: &Arc<Inner>, namespace: &Target, left: &Left)
     ignore_absence(result.map(|_| ()))
 }
 
-/// Deletes everything below a prefix, and adds up what still waits for its finalizers.
+/// Deletes all objects under a prefix, and counts those that still wait for their finalizers.
 async fn empty(server: &Arc<Inner>, prefix: &str, left: &mut Left) -> Result<()> {
     let mut after: Option<String> = None;
     loop {
@@ -617,7 +618,7 @@ async fn empty(server: &Arc<Inner>, prefix: &str, left: &mut Left) -> Result<()>
     }
 }
 
-/// Deletes the objects of a definition that is being deleted, then lets the definition go.
+/// Deletes the objects of a terminating CRD, then removes its cleanup finalizer.
 async fn empty_definition(server: &Arc<Inner>, name: &str) -> Result<()> {
     let Some(target) = target_at(server, &keys::object(crd::STORAGE, "", name)) else {
         return Ok(());

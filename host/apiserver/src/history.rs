@@ -1,7 +1,7 @@
-//! The latest changes of each resource, from which watchers go on.
+//! The recent changes of each resource, from which watchers resume.
 //!
-//! There is one ring of changes for each resource, and no queue for each watcher: a watcher is a position. One that falls behind the
-//! ring is told to list anew, so a slow watcher costs nothing.
+//! Each resource has one ring buffer of changes. A watcher is only a position in that buffer and has no queue, so a slow watcher costs
+//! nothing. A watcher that falls behind the buffer must list again.
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -20,16 +20,16 @@ pub(crate) struct Change {
     pub(crate) namespace: String,
     pub(crate) name: String,
     pub(crate) revision: u64,
-    /// The line that most watchers get.
+    /// The encoded watch event that most watchers receive.
     pub(crate) line: Bytes,
-    /// The object after the change; of a deleted one, its last state under the revision of the deletion. A part of the
-    /// line, so that it is in memory once.
+    /// The object after the change. For a deletion, its last state with the revision of the deletion. This is a slice of `line`, so the
+    /// object is in memory only once.
     pub(crate) object: Bytes,
     pub(crate) traits: Traits,
-    /// What selectors saw before; none if it was created.
+    /// The labels and selectable fields before the change. `None` if the object was created.
     pub(crate) before: Option<Traits>,
-    /// The object before under the revision of the change, where selectors see a difference: whoever watches by one that
-    /// lets the object go is shown what it was.
+    /// The previous object with the revision of the change, if its labels or selectable fields changed. A watcher receives it when the
+    /// object stops matching the watcher's selector.
     pub(crate) left: Option<Bytes>,
 }
 
@@ -47,7 +47,7 @@ pub(crate) enum ChangeKind {
 }
 
 impl ChangeKind {
-    /// The type of the event that shows it.
+    /// Returns the type of the corresponding watch event.
     pub(crate) fn event(self) -> &'static str {
         match self {
             Self::Added => "ADDED",
@@ -57,13 +57,13 @@ impl ChangeKind {
     }
 }
 
-/// A line of a watch.
+/// Encodes a watch event as one line.
 pub(crate) fn line(event: &str, object: &[u8]) -> Bytes {
     let parts: [&[u8]; 5] = [LINE_START, event.as_bytes(), LINE_OBJECT, object, LINE_END];
     parts.concat().into()
 }
 
-/// A line of a watch, and the object in it.
+/// Encodes a watch event as one line. Returns the line and the slice of it that holds the object.
 pub(crate) fn line_and_object(kind: ChangeKind, object: &[u8]) -> (Bytes, Bytes) {
     let line = line(kind.event(), object);
     let start = LINE_START.len() + kind.event().len() + LINE_OBJECT.len();
@@ -75,16 +75,16 @@ const LINE_START: &[u8] = br#"{"type":""#;
 const LINE_OBJECT: &[u8] = br#"","object":"#;
 const LINE_END: &[u8] = b"}\n";
 
-/// Where a watcher cannot go on from: it is older than the ring.
+/// The error for a watcher whose position is older than the ring buffer.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Compacted {
-    /// The oldest revision to go on from.
+    /// The oldest revision from which a watcher can resume.
     pub(crate) oldest: u64,
 }
 
 pub(crate) struct History {
     channels: RwLock<HashMap<Arc<str>, Arc<Channel>>>,
-    /// What happened up to here is forgotten: the server was opened then.
+    /// The revision at which the server was opened. Changes up to this revision are unavailable.
     opened: u64,
     published: AtomicU64,
     events: usize,
@@ -129,7 +129,7 @@ impl History {
             .write()
             .unwrap_or_else(PoisonError::into_inner);
         let make = || {
-            // Nothing of this resource has been published so far, so any position since the opening is good.
+            // No change of this resource has been published yet, so any position since the server was opened is valid.
             let ring = Ring {
                 changes: VecDeque::new(),
                 bytes: 0,
@@ -144,7 +144,7 @@ impl History {
         Arc::clone(channels.entry(Arc::clone(storage)).or_insert_with(make))
     }
 
-    /// Takes a change in; calls come in the order of the revisions.
+    /// Publishes a change. Calls must be in revision order.
     pub(crate) fn publish(&self, change: Arc<Change>) {
         let channel = self.channel(&change.storage);
         let revision = change.revision;
@@ -166,12 +166,12 @@ impl History {
         channel.head.send_replace(revision);
     }
 
-    /// Every change up to this revision has been published.
+    /// Returns the revision up to which every change has been published.
     pub(crate) fn published(&self) -> u64 {
         self.published.load(Ordering::Acquire)
     }
 
-    /// Ends the watches of a resource that is served no more.
+    /// Ends the watches of a resource that is no longer served.
     pub(crate) fn close(&self, storage: &str) {
         let channel = self
             .channels
@@ -190,7 +190,7 @@ impl History {
 }
 
 impl Channel {
-    /// At most `limit` changes after a revision.
+    /// Returns at most `limit` changes after a revision.
     pub(crate) fn since(&self, revision: u64, limit: usize) -> Result<Vec<Arc<Change>>, Compacted> {
         let ring = self.ring.lock().unwrap_or_else(PoisonError::into_inner);
         if revision < ring.compacted {
@@ -217,7 +217,7 @@ impl Channel {
             .closed
     }
 
-    /// Tells when there is more.
+    /// Returns a receiver that is notified of new changes.
     pub(crate) fn subscribe(&self) -> watch::Receiver<u64> {
         self.head.subscribe()
     }

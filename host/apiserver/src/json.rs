@@ -1,4 +1,4 @@
-//! JSON as a Kubernetes server reads it: with the words of its language about what is wrong, and with what is there twice.
+//! Parses JSON as a Kubernetes server does: with Go's error messages, and with detection of duplicate fields.
 
 use std::collections::BTreeSet;
 use std::fmt::{self, Write as _};
@@ -6,10 +6,11 @@ use std::fmt::{self, Write as _};
 use serde::de::{DeserializeSeed, Deserializer, Error as _, MapAccess, SeqAccess, Visitor};
 use serde_json::{Map, Number, Value};
 
-/// The most bytes of the paths that [`parse`] returns, unless the first one is longer.
+/// The maximum total size in bytes of the paths that [`parse`] returns. The first path is returned even if it is longer.
 const MAX_PATH_BYTES: usize = 16 << 10;
 
-/// Reads a document, and the paths of fields that are there more than once. Of those the last counts; two objects are merged.
+/// Parses a document, and returns it with the paths of its duplicate fields. The last value of a duplicate field wins, except that two
+/// objects are merged.
 pub(crate) fn parse(body: &[u8]) -> Result<(Value, Vec<String>), String> {
     let mut repeated: Vec<String> = Vec::new();
     let mut left = MAX_PATH_BYTES;
@@ -50,9 +51,9 @@ struct Reader<'a> {
     path: &'a mut String,
     /// Called with the path of each field, and whether it is repeated.
     field: &'a mut dyn FnMut(&str, bool) -> bool,
-    /// Whether `field` is no longer called.
+    /// True if `field` is not called for the content of this value.
     is_ignored: bool,
-    /// What stood under the same name before.
+    /// The earlier value of a duplicate field.
     before: Option<Value>,
 }
 
@@ -152,7 +153,7 @@ impl<'de> Visitor<'de> for Reader<'_> {
     }
 }
 
-/// Finds the first fault, in the words of the Go language.
+/// A scanner that finds the first syntax error and reports it with Go's message.
 struct Scanner<'a> {
     rest: &'a [u8],
 }
@@ -168,7 +169,7 @@ impl Scanner<'_> {
         }
     }
 
-    /// The next byte that is no space.
+    /// Skips whitespace and returns the next byte.
     fn peek(&mut self) -> Option<u8> {
         let spaces = self
             .rest

@@ -1,4 +1,4 @@
-//! Label selectors: what they demand, and their grammar with the messages of Kubernetes.
+//! Label selectors: matching, and parsing with the error messages of Kubernetes.
 
 use serde_json::{Value, json};
 
@@ -42,7 +42,8 @@ impl LabelRequirement {
 /// selects everything.
 ///
 /// # Errors
-/// When the text is invalid, with the message of a Kubernetes server. When it contains `<` or `>`, which a `LabelSelector` does not support.
+/// Fails with the message of a Kubernetes server if the text is invalid. Also fails if the text contains `<` or `>`, which a `LabelSelector`
+/// does not support.
 pub fn label_selector(text: &str) -> Result<Value, String> {
     let expression = |requirement| {
         Ok(match requirement {
@@ -64,7 +65,7 @@ pub fn label_selector(text: &str) -> Result<Value, String> {
     Ok(json!({"matchExpressions": expressions}))
 }
 
-/// Reads a selector; the message of an error is that of a Kubernetes server.
+/// Parses a selector. Error messages match those of a Kubernetes server.
 pub(crate) fn parse(text: &str) -> Result<Vec<LabelRequirement>, String> {
     let mut parser = Parser {
         tokens: tokens(text)?,
@@ -124,7 +125,7 @@ impl<'a> Token<'a> {
     }
 }
 
-/// The longest first, so that `==` is not two of `=`.
+/// The symbols, longest first, so that `==` is not read as two `=`.
 const SYMBOLS: [&str; 9] = ["==", "!=", "=", "!", "(", ")", ",", "<", ">"];
 
 fn tokens(text: &str) -> Result<Vec<Token<'_>>, String> {
@@ -228,7 +229,7 @@ impl<'a> Parser<'a> {
         })
     }
 
-    /// One value; nothing is the empty one.
+    /// Parses one value. A missing value is the empty string.
     fn value(&mut self) -> Result<String, String> {
         if matches!(self.peek(), Token::End | Token::Symbol(",")) {
             return Ok(String::new());
@@ -239,7 +240,7 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// Values in parentheses; nothing between two commas is the empty one.
+    /// Parses values in parentheses. A missing value between two commas is the empty string.
     fn list(&mut self) -> Result<Vec<String>, String> {
         match self.take() {
             Token::Symbol("(") => {}

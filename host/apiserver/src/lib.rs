@@ -1,11 +1,12 @@
 //! The embedded Kubernetes-style API.
 //!
-//! [`ApiServer`] speaks the Kubernetes API over HTTP messages: kube-rs, kubectl and client-go informers use it as they use a real server.
-//! It is a [`tower::Service`], so a client in the same process needs no socket; [`ApiServer::serve`] offers it to others over TLS.
+//! [`ApiServer`] implements the Kubernetes API over HTTP messages. kube-rs, kubectl and client-go informers use it like a real server. It is
+//! a [`tower::Service`], so a client in the same process needs no socket. [`ApiServer::serve`] exposes it to other processes over TLS.
 //!
-//! Bodies and answers are JSON or, for built-in kinds and for metadata, protobuf. Bodies may be YAML, too.
+//! Requests and responses use JSON or, for built-in kinds and for metadata, protobuf. Request bodies may also be YAML.
 //!
-//! It stores objects and keeps their rules. It has no controllers but garbage collection and the deletion of namespaces: a Deployment makes no Pods.
+//! The server stores objects and enforces their rules. Its only controllers are garbage collection and namespace deletion, so a Deployment
+//! creates no Pods.
 //!
 //! # Examples
 //! ```

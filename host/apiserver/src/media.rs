@@ -1,4 +1,4 @@
-//! Which form of an answer the client accepts, and which form its body has.
+//! Content negotiation: the response formats that a client accepts.
 
 use http::HeaderMap;
 use http::header::ACCEPT;
@@ -9,10 +9,10 @@ use crate::status::{Result, Status};
 /// The media type of OpenAPI v2 in protobuf.
 pub(crate) const OPENAPI_PROTOBUF: &str =
     "application/com.github.proto-openapi.spec.v2.v1.0+protobuf";
-/// Its earlier name, which older clients use.
+/// The earlier name of that media type, which older clients use.
 const EARLIER_OPENAPI_PROTOBUF: &str = "application/com.github.proto-openapi.spec.v2@v1.0+protobuf";
 
-/// The form of an object or a list in an answer.
+/// The form of an object or a list in a response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Form {
     /// The object itself.
@@ -23,21 +23,21 @@ pub(crate) enum Form {
     Metadata,
 }
 
-/// How an answer is written.
+/// The encoding of a response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Encoding {
     Json,
     Protobuf,
 }
 
-/// What a client accepts, and the API can give.
+/// A response format that the client accepts and the API supports.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Accepted {
     pub(crate) form: Form,
     pub(crate) encoding: Encoding,
 }
 
-/// The first accepted media type that the API can give. Of custom kinds, only metadata are given in protobuf.
+/// Returns the first accepted media type that the API supports. For custom kinds, only metadata is available in protobuf.
 pub(crate) fn accepted(headers: &HeaderMap, is_custom: bool) -> Result<Accepted> {
     let mut any = false;
     for range in ranges(headers) {
@@ -80,12 +80,12 @@ pub(crate) fn accepted(headers: &HeaderMap, is_custom: bool) -> Result<Accepted>
     }
 }
 
-/// Whether the client prefers protobuf for what can be given in it.
+/// Returns whether the client prefers protobuf where it is available.
 pub(crate) fn prefers_protobuf(headers: &HeaderMap) -> bool {
     accepted(headers, false).is_ok_and(|accepted| accepted.encoding == Encoding::Protobuf)
 }
 
-/// The media types that the client accepts, in its order.
+/// Returns the media types that the client accepts, in the client's order.
 fn ranges(headers: &HeaderMap) -> impl Iterator<Item = &str> {
     headers
         .get_all(ACCEPT)
@@ -95,7 +95,7 @@ fn ranges(headers: &HeaderMap) -> impl Iterator<Item = &str> {
         .map(str::trim)
 }
 
-/// Whether the client prefers OpenAPI v2 in protobuf.
+/// Returns whether the client prefers OpenAPI v2 in protobuf.
 pub(crate) fn accepts_openapi_protobuf(headers: &HeaderMap) -> bool {
     let first = ranges(headers).find_map(|range| {
         match range.split(';').next().unwrap_or_default().trim() {
@@ -107,7 +107,7 @@ pub(crate) fn accepts_openapi_protobuf(headers: &HeaderMap) -> bool {
     first == Some(true)
 }
 
-/// Whether the client prefers the aggregated form of discovery.
+/// Returns whether the client prefers aggregated discovery.
 pub(crate) fn accepts_aggregated_discovery(headers: &HeaderMap) -> bool {
     for range in ranges(headers) {
         if range.starts_with("application/json") && range.contains("as=APIGroupDiscoveryList") {

@@ -1,4 +1,4 @@
-//! What names, label keys and label values may look like, in the words of Kubernetes.
+//! Validates names, label keys and label values, with the error messages of Kubernetes.
 
 use crate::resource::NameRule;
 
@@ -13,7 +13,7 @@ const LABEL_VALUE: &str = "a valid label must be an empty string or consist of a
                            with an alphanumeric character (e.g. 'MyValue',  or 'my_value',  or '12345', regex used for validation is \
                            '(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?')";
 
-/// What is wrong with a name, if anything.
+/// Returns the reason why a name is invalid, if any.
 pub(crate) fn fault(rule: NameRule, name: &str) -> Option<String> {
     match rule {
         NameRule::Subdomain if name.len() > 253 => {
@@ -32,7 +32,7 @@ pub(crate) fn fault(rule: NameRule, name: &str) -> Option<String> {
     }
 }
 
-/// What is wrong with the key of a label or an annotation, if anything.
+/// Returns the reason why a label or annotation key is invalid, if any.
 pub(crate) fn label_key_fault(key: &str) -> Option<String> {
     let (prefix, name) = match key.split_once('/') {
         Some((prefix, name)) => (Some(prefix), name),
@@ -61,7 +61,7 @@ pub(crate) fn label_key_fault(key: &str) -> Option<String> {
     (!is_qualified(name)).then(|| QUALIFIED.to_owned())
 }
 
-/// What is wrong with the value of a label, if anything.
+/// Returns the reason why a label value is invalid, if any.
 pub(crate) fn label_value_fault(value: &str) -> Option<String> {
     if value.len() > 63 {
         return Some("must be no more than 63 bytes".to_owned());

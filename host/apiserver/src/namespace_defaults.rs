@@ -17,7 +17,7 @@ use crate::{keys, object};
 
 const SERVICE_ACCOUNT: &str = "default";
 const ROOT_CA: &str = "kube-root-ca.crt";
-/// The storages of the kinds.
+/// The storage names of the kinds.
 const NAMESPACES: &str = "/namespaces";
 const SERVICE_ACCOUNTS: &str = "/serviceaccounts";
 const CONFIG_MAPS: &str = "/configmaps";
@@ -26,7 +26,7 @@ pub(crate) fn chore(namespace: &str) -> String {
     format!("defaults {namespace}")
 }
 
-/// Returns the chore for a change: a namespace was created, or one of its defaults was changed or deleted.
+/// Returns the task to queue if a namespace was created, or if one of its default objects was changed or deleted.
 pub(crate) fn chore_of(target: &Target, is_new: bool, is_removed: bool) -> Option<String> {
     let resource = &target.resource;
     if resource.is("", "namespaces") {
@@ -37,7 +37,7 @@ pub(crate) fn chore_of(target: &Target, is_new: bool, is_removed: bool) -> Optio
     (is_default && !is_new).then(|| chore(&target.namespace))
 }
 
-/// Orders the chore for each namespace. Namespaces may be older than the option.
+/// Queues the task for every namespace, because namespaces may have been created before the option was enabled.
 pub(crate) async fn order_all(server: &Inner) -> Result<()> {
     let mut chores = Vec::new();
     server.store.read(|state| {

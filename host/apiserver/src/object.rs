@@ -1,4 +1,4 @@
-//! Objects: reading their metadata, and their stored form.
+//! Access to the metadata of objects, and their stored form.
 
 use bytes::Bytes;
 use serde::Deserialize;
@@ -27,7 +27,7 @@ pub(crate) fn parse_stored(bytes: &[u8]) -> Result<Value> {
         .map_err(|error| Status::internal(format!("a stored object is damaged: {error}")))
 }
 
-/// A field of the metadata that is a string; empty if absent.
+/// Returns a string field of the metadata, or an empty string if it is absent.
 pub(crate) fn meta<'a>(object: &'a Value, field: &str) -> &'a str {
     object
         .get("metadata")
@@ -48,7 +48,7 @@ pub(crate) fn at<'a>(object: &'a Value, pointer: &str) -> Option<&'a Value> {
     })
 }
 
-/// A text at a JSON pointer; empty if absent.
+/// Returns the string at a JSON pointer, or an empty string if it is absent.
 pub(crate) fn text<'a>(object: &'a Value, pointer: &str) -> &'a str {
     at(object, pointer)
         .and_then(Value::as_str)
@@ -67,12 +67,12 @@ pub(crate) fn is_terminating(object: &Value) -> bool {
     !meta(object, "deletionTimestamp").is_empty()
 }
 
-/// The metadata, made if absent or malformed.
+/// Returns the metadata. Creates it if it is absent or malformed.
 pub(crate) fn metadata_mut(object: &mut Value) -> &mut Map<String, Value> {
     child_mut(object, "metadata")
 }
 
-/// The object under a key, made if absent or no object.
+/// Returns the object under a key. Creates it if the value is absent or has another type.
 pub(crate) fn child_mut<'a>(object: &'a mut Value, key: &str) -> &'a mut Map<String, Value> {
     let parent = as_map_mut(object);
     as_map_mut(parent.entry(key).or_insert(Value::Null))
@@ -121,7 +121,7 @@ pub(crate) fn has_finalizers(object: &Value) -> bool {
     finalizers(object).next().is_some()
 }
 
-/// An owner reference, as far as garbage collection needs it.
+/// The fields of an owner reference that garbage collection needs.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct OwnerReference {
@@ -147,10 +147,10 @@ pub(crate) fn owners(object: &Value) -> Vec<OwnerReference> {
         .collect()
 }
 
-/// The revision in stored bytes, without parsing them all.
+/// Extracts the revision from a stored object without parsing all of it.
 pub(crate) fn stored_revision(bytes: &[u8]) -> Option<&str> {
     const MARK: &[u8] = br#""metadata":{"resourceVersion":""#;
-    // The stored form begins with apiVersion, kind and then this mark; none of the two is long.
+    // The stored form starts with `apiVersion` and `kind`, which are both short, followed by this marker.
     let head = bytes.get(..bytes.len().min(1024))?;
     let start = head.windows(MARK.len()).position(|window| window == MARK)? + MARK.len();
     let rest = head.get(start..)?;
@@ -158,7 +158,7 @@ pub(crate) fn stored_revision(bytes: &[u8]) -> Option<&str> {
     std::str::from_utf8(rest.get(..end)?).ok()
 }
 
-/// Stored bytes under another apiVersion; the stored form begins with it.
+/// Replaces the `apiVersion` at the start of a stored object.
 pub(crate) fn with_api_version(bytes: &Bytes, api_version: &str) -> Bytes {
     const MARK: &[u8] = br#"{"apiVersion":""#;
     let Some(rest) = bytes.strip_prefix(MARK) else {
@@ -177,10 +177,10 @@ pub(crate) fn with_api_version(bytes: &Bytes, api_version: &str) -> Bytes {
     changed.into()
 }
 
-/// The stored form of an object, complete but for its revision, which is known only inside the transaction.
+/// The stored form of an object without its revision, which is known only inside the transaction.
 ///
-/// It is plain JSON in which `apiVersion`, `kind` and `metadata.resourceVersion` come first, and the manager in each
-/// entry of `metadata.managedFields`.
+/// The form is plain JSON in which `apiVersion`, `kind` and `metadata.resourceVersion` come first. In each entry of
+/// `metadata.managedFields`, the manager comes first.
 #[derive(Debug, Clone)]
 pub(crate) struct Encoded {
     bytes: Vec<u8>,
@@ -220,7 +220,7 @@ impl Encoded {
         Ok(Self { bytes, revision_at })
     }
 
-    /// The form of an object that is not stored.
+    /// Returns the bytes without a `resourceVersion`, for an object that is not stored.
     pub(crate) fn without_revision(&self) -> Bytes {
         const EMPTY: &[u8] = br#""resourceVersion":"""#;
         let start = self.revision_at.saturating_sub(EMPTY.len() - 1);
@@ -248,8 +248,8 @@ impl Encoded {
     }
 }
 
-/// The manager stands first in its entry, as a Kubernetes server writes it, so that a reader knows early whether the
-/// entry is of interest.
+/// Writes the managed fields. As in a Kubernetes server, the manager comes first in each entry, so that a reader knows early whether the
+/// entry is relevant.
 fn write_managers(bytes: &mut Vec<u8>, managers: &[Value]) -> Result<()> {
     bytes.extend_from_slice(br#","managedFields":["#);
     for (at, entry) in managers.iter().enumerate() {
@@ -279,11 +279,11 @@ fn write_field(bytes: &mut Vec<u8>, key: &str, value: &Value) -> Result<()> {
     write(bytes, value)
 }
 
-/// What selectors look at.
+/// The labels and fields of an object that selectors match against.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Traits {
     pub(crate) labels: Vec<(String, String)>,
-    /// One for each of the resource's selectable fields.
+    /// One value for each of the resource's selectable fields.
     pub(crate) fields: Vec<String>,
 }
 

@@ -19,12 +19,12 @@ use crate::wire;
 
 const JSON: &str = "application/json";
 
-/// Documents as they were last sent; making one takes long.
+/// A cache of the encoded documents, which are slow to build.
 #[derive(Default)]
 pub(crate) struct Cache(Mutex<BTreeMap<String, Bytes>>);
 
 impl Cache {
-    /// The resources have changed.
+    /// Clears the cache after the resources have changed.
     pub(crate) fn forget(&self) {
         self.0
             .lock()
@@ -85,7 +85,7 @@ fn v2_in_protobuf(server: &Inner, registry: &Registry) -> Result<Bytes> {
     })
 }
 
-/// Which documents there are. The hash in a link changes with the document, so that clients can keep it.
+/// Builds the index of the available documents. The hash in a link changes with the document, so that clients can cache it.
 fn index(server: &Inner, registry: &Registry) -> Result<Value> {
     let mut paths = serde_json::Map::new();
     for (group, versions) in registry.groups() {
@@ -122,7 +122,7 @@ fn of_version(server: &Inner, registry: &Registry, name: &str) -> Result<Bytes> 
     })
 }
 
-/// The document of one version, or of all.
+/// Builds the document for one group and version, or for all of them.
 fn document(
     registry: &Registry,
     only: Option<(&str, &str)>,

@@ -4,52 +4,54 @@ use std::time::Duration;
 use configurator_background::work::Background;
 use jiff::Timestamp;
 
-/// Where the server takes the time from.
+/// The server's source of time.
 pub type Clock = Arc<dyn Fn() -> Timestamp + Send + Sync>;
 
-/// Where the server takes chance from: fills the buffer.
+/// The server's source of randomness: a function that fills the buffer.
 pub(crate) type Random = Arc<dyn Fn(&mut [u8]) + Send + Sync>;
 
-/// Time, chance and limits of a server.
+/// The clock, source of randomness and limits of a server.
 #[derive(Clone)]
 pub struct ApiServerOptions {
     pub(crate) clock: Clock,
     pub(crate) random: Random,
-    /// Bytes of a request's body at most. Default 3 MiB.
+    /// The maximum size of a request body in bytes. Default: 3 MiB.
     pub body_bytes: usize,
-    /// Levels of nesting of a document at most. Default 100.
+    /// The maximum nesting depth of a document. Default: 100.
     pub document_depth: usize,
-    /// Bytes of a request's path and query at most. Default 16 KiB.
+    /// The maximum size of a request's path and query in bytes. Default: 16 KiB.
     pub uri_bytes: usize,
-    /// Watches that may be open at a time; one more is answered with 429. Default 1,000.
+    /// The maximum number of open watches. Further watches are rejected with 429. Default: 1,000.
     pub watches: usize,
-    /// Changes of one resource that can be resumed from. A watcher that falls further behind has to list anew. Default 16,384.
+    /// The number of changes per resource that are kept for resuming watches. A watcher that falls further behind must list again. Default:
+    /// 16,384.
     pub history_events: usize,
-    /// Bytes of the objects in those changes, for one resource. Default 8 MiB.
+    /// The maximum total size in bytes of the objects in those changes, per resource. Default: 8 MiB.
     pub history_bytes: usize,
-    /// How often a watcher that asked for bookmarks gets one. Default one minute.
+    /// The interval between bookmarks for watchers that request them. Default: 1 minute.
     pub bookmark_interval: Duration,
-    /// How long a watch lasts that names no time of its own. Default 30 minutes.
+    /// The timeout of a watch that does not specify one. Default: 30 minutes.
     pub watch_timeout: Duration,
-    /// The lifetime of a list in pages, from its first page. A later page is refused with 410 and a token that continues in the newest state. Default:
-    /// 5 minutes, the interval at which a kube-apiserver compacts etcd.
+    /// The lifetime of a paginated list, measured from its first page. A later page is refused with 410 and a token that continues in the
+    /// newest state. Default: 5 minutes, the interval at which a kube-apiserver compacts etcd.
     pub continue_age: Duration,
     /// Creates the ServiceAccount `default` and the ConfigMap `kube-root-ca.crt` in each namespace, as the controllers of a cluster do. Both appear shortly
     /// after the namespace, and are restored when they are deleted or changed. Default: false.
     pub namespace_defaults: bool,
-    /// Event objects that are kept; the oldest go first. Default 10,000.
+    /// The maximum number of stored Event objects. The oldest are deleted first. Default: 10,000.
     pub events: usize,
     /// Encodes large lists, unless the store is in memory. Default: [`Background::default`], which hosts of this process share.
     pub background: Background,
 }
 
 impl ApiServerOptions {
-    /// The defaults, with the time from `clock` and chance from the operating system.
+    /// Returns the default options, with time from `clock` and randomness from the operating system.
     pub fn new(clock: impl Fn() -> Timestamp + Send + Sync + 'static) -> Self {
         Self {
             clock: Arc::new(clock),
             random: Arc::new(|buffer| {
-                // The operating system's source does not fail on any supported platform; zeros would only repeat a name, which is refused.
+                // The operating system's random source does not fail on any supported platform. Zeros would only produce a duplicate name,
+                // which is rejected.
                 let _ = getrandom::fill(buffer);
             }),
             body_bytes: 3 << 20,
@@ -67,7 +69,7 @@ impl ApiServerOptions {
         }
     }
 
-    /// Takes uids and generated names from `random`, which fills the buffer; for runs that can be repeated.
+    /// Generates uids and names from `random`, which fills the buffer. Use this for reproducible runs.
     pub fn with_random(mut self, random: impl Fn(&mut [u8]) + Send + Sync + 'static) -> Self {
         self.random = Arc::new(random);
         self

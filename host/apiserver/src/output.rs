@@ -12,11 +12,11 @@ use crate::pieces::Pieces;
 use crate::resource::Resource;
 use crate::status::Result;
 
-/// How a request wants its objects.
+/// The output format that a request asks for.
 #[derive(Debug, Clone)]
 pub(crate) struct Output {
     pub(crate) form: Form,
-    /// Of a table: what a row carries of its object.
+    /// The part of its object that each table row includes.
     pub(crate) include: Include,
     pub(crate) now: Timestamp,
 }
@@ -29,14 +29,14 @@ pub(crate) enum Include {
 }
 
 impl Output {
-    /// Whether objects go out just as most watchers get them.
+    /// Returns whether objects are sent in their stored form, which most watchers receive.
     pub(crate) fn is_native(&self, resource: &Resource) -> bool {
         self.form == Form::Object
             && !conversion::is_converted(resource)
             && resource.api_version() == resource.stored_api_version
     }
 
-    /// One object.
+    /// Encodes one object.
     pub(crate) fn one(&self, resource: &Resource, stored: &Bytes) -> Result<Bytes> {
         match self.form {
             Form::Object => served(resource, stored),
@@ -48,7 +48,7 @@ impl Output {
         }
     }
 
-    /// A table of some objects, with or without the definitions of its columns.
+    /// Builds a table of objects, with or without column definitions.
     pub(crate) fn table(
         &self,
         resource: &Resource,
@@ -83,7 +83,7 @@ impl Output {
         }))
     }
 
-    /// A list. Its large items are shared with `items` where they go out as they are stored.
+    /// Encodes a list. Large items that are sent in their stored form share memory with `items`.
     pub(crate) fn list(
         &self,
         resource: &Resource,
@@ -133,7 +133,7 @@ pub(crate) struct ListMeta {
 }
 
 impl ListMeta {
-    /// A list of a custom kind says also that there is no further page.
+    /// Converts the metadata to JSON. The last page of a custom kind includes an empty `continue` field.
     fn to_value(&self, is_custom: bool) -> Value {
         let mut meta = json!({"resourceVersion": self.revision.to_string()});
         if is_custom {
@@ -156,7 +156,7 @@ impl ListMeta {
     }
 }
 
-/// An object in the version of the resource.
+/// Converts a stored object to the version of the resource.
 fn served(resource: &Resource, stored: &Bytes) -> Result<Bytes> {
     if conversion::is_converted(resource) {
         let value = conversion::to_served(resource, object::parse_stored(stored)?);
@@ -173,9 +173,9 @@ fn served(resource: &Resource, stored: &Bytes) -> Result<Bytes> {
     }
 }
 
-/// Adds an item of a list of a built-in kind, which does not repeat what the list says.
+/// Adds an item to a list of a built-in kind. Such items omit `apiVersion` and `kind`.
 fn push_without_kind(pieces: &mut Pieces, item: Bytes) -> Result<()> {
-    // The stored form begins with both, and neither is long.
+    // The stored form starts with both fields, and both are short.
     let metadata = item
         .get(..item.len().min(1024))
         .and_then(|head| head.windows(MARK.len()).position(|window| window == MARK))
@@ -209,7 +209,7 @@ pub(crate) fn encode(value: &Value) -> Result<Bytes> {
         .map_err(crate::status::Status::internal)
 }
 
-/// What selectors see of stored bytes.
+/// Returns the labels and selectable fields of a stored object.
 pub(crate) fn traits_of(stored: &[u8], resource: &Resource) -> Result<Traits> {
     Ok(Traits::of(&object::parse_stored(stored)?, resource))
 }

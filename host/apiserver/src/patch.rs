@@ -170,7 +170,7 @@ fn merged(call: &Call, live: &Live, kind: Kind, patch: &Value) -> Result<Value> 
     Ok(object)
 }
 
-/// That a patched object cannot be read is a fault of the patch.
+/// Reports a patched object that cannot be decoded as an invalid patch.
 fn in_patch(call: &Call, shown: &str, status: Status) -> Status {
     let why = status
         .message
@@ -186,7 +186,7 @@ fn in_patch(call: &Call, shown: &str, status: Status) -> Status {
     }
 }
 
-/// An object as a Kubernetes server writes it, whose metadata are in the order of their declaration.
+/// Serializes an object as a Kubernetes server does, with the metadata fields in declaration order.
 fn in_order(object: &Value) -> String {
     const METADATA: [&str; 15] = [
         "name",
@@ -253,7 +253,7 @@ fn in_order(object: &Value) -> String {
     }
 }
 
-/// The stored object in the version of the request.
+/// Converts the stored object to the version of the request.
 fn as_served(call: &Call, stored: &Value) -> Value {
     let mut object = conversion::to_served(&call.resource, stored.clone());
     object::set_field(
@@ -277,7 +277,7 @@ fn check_identity(live: &Live, object: &Value) -> Result<()> {
     }
 }
 
-/// Server-side apply: the body is everything that this manager wants.
+/// Handles a server-side apply. The body is the complete desired state of this manager.
 async fn apply(server: &Arc<Inner>, call: &Call, name: &str, part: Part) -> Result<Reply> {
     if call.query.field_manager.is_none() {
         let error = FieldError::required("fieldManager", "is required for apply patch");
@@ -379,7 +379,7 @@ async fn apply(server: &Arc<Inner>, call: &Call, name: &str, part: Part) -> Resu
     })
 }
 
-/// Through the main path nobody applies a status, and through the status path nothing else.
+/// Restricts an applied configuration to the requested part. The main path ignores the status, and the status path ignores everything else.
 fn only_part(call: &Call, mut config: Value, part: Part) -> Value {
     match part {
         Part::Main if call.resource.status => object::set_field(&mut config, "status", None),

@@ -1,23 +1,23 @@
-//! A text in pieces, of which the large ones are shared and not copied.
+//! A text stored in pieces, so that large pieces are shared instead of copied.
 
 use std::collections::VecDeque;
 use std::mem;
 
 use bytes::{Bytes, BytesMut};
 
-/// A piece of at least this size in bytes stays a piece of its own; smaller ones are joined.
+/// The minimum size in bytes of a piece that is kept separate. Smaller pieces are joined.
 const LARGE: usize = 64 << 10;
 
-/// The pieces of a text, in order. None is empty.
+/// The pieces of a text, in order. No piece is empty.
 #[derive(Debug, Default)]
 pub(crate) struct Pieces {
     pieces: VecDeque<Bytes>,
-    /// What was added after the last piece.
+    /// The bytes appended after the last complete piece.
     last: BytesMut,
 }
 
 impl Pieces {
-    /// Adds to the end.
+    /// Appends a piece. A large piece is shared instead of copied.
     pub(crate) fn push(&mut self, piece: &Bytes) {
         if piece.len() < LARGE {
             self.push_slice(piece);
@@ -27,7 +27,7 @@ impl Pieces {
         }
     }
 
-    /// Adds a copy to the end.
+    /// Appends a copy of the bytes.
     pub(crate) fn push_slice(&mut self, piece: &[u8]) {
         self.last.extend_from_slice(piece);
         if self.last.len() >= LARGE {
@@ -35,7 +35,7 @@ impl Pieces {
         }
     }
 
-    /// Tells whether nothing is left.
+    /// Returns whether no bytes remain.
     pub(crate) fn is_empty(&self) -> bool {
         self.pieces.is_empty() && self.last.is_empty()
     }
@@ -53,7 +53,7 @@ impl Pieces {
         self.pieces.pop_front()
     }
 
-    /// Joins them.
+    /// Joins the pieces.
     pub(crate) fn into_bytes(mut self) -> Bytes {
         let Some(first) = self.pop() else {
             return Bytes::new();
@@ -90,7 +90,7 @@ impl From<Bytes> for Pieces {
 mod tests {
     use super::*;
 
-    /// Adds pieces of these lengths, and checks the lengths of those that come out.
+    /// Adds pieces of the given lengths, and checks the lengths of the resulting pieces.
     #[track_caller]
     fn check(added: &[usize], expected: &[usize]) {
         let mut pieces = Pieces::default();

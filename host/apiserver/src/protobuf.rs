@@ -1,4 +1,4 @@
-//! Answers in protobuf.
+//! Responses in protobuf.
 
 use bytes::Bytes;
 use configurator_background::work::LARGE;
@@ -15,10 +15,10 @@ pub(crate) const PROTOBUF: &str = "application/vnd.kubernetes.protobuf";
 /// The media type of a watch in protobuf.
 pub(crate) const PROTOBUF_WATCH: &str = "application/vnd.kubernetes.protobuf;stream=watch";
 
-/// Turns an answer in JSON into protobuf. One whose kind has no message stays as it is, as does the stream of a watch.
+/// Converts a JSON response to protobuf. Watch streams, and kinds without a protobuf message, are returned unchanged.
 ///
 /// # Errors
-/// When a large answer could not be encoded in the background.
+/// Fails if a large response cannot be encoded in the background.
 pub(crate) async fn in_protobuf(
     server: &Inner,
     response: Response<ApiBody>,
@@ -54,7 +54,8 @@ pub(crate) async fn in_protobuf(
     ))
 }
 
-/// Turns a line of a watch into a frame of protobuf. `None`: its kind has no message, so it is not watched in protobuf.
+/// Converts a watch line to a protobuf frame. Returns `None` if its kind has no protobuf message and therefore cannot be watched in
+/// protobuf.
 pub(crate) fn frame(line: &Bytes) -> Option<Bytes> {
     wire::encode_event(line).ok().flatten().map(Bytes::from)
 }

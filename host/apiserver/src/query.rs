@@ -5,7 +5,7 @@ use http::Method;
 
 use crate::status::{Result, Status};
 
-/// The query of a request, with the parts that the API knows. Others are ignored, as Kubernetes does.
+/// The query parameters that the API supports. As in Kubernetes, other parameters are ignored.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Query {
     pub(crate) watch: bool,
@@ -25,11 +25,11 @@ pub(crate) struct Query {
     pub(crate) grace_period_seconds: Option<i64>,
     pub(crate) propagation_policy: Option<String>,
     pub(crate) orphan_dependents: Option<bool>,
-    /// Of a table: `None`, `Metadata` or `Object`.
+    /// The part of its object that each table row includes: `None`, `Metadata` or `Object`.
     pub(crate) include_object: String,
 }
 
-/// What becomes of unknown fields.
+/// The handling of unknown fields.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum FieldValidation {
     Ignore,

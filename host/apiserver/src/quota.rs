@@ -27,7 +27,7 @@ pub(crate) fn applies_to(server: &Inner, call: &Call, name: &str) -> Result<bool
 pub(crate) async fn admit(server: &Arc<Inner>, call: &Call, name: &str) -> Result<()> {
     let quotas = read::neighbors(server, call, "v1", "ResourceQuota")?;
     let active = active_pods(server, call)?;
-    // No quota is charged for a Pod that another one refuses.
+    // Check all quotas first, so that none is charged for a Pod that another quota rejects.
     for (_, quota) in &quotas {
         charge(call, quota, name, active)?;
     }

@@ -1,4 +1,4 @@
-//! GET: one object, or a list in pages.
+//! GET: reads one object or a paginated list.
 
 use std::cell::Cell;
 use std::collections::{BTreeMap, HashMap};
@@ -25,7 +25,7 @@ use crate::server::{Call, Inner};
 use crate::status::{Result, Status};
 use crate::write::Target;
 
-/// One object as it is stored.
+/// Returns one object in its stored form.
 pub(crate) fn one(
     server: &Inner,
     resource: &Resource,
@@ -39,7 +39,7 @@ pub(crate) fn one(
         .ok_or_else(|| Status::not_found(resource, name))
 }
 
-/// All selected objects now, and the revision of that state.
+/// Returns all selected objects and the current revision.
 pub(crate) fn all(
     server: &Inner,
     resource: &Resource,
@@ -63,12 +63,11 @@ pub(crate) fn all(
     })?
 }
 
-/// A page of a list.
+/// Returns one page of a list.
 ///
-/// A page that follows another one belongs to the state of the first, as far as what has come and gone since is concerned; an object
-/// that was modified in between is shown as it is now, and a watch from the list's revision repeats that change. After
-/// [`continue_age`](crate::ApiServerOptions::continue_age), or when the history no longer reaches back, such a page is refused with a token that
-/// continues in the newest state.
+/// Later pages list the objects that existed at the revision of the first page. An object that was modified since then appears in its
+/// current state, and a watch from the list's revision repeats that change. After [`continue_age`](crate::ApiServerOptions::continue_age),
+/// or when the history no longer covers that revision, a later page is refused with a token that continues in the newest state.
 ///
 /// Returns `None` if the scan would read objects of more than `limit` bytes.
 pub(crate) fn list(
@@ -135,13 +134,13 @@ pub(crate) fn list(
 
 const EXPIRED: &str = "The resourceVersion for the provided list is too old.";
 
-/// The part of the store that a list is about.
+/// The part of the store that a list covers.
 struct Scope<'a> {
     resource: &'a Resource,
     namespace: Option<&'a str>,
     name: Option<&'a str>,
     selector: &'a Selector,
-    /// Bytes of objects that the scan may still read. It ends at 0.
+    /// The number of object bytes that the scan may still read. The scan stops at 0.
     left: Cell<usize>,
 }
 
@@ -171,7 +170,7 @@ impl Scope<'_> {
         Ok(self.selector.matches(namespace, name, &traits))
     }
 
-    /// Visits the selected objects after a key, until told to stop by `false`.
+    /// Visits the selected objects after a key, until `visit` returns false.
     fn scan(
         &self,
         state: &dyn Read,
@@ -179,7 +178,7 @@ impl Scope<'_> {
         visit: &mut dyn FnMut(&str, &[u8]) -> bool,
     ) -> Result<()> {
         let prefix = self.prefix();
-        // A single object is found without looking at the others.
+        // Look up a single object directly, without a scan.
         let only = self.name.or_else(|| self.selector.only_name());
         if let (Some(name), Some(namespace)) = (
             only,
@@ -227,12 +226,12 @@ impl Scope<'_> {
     }
 }
 
-/// What has come and gone since the revision of a list.
+/// The objects that were created or deleted since the revision of a list.
 #[derive(Default)]
 struct Past {
-    /// Keys of objects that did not exist then.
+    /// The keys of objects that did not exist at that revision.
     added: HashMap<String, ()>,
-    /// Objects that existed then and do not now.
+    /// The objects that existed at that revision and have been deleted since.
     deleted: BTreeMap<String, Bytes>,
 }
 
@@ -262,7 +261,7 @@ impl Past {
                         past.deleted.insert(key, change.object.clone());
                     }
                 }
-                // It is there again, under another identity: the old one is shown, once.
+                // The object was recreated with another uid. List only the old object, once.
                 ChangeKind::Added => {
                     past.added.insert(key, ());
                 }
@@ -275,7 +274,7 @@ impl Past {
 
 type Page = (Vec<Bytes>, Option<String>, usize);
 
-/// A page: its objects, the key to go on after, and how many are left.
+/// Collects a page. Returns its objects, the key to continue after, and the number of remaining objects.
 fn collect(
     scope: &Scope<'_>,
     state: &dyn Read,
@@ -328,9 +327,9 @@ fn collect(
     Ok((items, more.then_some(last), left))
 }
 
-/// Where a list begins.
+/// The starting point of a list.
 struct Start {
-    /// A page that follows another one.
+    /// The continue token, if this page follows another.
     page: Option<Continuation>,
     wanted: Wanted,
 }
@@ -421,7 +420,7 @@ impl Start {
     }
 }
 
-/// A `resourceVersion` parameter: none if it is empty.
+/// Parses a `resourceVersion` parameter. Returns `None` if it is empty.
 pub(crate) fn parse_revision(text: &str) -> Result<Option<u64>> {
     if text.is_empty() {
         return Ok(None);

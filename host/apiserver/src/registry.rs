@@ -1,4 +1,4 @@
-//! Which resources are served now: the built-in ones, and those of the established definitions.
+//! The currently served resources: the built-in ones and those of established CRDs.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -8,13 +8,13 @@ use serde_json::Value;
 use crate::resource::Resource;
 use crate::{builtin, crd, object};
 
-/// An immutable set of resources. A change of the definitions makes a new one.
+/// An immutable set of resources. Each change of a CRD creates a new set.
 #[derive(Debug)]
 pub(crate) struct Registry {
     builtin: Arc<[Arc<Resource>]>,
-    /// By the name of the definition.
+    /// The custom resources, by CRD name.
     custom: BTreeMap<String, Vec<Arc<Resource>>>,
-    /// Group and version, then plural name.
+    /// All resources, by group and version, then by plural name.
     served: HashMap<(String, String), HashMap<String, Arc<Resource>>>,
 }
 
@@ -41,7 +41,7 @@ impl Registry {
         }
     }
 
-    /// The set after a definition was written.
+    /// Returns a new registry that includes a created or updated CRD.
     pub(crate) fn with_definition(&self, definition: &Value) -> Self {
         let mut custom = self.custom.clone();
         let name = object::name(definition).to_owned();
@@ -54,7 +54,7 @@ impl Registry {
         Self::assemble(Arc::clone(&self.builtin), custom)
     }
 
-    /// The set after a definition was removed.
+    /// Returns a new registry without a removed CRD.
     pub(crate) fn without_definition(&self, name: &str) -> Self {
         let mut custom = self.custom.clone();
         custom.remove(name);
@@ -67,14 +67,14 @@ impl Registry {
         version: &str,
         plural: &str,
     ) -> Option<Arc<Resource>> {
-        // The tuple of owned strings keeps the map simple; this is the only look-up of a request.
+        // A key of owned strings keeps the map simple. Each request does only this one lookup.
         self.served
             .get(&(group.to_owned(), version.to_owned()))?
             .get(plural)
             .cloned()
     }
 
-    /// The resource of an `apiVersion` and a `kind`.
+    /// Returns the resource for an `apiVersion` and a `kind`.
     pub(crate) fn by_kind(&self, api_version: &str, kind: &str) -> Option<Arc<Resource>> {
         let (group, version) = api_version.rsplit_once('/').unwrap_or(("", api_version));
         self.served
@@ -84,7 +84,7 @@ impl Registry {
             .cloned()
     }
 
-    /// Any served version of what is stored at `storage`.
+    /// Returns any served version of the resource that is stored at `storage`.
     pub(crate) fn by_storage(&self, storage: &str) -> Option<Arc<Resource>> {
         self.all()
             .find(|resource| &*resource.storage == storage)
@@ -96,12 +96,12 @@ impl Registry {
             .contains_key(&(group.to_owned(), version.to_owned()))
     }
 
-    /// All resources in the order of discovery.
+    /// Returns all resources in discovery order.
     pub(crate) fn all(&self) -> impl Iterator<Item = &Arc<Resource>> {
         self.builtin.iter().chain(self.custom.values().flatten())
     }
 
-    /// Groups in the order of discovery, each with its versions, the preferred one first.
+    /// Returns the groups in discovery order, each with its versions. The preferred version comes first.
     pub(crate) fn groups(&self) -> Vec<(String, Vec<String>)> {
         let mut groups: Vec<(String, Vec<String>)> = Vec::new();
         for resource in self.all() {
@@ -120,7 +120,7 @@ impl Registry {
         groups
     }
 
-    /// The resources of one group and version, by name.
+    /// Returns the resources of one group and version, sorted by name.
     pub(crate) fn of_version(&self, group: &str, version: &str) -> Vec<&Arc<Resource>> {
         let mut resources: Vec<_> = self
             .all()
@@ -130,7 +130,7 @@ impl Registry {
         resources
     }
 
-    /// Whether a name is taken in a group by another definition than `except`.
+    /// Returns the custom resources in a group, excluding those of the CRD named `except`.
     pub(crate) fn custom_in_group<'a>(
         &'a self,
         group: &'a str,

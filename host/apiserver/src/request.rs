@@ -1,4 +1,4 @@
-//! What a path of the API names.
+//! Parses the resource paths of the API.
 
 use std::borrow::Cow;
 
@@ -49,7 +49,7 @@ impl ResourcePath {
             parsed.watch = true;
             rest.remove(0);
         }
-        // `namespaces/x/status` is about the namespace; `namespaces/x/pods` about the pods in it.
+        // `namespaces/x/status` refers to the namespace, and `namespaces/x/pods` to the Pods in it.
         let mut rest = rest.into_iter().peekable();
         let first = rest.next();
         let Some(first) = first else {

@@ -19,39 +19,39 @@ pub(crate) struct Resource {
     pub(crate) short_names: Vec<String>,
     pub(crate) categories: Vec<String>,
     pub(crate) namespaced: bool,
-    /// Whether there is a `status` subresource.
+    /// True if the resource has a `status` subresource.
     pub(crate) status: bool,
     /// The `scale` subresource, if there is one.
     pub(crate) scale: Option<ScalePaths>,
-    /// `group/plural`: all versions are stored in the same place.
+    /// The storage name, `group/plural`. All versions are stored in the same place.
     pub(crate) storage: Arc<str>,
     /// The apiVersion that new objects are stored with.
     pub(crate) stored_api_version: String,
     pub(crate) rules: Rules,
-    /// A question that is answered and not stored: it can only be created.
+    /// True for a review resource, which supports only `create` and is never stored.
     pub(crate) review: bool,
-    /// Fields that can be selected by, besides name and namespace.
+    /// The fields that field selectors support, besides name and namespace.
     pub(crate) fields: Vec<SelectableField>,
-    /// What a custom resource brings; a built-in one has none.
+    /// The settings from the CRD. `None` for a built-in resource.
     pub(crate) custom: Option<Custom>,
     pub(crate) table: OnceLock<Arc<Table>>,
 }
 
-/// How one kind differs from others in what a write does.
+/// The rules for writes that differ between kinds.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Rules {
-    /// `metadata.generation` is kept.
+    /// True if the server maintains `metadata.generation`.
     pub(crate) generation: bool,
-    /// A PUT of what does not exist creates it.
+    /// True if a PUT creates an object that does not exist.
     pub(crate) create_on_update: bool,
-    /// A PUT without a resourceVersion is allowed.
+    /// True if a PUT without a `resourceVersion` is allowed.
     pub(crate) unconditional_update: bool,
-    /// A delete answers with the object.
+    /// True if the response to a DELETE contains the object.
     pub(crate) returns_deleted: bool,
     pub(crate) names: NameRule,
 }
 
-/// What a name may look like.
+/// The required format of an object's name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum NameRule {
     Subdomain,
@@ -59,37 +59,37 @@ pub(crate) enum NameRule {
     PathSegment,
 }
 
-/// Where the numbers of a `Scale` are.
+/// The locations of the fields of a `Scale` in an object.
 #[derive(Debug, Clone)]
 pub(crate) struct ScalePaths {
-    /// JSON pointers.
+    /// The JSON pointer to the desired replicas. The other fields are JSON pointers too.
     pub(crate) spec_replicas: String,
     pub(crate) status_replicas: String,
     pub(crate) selector: Option<String>,
 }
 
-/// A field that objects can be selected by.
+/// A field that field selectors support.
 #[derive(Debug, Clone)]
 pub(crate) struct SelectableField {
-    /// As the client writes it: `spec.nodeName`.
+    /// The name in a field selector, such as `spec.nodeName`.
     pub(crate) name: String,
-    /// The JSON pointer to it.
+    /// The JSON pointer to the field.
     pub(crate) pointer: String,
-    /// What an absent field counts as: empty, or the zero of its type.
+    /// The value to use if the field is absent: empty, or the zero value of its type.
     pub(crate) absent: &'static str,
 }
 
-/// What the definition of a custom resource says about one version.
+/// The settings that a CRD specifies for one version.
 #[derive(Debug)]
 pub(crate) struct Custom {
     /// Compiled at first use: see [`Custom::schema`].
     pub(crate) compiled: OnceLock<Option<Arc<Schema>>>,
-    /// The document that the schema is made from.
+    /// The OpenAPI document that the schema is compiled from.
     pub(crate) openapi: Arc<Value>,
     /// True for the storage version of a definition that has changed. Its objects may lack newer defaults.
     pub(crate) defaults_on_read: bool,
     pub(crate) table: Arc<Table>,
-    /// A warning for whoever uses a deprecated version.
+    /// The warning for clients that use a deprecated version.
     pub(crate) deprecation: Option<String>,
 }
 

@@ -1,4 +1,4 @@
-//! Questions about users and rights. Whoever reaches the API may do everything, and is told so.
+//! Reviews of users and permissions. Every client that reaches the API has full access, and the reviews report that.
 
 use http::{HeaderMap, StatusCode};
 use serde_json::{Value, json};
@@ -57,7 +57,7 @@ pub(crate) fn create(call: &Call, headers: &HeaderMap) -> Result<Reply> {
     })
 }
 
-/// Who asks, or is impersonated by who asks.
+/// Returns the user info of the caller, or of the user that the caller impersonates.
 fn user(headers: &HeaderMap) -> Value {
     const AUTHENTICATED: &str = "system:authenticated";
     let text = |value: &http::HeaderValue| value.to_str().map(str::to_owned).ok();

@@ -1,4 +1,4 @@
-//! The `scale` subresource: replicas, whatever the kind.
+//! The `scale` subresource, which exposes replicas in the same way for every kind.
 
 use std::sync::Arc;
 
@@ -59,13 +59,13 @@ fn patched(call: &Call, mut scale: Value, patch: &Value) -> Result<Value> {
     match call.media.as_str() {
         "application/json-patch+json" => patches::json(&mut scale, patch)
             .map_err(|error| Status::bad_request(error.to_string()))?,
-        // A Scale has no lists: the three agree on it.
+        // A Scale has no lists, so the remaining three patch types behave the same.
         _ => patches::merge(&mut scale, patch),
     }
     Ok(scale)
 }
 
-/// The object with the replicas that the Scale asks for.
+/// Returns the object with the replicas that the Scale requests.
 fn scaled(resource: &Resource, paths: &ScalePaths, live: &Live, scale: &Value) -> Result<Value> {
     let name = object::name(&live.value);
     let replicas = scale
@@ -138,13 +138,13 @@ fn scale_of(paths: &ScalePaths, object: &Value) -> Value {
     })
 }
 
-/// A selector as a client would write it in a query.
+/// Formats a selector as a client would write it in a query.
 pub(crate) fn selector_text(selector: &Value) -> String {
     if let Some(text) = selector.as_str() {
         return text.to_owned();
     }
     let mut parts = Vec::new();
-    // A ReplicationController has a plain map where the others have a selector with two parts.
+    // A ReplicationController has a plain map. Other kinds have `matchLabels` and `matchExpressions`.
     let structured =
         selector.get("matchLabels").is_some() || selector.get("matchExpressions").is_some();
     let labels = if structured {

@@ -56,12 +56,12 @@ impl Selector {
             .all(|text| text.find(stored).is_some())
     }
 
-    /// Selects everything.
+    /// Returns whether the selector has no requirements and therefore selects everything.
     pub(crate) fn is_empty(&self) -> bool {
         self.labels.is_empty() && self.fields.is_empty()
     }
 
-    /// Whether more than the key is needed to decide.
+    /// Returns whether matching needs more than the object's key.
     pub(crate) fn needs_traits(&self) -> bool {
         !self.labels.is_empty()
             || self
@@ -70,14 +70,14 @@ impl Selector {
                 .any(|requirement| matches!(requirement.field, Field::Other(_)))
     }
 
-    /// Whether nothing but the key and the labels is needed to decide.
+    /// Returns whether matching needs only the object's key and labels.
     pub(crate) fn needs_labels_only(&self) -> bool {
         self.fields
             .iter()
             .all(|requirement| !matches!(requirement.field, Field::Other(_)))
     }
 
-    /// Whether a key can belong to a selected object at all.
+    /// Returns whether an object with this namespace and name can match.
     pub(crate) fn matches_key(&self, namespace: &str, name: &str) -> bool {
         self.fields
             .iter()
@@ -88,7 +88,7 @@ impl Selector {
             })
     }
 
-    /// The only name that can match, if the selector asks for one.
+    /// Returns the name that the selector requires, if any.
     pub(crate) fn only_name(&self) -> Option<&str> {
         self.fields
             .iter()
@@ -151,7 +151,7 @@ fn parse_fields(text: &str, resource: &Resource) -> Result<Vec<FieldRequirement>
     Ok(requirements)
 }
 
-/// Splits at commas without a backslash before them.
+/// Splits at commas that are not escaped with a backslash.
 fn split_escaped(text: &str) -> Vec<&str> {
     let mut escaped = false;
     text.split(|character| {

@@ -33,37 +33,37 @@ use crate::status::Status;
 
 /// The paths that the embedded API serves without a token.
 const HEALTH_PATHS: [&str; 3] = ["/healthz", "/livez", "/readyz"];
-/// Connections that may be open at a time; one more waits.
+/// The maximum number of open connections. Further connections wait.
 const CONNECTIONS: usize = 512;
-/// How long a client may take to shake hands, or to send the head of a request.
+/// The timeout for the TLS handshake, and for reading the headers of a request.
 const HANDSHAKE: Duration = Duration::from_secs(10);
-/// How long requests that are under way get when the server stops.
+/// The grace period for in-flight requests when the server stops.
 const GRACE: Duration = Duration::from_secs(5);
 
-/// Where and to whom the API is served.
+/// The listen address and bearer token for serving the API.
 #[derive(Debug, Clone)]
 pub struct ServeOptions {
-    /// A loopback address; port 0 takes a free one.
+    /// A loopback address. Port 0 selects a free port.
     pub addr: SocketAddr,
-    /// What clients have to present. None: one that is made once and kept in the store.
+    /// The bearer token that clients must present. If `None`, a token is generated once and kept in the store.
     pub token: Option<String>,
 }
 
-/// Where the API is served.
+/// The address and credentials of a served API.
 #[derive(Debug, Clone)]
 pub struct ServedAt {
-    /// Like `https://127.0.0.1:6443`.
+    /// The URL, such as `https://127.0.0.1:6443`.
     pub url: String,
-    /// The address, with the port that was taken.
+    /// The address, with the port that was bound.
     pub addr: SocketAddr,
-    /// The certificate authority, which stays the same as long as the store does.
+    /// The CA certificate, which stays the same for the lifetime of the store.
     pub ca_pem: String,
-    /// What clients have to present.
+    /// The bearer token that clients must present.
     pub token: String,
 }
 
 impl ServedAt {
-    /// A kubeconfig file with which kubectl and other clients reach the API.
+    /// Returns a kubeconfig file with which kubectl and other clients connect to the API.
     pub fn kubeconfig(&self) -> String {
         format!(
             "apiVersion: v1\nkind: Config\nclusters:\n- name: configurator\n  cluster:\n    server: {}\n    certificate-authority-data: {}\n\
@@ -84,7 +84,7 @@ pub enum ServeError {
         "{0} is no loopback address. The embedded API is only for this machine: use 127.0.0.1 or [::1]"
     )]
     NotLoopback(SocketAddr),
-    /// Another program listens there.
+    /// Another program is listening on the port.
     #[error("port {port} of {ip} is in use by another program. Stop it, or choose another port", port = .0.port(), ip = .0.ip())]
     PortInUse(SocketAddr),
     /// The operating system refused to listen.
@@ -92,10 +92,10 @@ pub enum ServeError {
     Listen {
         /// The address.
         addr: SocketAddr,
-        /// What the operating system said.
+        /// The error from the operating system.
         source: io::Error,
     },
-    /// The certificate could not be made or read.
+    /// The certificate could not be created or read.
     #[error("the certificate of the API cannot be used: {0}")]
     Certificate(String),
     /// The store could not be read or written.
@@ -110,13 +110,13 @@ impl From<rcgen::Error> for ServeError {
 }
 
 impl ApiServer {
-    /// Listens, and returns where, with a future that serves until `shutdown` ends.
+    /// Starts listening. Returns the address and credentials, and a future that serves until `shutdown` completes.
     ///
-    /// When `shutdown` ends, no connection is taken any more, watches end, and requests that are under way get a few seconds.
-    /// Requests without the token are answered with 401.
+    /// When `shutdown` completes, the server stops accepting connections, ends watches, and gives in-flight requests a few seconds to
+    /// finish. Requests without the token are rejected with 401.
     ///
     /// # Errors
-    /// Each [`ServeError`] says what to do.
+    /// Fails with a [`ServeError`] whose message explains what to do.
     pub async fn serve<S: Future<Output = ()> + Send + 'static>(
         self,
         options: ServeOptions,
@@ -141,10 +141,10 @@ impl ApiServer {
     }
 }
 
-/// Serves another API in the way of [`ApiServer::serve`], with a new certificate authority. Every request needs the token.
+/// Serves another API like [`ApiServer::serve`] does, with a new certificate authority. Every request needs the token.
 ///
 /// # Errors
-/// Each [`ServeError`] says what to do.
+/// Fails with a [`ServeError`] whose message explains what to do.
 pub async fn serve_proxy<A: Servable, S: Future<Output = ()> + Send + 'static>(
     api: A,
     options: ServeOptions,
@@ -163,7 +163,7 @@ pub trait Servable:
     + Sync
     + 'static
 {
-    /// The body of its answers.
+    /// The body type of its responses.
     type Body: http_body::Body<Data = Bytes, Error: Into<BoxError>> + Send + 'static;
 }
 
@@ -215,7 +215,7 @@ fn listen<A: Servable, S: Future<Output = ()> + Send + 'static>(
     Ok((served, door.run(listener, shutdown)))
 }
 
-/// Takes connections.
+/// The acceptor of TLS connections.
 struct Door<A> {
     api: A,
     /// The paths that need no token.
@@ -246,7 +246,7 @@ impl<A: Servable> Door<A> {
                         drop(place);
                     });
                 }
-                // Out of file descriptors, most likely: others will end.
+                // The process has most likely run out of file descriptors. Wait for other connections to close.
                 Err(error) => {
                     tracing::warn!("a connection could not be taken: {error}");
                     tokio::time::sleep(Duration::from_millis(100)).await;
@@ -271,7 +271,7 @@ impl<A: Servable> Door<A> {
         );
         let watcher = self.graceful.watcher();
         async move {
-            // Watch events are small, and late if they wait for each other.
+            // Watch events are small, and Nagle's algorithm would delay them.
             let _ = stream.set_nodelay(true);
             let stream = match tokio::time::timeout(HANDSHAKE, acceptor.accept(stream)).await {
                 Ok(Ok(stream)) => stream,
@@ -303,7 +303,7 @@ impl<A: Servable> Door<A> {
     }
 }
 
-/// Passes a request to the API, or refuses it without one.
+/// Passes a request to the API. Responds with 401 if `api` is `None`.
 fn answer<A: Servable>(
     api: Option<A>,
     request: Request<Incoming>,
@@ -323,7 +323,7 @@ fn answer<A: Servable>(
         .boxed()
 }
 
-/// Compares in the same time wherever the first difference is.
+/// Returns whether a request has the expected token. The comparison takes the same time wherever the first difference is.
 fn has_token(request: &Request<Incoming>, expected: &str) -> bool {
     let given = request
         .headers()

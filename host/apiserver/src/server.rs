@@ -1,4 +1,4 @@
-//! The server: what it holds, and how a request finds its verb.
+//! The state of the server, and the dispatch of requests to their verbs.
 
 use std::convert::Infallible;
 use std::future::Future;
@@ -37,9 +37,9 @@ use crate::{
     read, review, scale, update, watch as watches,
 };
 
-/// The embedded API; clones share it.
+/// The embedded API server. Clones share the same server.
 ///
-/// As a [`tower::Service`] it answers requests of the same process, with all rights. To others it is offered by [`ApiServer::serve`].
+/// As a [`tower::Service`], it handles requests from the same process with full access. [`ApiServer::serve`] exposes it to other processes.
 #[derive(Clone)]
 pub struct ApiServer {
     pub(crate) inner: Arc<Inner>,
@@ -54,7 +54,7 @@ pub enum OpenServerError {
     /// The store could not be read or written.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// Something in the store is no object of this API.
+    /// The store contains data that is not an object of this API.
     #[error(
         "the store holds something that is no object of the API: {0}. Restore the file from a copy, or move it away to start with an empty one"
     )]
@@ -79,18 +79,18 @@ pub(crate) struct Inner {
 
 impl Drop for Inner {
     fn drop(&mut self) {
-        // The collector holds only a weak reference: it wakes, sees that the server is gone, and ends.
+        // The collector holds only a weak reference. Wake it, so that it sees that the server was dropped and exits.
         self.collector.notify_one();
     }
 }
 
 impl ApiServer {
-    /// Opens the API on a store, and makes the namespaces that every cluster has.
+    /// Opens the API on a store, and creates the namespaces that every cluster has.
     ///
-    /// It must be called in a tokio runtime: a task of the server collects garbage as long as the server lives.
+    /// Call this inside a Tokio runtime, because it spawns a garbage collection task that runs for the lifetime of the server.
     ///
     /// # Errors
-    /// If the store cannot be read or written, or holds something else.
+    /// Fails if the store cannot be read or written, or if it contains other data.
     pub async fn open(store: Store, options: ApiServerOptions) -> Result<Self, OpenServerError> {
         let registry = Arc::new(bootstrap::registry(&store)?);
         Self::start(store, registry, options).await
@@ -98,10 +98,10 @@ impl ApiServer {
 
     /// Opens an independent copy of an API in memory. It shares the compiled schemas, so it is much faster than applying the same objects again.
     ///
-    /// No request to this API may be under way.
+    /// No request to this API may be in flight.
     ///
     /// # Errors
-    /// If the store is a file.
+    /// Fails if the store is a file.
     pub async fn fork(&self, options: ApiServerOptions) -> Result<Self, OpenServerError> {
         let store = self
             .inner
@@ -145,7 +145,7 @@ impl ApiServer {
                 .await
                 .map_err(|status| OpenServerError::Damaged(status.message))?;
         }
-        // What a crash left undone is done first.
+        // First finish any cleanup that a crash interrupted.
         inner.collector.notify_one();
         tokio::spawn(garbage::run(
             Arc::downgrade(&inner),
@@ -154,7 +154,7 @@ impl ApiServer {
         Ok(Self { inner })
     }
 
-    /// Ends all watches, now and from now on. Other requests are still answered.
+    /// Ends all current and future watches. The server still handles other requests.
     pub fn stop_watches(&self) {
         self.inner.stopping.send_replace(true);
     }
@@ -185,7 +185,7 @@ where
         Box::pin(async move {
             let (parts, body) = request.into_parts();
             let limit = inner.options.body_bytes;
-            // Watches and reads send nothing; what they send all the same is bounded too.
+            // Watches and reads normally have no body. If they send one, the limit applies to it too.
             let response = match Limited::new(body, limit).collect().await {
                 Ok(collected) => {
                     answer(
@@ -236,14 +236,14 @@ impl Inner {
     }
 }
 
-/// A request to one resource, with what all verbs need.
+/// A request to one resource, with the data that all verbs need.
 #[derive(Debug)]
 pub(crate) struct Call {
     pub(crate) resource: Arc<Resource>,
     pub(crate) path: ResourcePath,
     pub(crate) query: Query,
     pub(crate) output: Output,
-    /// Who writes, for the managed fields.
+    /// The field manager to record in the managed fields.
     pub(crate) manager: String,
     pub(crate) media: String,
     pub(crate) is_patch: bool,
@@ -260,12 +260,12 @@ impl Call {
         }
     }
 
-    /// The body as a document, with the paths of what it has twice.
+    /// Parses the body as an object. Also returns the paths of its duplicate fields.
     pub(crate) fn document(&self) -> Result<(Value, Vec<String>)> {
         self.body_for(document::Purpose::Object(&self.resource.kind))
     }
 
-    /// The body, for something.
+    /// Parses the body for the given purpose.
     pub(crate) fn body_for(&self, purpose: document::Purpose<'_>) -> Result<(Value, Vec<String>)> {
         document::parse(
             &self.media,
@@ -281,7 +281,7 @@ impl Call {
     }
 }
 
-/// What a verb answers.
+/// The response of a verb's handler.
 #[derive(Debug)]
 pub(crate) struct Reply {
     pub(crate) code: StatusCode,
@@ -421,7 +421,7 @@ async fn answer(
             Err(Status::method_not_allowed())
         };
     }
-    // Objects of a namespaced resource are reached through their namespace; only lists go without.
+    // The path of a namespaced object must include its namespace. Only lists may omit it.
     if call.resource.namespaced && call.path.namespace.is_none() && call.path.name.is_some() {
         return Err(Status::no_such_path());
     }
@@ -553,7 +553,7 @@ fn has_subresource(resource: &Resource, name: &str) -> bool {
     }
 }
 
-/// The field manager: as the client says, or the first part of what its program is called.
+/// Returns the field manager from the query, or else the first part of the `User-Agent` header.
 fn manager(query: &Query, headers: &HeaderMap) -> String {
     if let Some(manager) = &query.field_manager {
         return manager.clone();

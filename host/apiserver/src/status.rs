@@ -1,4 +1,4 @@
-//! What the API answers when it cannot do what was asked: a `Status`, in the words of Kubernetes.
+//! Error responses: a `Status` with the messages of Kubernetes.
 
 use configurator_schema::FieldError;
 use configurator_store::StoreError;
@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use crate::resource::Resource;
 
-/// A refusal.
+/// An error response.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Status {
     pub(crate) code: StatusCode,
@@ -15,9 +15,9 @@ pub(crate) struct Status {
     pub(crate) message: String,
     pub(crate) details: Option<Value>,
     pub(crate) retry_after_seconds: Option<u32>,
-    /// Replaces an expired continue token; empty if there is none.
+    /// The replacement for an expired continue token, or empty.
     pub(crate) continue_token: String,
-    /// Sent as its message alone.
+    /// True if only the message is sent, as plain text.
     pub(crate) is_text: bool,
 }
 
@@ -45,7 +45,7 @@ impl Status {
         Self::new(StatusCode::BAD_REQUEST, "BadRequest", message)
     }
 
-    /// The group of this path is there, but has nothing at it.
+    /// Returns the 404 for an unknown path in an existing group.
     pub(crate) fn no_such_path() -> Self {
         let mut status = Self::new(
             StatusCode::NOT_FOUND,
@@ -56,7 +56,7 @@ impl Status {
         status
     }
 
-    /// Nobody answers at this path: a plain text, as clients of the API know it.
+    /// Returns the plain-text 404 that clients expect for a path without a handler.
     pub(crate) fn page_not_found() -> Self {
         let mut status = Self::new(StatusCode::NOT_FOUND, "", "404 page not found\n");
         status.is_text = true;
@@ -136,7 +136,7 @@ impl Status {
     }
 
     pub(crate) fn invalid_kind(group: &str, kind: &str, name: &str, errors: &[FieldError]) -> Self {
-        // Each is told once in the text, as Kubernetes does, and as often as it was found in the causes.
+        // As in Kubernetes, the message lists each distinct error once, and the causes list every occurrence.
         let mut list: Vec<String> = Vec::with_capacity(errors.len());
         for text in errors.iter().map(ToString::to_string) {
             if !list.contains(&text) {
@@ -204,7 +204,7 @@ impl Status {
         )
     }
 
-    /// The document that is sent.
+    /// Returns the JSON document to send.
     pub(crate) fn to_value(&self) -> Value {
         let mut value = json!({
             "kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Failure",
@@ -226,7 +226,7 @@ impl Status {
         value
     }
 
-    /// What a delete answers that has nothing else to show.
+    /// Returns the response to a DELETE that does not return the object.
     pub(crate) fn success(resource: &Resource, name: &str, uid: &str) -> Value {
         let mut details = details(&resource.group, &resource.plural, name);
         insert(&mut details, "uid", uid.into());
@@ -246,7 +246,7 @@ impl From<StoreError> for Status {
                 status.retry_after_seconds = Some(1);
                 status
             }
-            // Without a time to retry after: clients would send again by themselves what may have been done.
+            // Omit the retry delay. Otherwise clients would automatically resend a write that may have succeeded.
             StoreError::Unknown { .. } => {
                 Self::new(StatusCode::GATEWAY_TIMEOUT, "Timeout", error.to_string())
             }

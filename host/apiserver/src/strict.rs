@@ -5,15 +5,16 @@ use std::collections::HashSet;
 use crate::json;
 use crate::server::Call;
 
-/// The most messages about a document of a built-in kind.
+/// The maximum number of messages about a document of a built-in kind.
 const MAX_MESSAGES: usize = 100;
 /// The prefix of messages about a JSON patch.
 const JSON_PATCH: &str = "json patch ";
 
 /// Returns a message for each of these paths.
 ///
-/// A real server decodes JSON of a built-in kind in one pass: it reports unknown and repeated fields in the order of the document, and ignores the
-/// content of unknown fields. In all other cases it reports repeated fields first. Of a custom kind, unknown fields of the metadata precede others.
+/// A real server decodes JSON of a built-in kind in one pass: it reports unknown and repeated fields in the order of the document, and
+/// ignores the content of unknown fields. In all other cases it reports repeated fields first. For a custom kind, unknown metadata fields
+/// precede other unknown fields.
 pub(crate) fn messages(call: &Call, repeated: &[String], unknown: &[String]) -> Vec<String> {
     let is_custom = call.resource.custom.is_some();
     let prefix = match call.media.as_str() {

@@ -1,4 +1,4 @@
-//! PUT: an object replaced, or one part of it; and the rules that every change of an object follows.
+//! PUT: replaces an object or one part of it. Also contains the rules that apply to every update.
 
 use std::sync::Arc;
 
@@ -20,13 +20,13 @@ use crate::{admission, crd};
 pub(crate) enum Part {
     Main,
     Status,
-    /// Of a namespace: its own finalizers.
+    /// The `spec.finalizers` of a namespace.
     Finalize,
     Scale,
 }
 
 impl Part {
-    /// The name under which managed fields know it.
+    /// Returns the subresource name that managed fields use for this part.
     pub(crate) fn subresource(self) -> &'static str {
         match self {
             Self::Main => "",
@@ -78,7 +78,7 @@ pub(crate) async fn replace(
                         &json!(0),
                         "must be specified for an update",
                     );
-                    // Of a custom kind a Kubernetes server tells the resource instead.
+                    // For a custom kind, a Kubernetes server reports the resource name instead of the kind.
                     let kind = match &call.resource.custom {
                         Some(_) => &call.resource.plural,
                         None => &call.resource.kind,
@@ -114,9 +114,9 @@ pub(crate) async fn replace(
     })
 }
 
-/// What becomes of a stored object when a request wants it to be `wanted`.
+/// Computes the write that updates a stored object to `wanted`.
 ///
-/// `wanted` is a whole object, of which only `part` counts. Nothing is written if nothing but the times of managed fields would change.
+/// `wanted` is a whole object, but only `part` is taken from it. Nothing is written if only the timestamps of managed fields would change.
 pub(crate) fn change(
     server: &Inner,
     call: &Call,
@@ -153,7 +153,7 @@ pub(crate) fn change(
     let cleared = recording == Recording::Update
         && sent_entries.is_some_and(|entries| entries.is_empty() || entries == [json!({})]);
     wanted = keep_other_parts(resource, old, wanted, part);
-    // What only the server says.
+    // Only the server sets these fields.
     for field in [
         "uid",
         "creationTimestamp",
@@ -217,7 +217,7 @@ pub(crate) fn change(
     Ok(settle(resource, wanted))
 }
 
-/// Where a Kubernetes server keeps the object.
+/// Returns the etcd key under which a Kubernetes server would store the object.
 fn registry_key(call: &Call, name: &str) -> String {
     let resource = &call.resource;
     let group = match &resource.custom {
@@ -231,7 +231,7 @@ fn registry_key(call: &Call, name: &str) -> String {
     format!("/registry/{group}{}/{namespace}{name}", resource.plural)
 }
 
-/// An object that is being deleted goes when nothing holds it any more.
+/// Returns the write for an object: a removal if it is terminating and has no finalizers left, otherwise a put.
 pub(crate) fn settle(resource: &Resource, object: Value) -> Next {
     let held_by_namespace = resource.is("", "namespaces")
         && object
@@ -245,7 +245,7 @@ pub(crate) fn settle(resource: &Resource, object: Value) -> Next {
     }
 }
 
-/// The stored object with the requested part of the wanted one.
+/// Returns the stored object with the requested part taken from `wanted`.
 fn keep_other_parts(resource: &Resource, old: &Value, wanted: Value, part: Part) -> Value {
     match part {
         Part::Main => {
@@ -258,7 +258,7 @@ fn keep_other_parts(resource: &Resource, old: &Value, wanted: Value, part: Part)
         Part::Status => {
             let mut merged = wanted;
             restore_except(&mut merged, old, &["metadata", "status"]);
-            // Of a built-in kind, labels, annotations and finalizers may go along with the status.
+            // For a built-in kind, a status update may also change labels, annotations and finalizers.
             let changeable: &[&str] = match resource.custom {
                 Some(_) => &["managedFields"],
                 None if resource.is("apps", "deployments") => {
@@ -312,7 +312,7 @@ fn refuse_new_finalizers(resource: &Resource, old: &Value, wanted: &Value) -> Re
             .collect::<Vec<_>>()
             .join(", ")
     );
-    // A Kubernetes server finds this twice, and says so in the causes.
+    // A Kubernetes server detects this error twice and lists it twice in the causes.
     let error = FieldError::forbidden("metadata.finalizers", &why);
     Err(Status::invalid(
         resource,
@@ -321,7 +321,7 @@ fn refuse_new_finalizers(resource: &Resource, old: &Value, wanted: &Value) -> Re
     ))
 }
 
-/// Whether a change is one of what is wanted, not of what is seen or of what is noted about the object.
+/// Returns whether a change increments the generation, because it affects the desired state rather than the status or metadata.
 fn generation_counts(resource: &Resource, old: &Value, new: &Value, part: Part) -> bool {
     let empty = serde_json::Map::new();
     let (old, new) = (
@@ -335,7 +335,7 @@ fn generation_counts(resource: &Resource, old: &Value, new: &Value, part: Part) 
         let metadata = object.get("metadata")?.get("annotations").cloned()?;
         Some(metadata).filter(|map| *map != json!({}))
     };
-    // Those of a Deployment go to its ReplicaSets.
+    // The annotations of a Deployment count, because they propagate to its ReplicaSets.
     if resource.is("apps", "deployments")
         && part != Part::Status
         && annotations(old) != annotations(new)
@@ -347,7 +347,7 @@ fn generation_counts(resource: &Resource, old: &Value, new: &Value, part: Part) 
         || new.keys().any(|key| counts(key) && !old.contains_key(key))
 }
 
-/// Whether two objects differ at most in when their managed fields were written, and in the version they were written through.
+/// Returns whether two objects are equal apart from their `apiVersion` and the timestamps of their managed fields.
 fn same_but_times(old: &Value, new: &Value) -> bool {
     fn metadata(object: &Value) -> &Value {
         object.get("metadata").unwrap_or(&Value::Null)
@@ -374,7 +374,7 @@ fn same_except(old: &Value, new: &Value, ignored: &[&str]) -> bool {
     is_within(old, new) && is_within(new, old)
 }
 
-/// A time as the API writes it: whole seconds.
+/// Formats a timestamp as the API does, in whole seconds.
 pub(crate) fn timestamp(now: Timestamp) -> String {
     Timestamp::from_second(now.as_second())
         .unwrap_or(now)

@@ -1,4 +1,4 @@
-//! Watches: changes as lines of JSON, for as long as the client listens.
+//! Watches, which stream changes as lines of JSON for as long as the client listens.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -21,13 +21,13 @@ use crate::server::Inner;
 use crate::status::{Result, Status};
 use crate::{query::Query, read};
 
-/// Changes that are taken from the ring at a time.
+/// The number of changes to read from the ring buffer at a time.
 const BATCH: usize = 64;
 
-/// In place of a revision: whatever is the newest one.
+/// A placeholder for the newest revision.
 const NEWEST: u64 = u64::MAX;
 
-/// Starts a watch. It ends at its timeout, when the client goes, or when the watcher falls behind.
+/// Starts a watch. It ends at its timeout, when the client disconnects, or when the watcher falls behind.
 pub(crate) fn start(
     server: &Arc<Inner>,
     resource: &Arc<Resource>,
@@ -73,7 +73,7 @@ pub(crate) fn start(
     match initial {
         Initial::From(revision) => {
             watcher.cursor = revision;
-            // A revision of another store, such as one that was wiped since: the client has to begin anew.
+            // The revision belongs to another store, such as one that has since been wiped. The client must list again.
             let current = server.store.revision()?;
             if revision != NEWEST && revision > current {
                 watcher.fail(&Status::expired(format!(
@@ -98,17 +98,17 @@ pub(crate) fn start(
     }))
 }
 
-/// What a watch begins with.
+/// The starting point of a watch.
 enum Initial {
     /// The changes after this revision.
     From(u64),
-    /// The state now, as added objects, with a bookmark behind it if it was asked for.
+    /// The current state as `ADDED` events, followed by a bookmark if the client requested one.
     State { bookmark: bool },
 }
 
 impl Initial {
     fn of(query: &Query) -> Result<Self> {
-        // A watch refuses this by itself, without the class that a list gives it.
+        // Unlike a list, a watch reports this error without a reason.
         let revision = read::parse_revision(&query.resource_version).map_err(|_| {
             let given = &query.resource_version;
             Status::unclassified(format!(
@@ -171,7 +171,7 @@ struct Watcher {
     output: Output,
     channel: Arc<Channel>,
     head: watch::Receiver<u64>,
-    /// All changes up to here have been seen.
+    /// The revision up to which all changes have been processed.
     cursor: u64,
     pending: VecDeque<Bytes>,
     columns_sent: bool,
@@ -198,7 +198,7 @@ impl Watcher {
             match self.channel.since(self.cursor, BATCH) {
                 Err(compacted) => self.expire(&compacted),
                 Ok(changes) if changes.is_empty() => {
-                    // Whatever is published later is newer than this.
+                    // Every change that is published later has a higher revision.
                     self.cursor = self.cursor.max(published);
                     if self.channel.is_closed() {
                         return None;
@@ -219,7 +219,7 @@ impl Watcher {
         }
     }
 
-    /// Until there may be more to say.
+    /// Waits until there may be another event to send, or until the watch ends.
     async fn wait(&mut self) {
         let tick = async {
             match &mut self.bookmarks {
@@ -240,7 +240,8 @@ impl Watcher {
         }
     }
 
-    /// What this watcher sees of a change: with a selector, an object can come and go by being modified.
+    /// Returns the event that this watcher receives for a change, if any. With a selector, a modification can appear as `ADDED` or
+    /// `DELETED`.
     fn event(&mut self, change: &Change) -> Result<Option<Bytes>> {
         if self
             .namespace

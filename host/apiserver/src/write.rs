@@ -1,7 +1,8 @@
-//! How a change of one object gets into the store.
+//! Writes a change of one object to the store.
 //!
-//! The new object is worked out beside the store, from the object as it was read; the transaction only checks that nothing has changed
-//! since, and writes. If something has, it all begins again, so writers of different objects do not wait for each other's work.
+//! The new object is computed outside the transaction, from the object as it was read. The transaction only checks that the object is
+//! unchanged, and writes it. If the object has changed, the write starts over. Writers of different objects therefore do not wait for each
+//! other's computations.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -17,7 +18,7 @@ use crate::server::Inner;
 use crate::status::{Result, Status};
 use crate::{admission, garbage, keys, namespace_defaults};
 
-/// The object that a request is about.
+/// The object that a request refers to.
 #[derive(Debug, Clone)]
 pub(crate) struct Target {
     pub(crate) resource: Arc<Resource>,
@@ -32,19 +33,20 @@ impl Target {
     }
 }
 
-/// What shall become of an object.
+/// The write to perform on an object.
 #[derive(Debug)]
 pub(crate) enum Next {
-    /// It stays as it is; nothing is written.
+    /// Leaves the object unchanged and writes nothing.
     Keep,
     Put(Value),
-    /// It goes; this is its last state.
+    /// Removes the object. The value is its last state.
     Remove(Value),
-    /// It goes, by a change that took what held it. Watchers are shown what it was before, the client what came of it.
+    /// Removes the object because an update removed its last finalizer. Watchers receive the previous state, and the client receives the
+    /// updated one.
     Finish(Value),
 }
 
-/// What has become of it.
+/// The result of a write.
 #[derive(Debug)]
 pub(crate) struct Outcome {
     /// The stored form.
@@ -53,11 +55,11 @@ pub(crate) struct Outcome {
     pub(crate) removed: bool,
 }
 
-/// How often a write is worked out again because others were quicker.
+/// The maximum number of attempts for a write that conflicts with concurrent writes.
 const ATTEMPTS: usize = 64;
 
 impl Inner {
-    /// The object as it is now.
+    /// Returns the current state of the object.
     pub(crate) fn live(&self, target: &Target) -> Result<Option<Live>> {
         self.store
             .get(target.key().as_bytes())?
@@ -65,7 +67,7 @@ impl Inner {
             .transpose()
     }
 
-    /// Changes one object. `compute` may be called again, if others change the object at the same time.
+    /// Changes one object. Calls `compute` again if another writer changes the object concurrently.
     pub(crate) async fn commit(
         self: &Arc<Self>,
         target: &Target,
@@ -137,7 +139,7 @@ impl Inner {
         ))
     }
 
-    /// Everything that the transaction needs, worked out beforehand.
+    /// Precomputes everything that the transaction needs.
     fn plan(
         &self,
         target: &Target,
@@ -151,7 +153,7 @@ impl Inner {
             Some(live) => (Some(live.value), Some(live.bytes)),
             None => (None, None),
         };
-        // Without conversion an object keeps no trace of the version it was written in.
+        // Without conversion, an object does not record the version in which it was written.
         let encoded = Encoded::new(value, &resource.stored_api_version)?;
         let old_owners = old.as_ref().map(object::owners).unwrap_or_default();
         let new_owners = if remove {
@@ -245,16 +247,16 @@ impl Inner {
     }
 }
 
-/// A change that is in the store.
+/// A change that has been written to the store.
 struct Written {
     change: Arc<Change>,
     has_chores: bool,
 }
 
-/// What follows a change once it is durable, in the order of the revisions.
+/// The actions that follow a change once it is durable. They run in revision order.
 struct Publisher {
     server: Arc<Inner>,
-    /// A definition of custom resources, as it was written.
+    /// The CRD as it was written, if the change wrote one.
     definition: Option<Value>,
 }
 
@@ -269,7 +271,7 @@ impl Publisher {
 
     fn publish(self, written: &Written) {
         let change = &written.change;
-        // Whoever sees the definition can use it.
+        // Update the registry first, so that any client that sees the CRD can use it.
         if &*change.storage == crate::crd::STORAGE {
             self.server
                 .change_registry(|registry| match &self.definition {
@@ -322,15 +324,15 @@ struct Plan {
     index_remove: Vec<String>,
     claims_add: Vec<admission::Claim>,
     claims_remove: Vec<admission::Claim>,
-    /// Where the owners that were added should be, with their uids; none if their kind is not served.
+    /// The expected keys and uids of the added owners. `None` for an owner whose kind is not served.
     owner_keys: Vec<Option<(String, String)>>,
-    /// Of a removed object: its owners, one of which may be waiting for it.
+    /// The owners of a removed object. Any of them may be waiting for its removal.
     waiting_owners: Vec<String>,
     chores: Vec<String>,
 }
 
 impl Plan {
-    /// What the object would be, without writing it.
+    /// Performs a dry run: returns the object as it would be stored.
     fn rehearse(&self, state: &dyn Read) -> Result<Bytes> {
         self.check(state)?;
         Ok(match &self.expected {
@@ -343,7 +345,7 @@ impl Plan {
         })
     }
 
-    /// What can be refused only against the state of the whole store.
+    /// Runs the checks that depend on other objects in the store.
     fn check(&self, state: &dyn Read) -> Result<()> {
         let resource = &self.target.resource;
         if self.expected.is_none() && resource.namespaced {
@@ -420,7 +422,7 @@ impl Plan {
         Ok(Written { change, has_chores })
     }
 
-    /// What the garbage collector has to do after this change.
+    /// Returns the garbage collector's cleanup tasks for this change.
     fn all_chores(&self, tx: &Transaction<'_>) -> Result<Vec<String>, StoreError> {
         let mut chores = self.chores.clone();
         if !self.owner_keys.is_empty() {
@@ -430,7 +432,7 @@ impl Plan {
                     .get(key.as_bytes())?
                     .is_some_and(|owner| garbage::has_uid(&owner, uid));
             }
-            // An owner that is in no served kind may yet be served: only what is certain is collected.
+            // An owner's kind may be served later. Collect the object only if all its owners are certainly absent.
             if !any && self.owner_keys.iter().all(Option::is_some) {
                 chores.push(garbage::absent_owner_chore(&self.key));
             }

@@ -133,7 +133,7 @@ async fn long_lists_come_in_pages() {
     loop {
         let page = api.list(&params).await.unwrap();
         seen.extend(page.items.iter().map(ResourceExt::name_any));
-        // What comes and goes between two pages is in none of them.
+        // Objects that are created between two pages appear in no page.
         api.create(
             &PostParams::default(),
             &config_map(&format!("a{:02}b", seen.len()), "1"),

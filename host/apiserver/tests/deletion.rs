@@ -15,7 +15,7 @@ use support::{Api, config_map};
 
 const MAPS: &str = "/api/v1/namespaces/default/configmaps";
 
-/// A ConfigMap with owners, as (name, uid).
+/// Returns a ConfigMap with owners, each given as (name, uid).
 fn owned(name: &str, owners: &[(&str, &str)], blocks: bool) -> Value {
     let references: Vec<Value> = owners
         .iter()
@@ -267,7 +267,7 @@ async fn what_a_stop_left_undone_is_done_at_the_next_start() {
     let api = Api::on(store.clone()).await;
     let a = create(&api, config_map("a", json!({}))).await;
     create(&api, owned("child", &[("a", &a)], false)).await;
-    // The collector has had no turn when the server goes.
+    // The server is dropped before the collector has run.
     api.delete(&format!("{MAPS}/a")).await.ok();
     assert_eq!(api.get(&format!("{MAPS}/child")).await.code, 200);
     drop(api);

@@ -99,14 +99,14 @@ impl Cluster {
     }
 }
 
-/// A real application of 35 objects, where it is at hand.
+/// Returns the path of a real application with 35 objects, if it is available.
 fn application() -> Option<PathBuf> {
     data("online-boutique.yaml")
 }
 
 /// Third-party manifests, if they are available.
 fn data(name: &str) -> Option<PathBuf> {
-    // Below the package, where cargo runs tests.
+    // The path is relative to the package directory, where cargo runs tests.
     let path = PathBuf::from("../../../shared/data").join(name);
     if !path.exists() {
         // Unlike `eprintln!`, a direct write is shown for a test that passes.
@@ -165,7 +165,7 @@ async fn the_quick_start_of_kube_prometheus_runs_twice() {
         (120, 120),
         "{first}"
     );
-    // A real server changes the same eight each time, because it stores other values than the manifests contain.
+    // A real server changes the same eight objects each time, because it stores values that differ from the manifests.
     let second = cluster.kubectl(&apply).await;
     let mut changed: Vec<&str> = second
         .lines()
@@ -289,7 +289,7 @@ async fn the_usual_commands_work() {
     assert_eq!(
         c.kubectl("get deploy web -n team -o jsonpath={.metadata.generation}")
             .await,
-        // The creation, the image twice, and annotations, which go to the ReplicaSets of a Deployment.
+        // The generation counts the creation, two image changes, and annotations, which propagate to the ReplicaSets of a Deployment.
         "5"
     );
     c.kubectl("create configmap settings --from-literal=plain=b -n team")
@@ -455,7 +455,7 @@ async fn workloads_and_nodes_are_driven_by_kubectl() {
     let explain = format!("explain {field} --output=plaintext-openapiv2");
     let explained = cluster.kubectl(&explain).await;
     assert!(explained.contains("minReplicas <integer>"), "{explained}");
-    // The exit code of diff says whether an apply would change something.
+    // The exit code of `diff` indicates whether an apply would change anything.
     let web = cluster.folder.path().join("web.yaml");
     let text = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: web, namespace: default}\ndata: {a: b}\n";
     std::fs::write(&web, text).unwrap();

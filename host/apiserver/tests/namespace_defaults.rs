@@ -26,7 +26,7 @@ async fn open(store: Store) -> Api {
     }
 }
 
-/// Waits for an answer of which `holds` is true.
+/// Waits for a response that satisfies `holds`.
 async fn until(api: &Api, path: &str, holds: impl Fn(&Answer) -> bool) -> Value {
     for _ in 0..10_000 {
         let answer = api.get(path).await;

@@ -1,4 +1,4 @@
-//! Pages of lists, and how long they can be asked for.
+//! Paginated lists, and the expiry of continue tokens.
 
 #![allow(
     clippy::unwrap_used,
@@ -22,7 +22,7 @@ use crate::support::Api;
 
 const MAPS: &str = "/api/v1/namespaces/default/configmaps";
 
-/// An API whose clock stands still, with three ConfigMaps.
+/// Starts an API with a frozen clock and three ConfigMaps.
 async fn start() -> (Api, Arc<AtomicI64>) {
     let seconds = Arc::new(AtomicI64::new(1_700_000_000));
     let clock = Arc::clone(&seconds);

@@ -1,4 +1,4 @@
-//! Whatever is sent, there is an answer, and it is the sender's fault.
+//! Arbitrary requests always get a response and never cause an internal server failure.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,
@@ -13,7 +13,7 @@ use proptest::prelude::*;
 use serde_json::{Value, json};
 use support::Api;
 
-/// Documents that look like objects and are wrong somewhere.
+/// Generates documents that look like objects but are partly invalid.
 fn document() -> impl Strategy<Value = Value> {
     let leaf = prop_oneof![
         Just(Value::Null),
@@ -112,7 +112,7 @@ proptest! {
                     6 => api.patch("apply", &path, document.clone()).await,
                     _ => api.request("DELETE", &path, &json, body.clone()).await,
                 };
-                // Some refusals have this code and no reason, as those of a Kubernetes server; a failure has one.
+                // As on a Kubernetes server, some rejections have code 500 and no reason. An internal failure has a reason.
                 let refused = answer.code < 500 || answer.code == 500 && answer.body.get("reason").is_none();
                 assert!(refused, "{verb} {path} {body}: {} {}", answer.code, answer.body);
             }

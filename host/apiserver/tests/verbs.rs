@@ -1,4 +1,4 @@
-//! Every verb, with the answers that clients see.
+//! Every verb, with the responses that clients see.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,
@@ -375,7 +375,7 @@ async fn services_get_addresses_and_ports() {
     let balanced = api.post(services, service("c", "LoadBalancer")).await.ok();
     let port = balanced["spec"]["ports"][0]["nodePort"].as_u64().unwrap();
     assert!((30_000..32_768).contains(&port));
-    // An update that does not name them keeps them.
+    // An update that omits the cluster IP and node port keeps them.
     let kept = api
         .put(&format!("{services}/c"), service("c", "LoadBalancer"))
         .await

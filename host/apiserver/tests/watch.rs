@@ -54,7 +54,7 @@ async fn a_watch_goes_on_from_a_revision() {
         DELETED b"#]],
     );
     assert_eq!(events[1]["object"], last);
-    // A deleted object is shown as it was, under the revision of its deletion.
+    // A deleted object is reported in its last state, with the revision of its deletion.
     let (gone, was) = (
         &events[2]["object"]["metadata"]["resourceVersion"],
         &last["metadata"]["resourceVersion"],
@@ -213,7 +213,7 @@ async fn what_is_forgotten_is_gone() {
         "Expired: The resourceVersion for the provided list is too old."
     );
 
-    // After a restart nothing from before it is known, but what is now can be gone on from.
+    // After a restart the earlier history is lost, but a watch can resume from the current revision.
     let now = revision(&api).await;
     let api = Api::on(store).await;
     let events = api

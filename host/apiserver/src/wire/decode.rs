@@ -1,4 +1,4 @@
-//! Reads protobuf as JSON.
+//! Decodes protobuf into JSON.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -8,10 +8,10 @@ use serde_json::{Map, Value, json};
 use super::message::{self, Field, Scalar, Shape, Table};
 use super::{MAGIC, message_name};
 
-/// Reads a document in protobuf as JSON, at most `depth` levels deep.
+/// Decodes a protobuf document of at most `depth` levels into JSON.
 ///
 /// # Errors
-/// What is wrong with the body, or that its kind is not known in this form.
+/// Fails if the body is malformed, or if its kind is not supported in protobuf.
 pub(crate) fn decode(body: &[u8], depth: usize) -> Result<Value, String> {
     let envelope = body
         .strip_prefix(MAGIC)
@@ -46,7 +46,7 @@ pub(crate) fn decode(body: &[u8], depth: usize) -> Result<Value, String> {
     Ok(Value::Object(object))
 }
 
-/// A value as it is on the wire.
+/// A value in wire format.
 #[derive(Debug, Clone, Copy)]
 enum Wire<'a> {
     Integer(u64),
@@ -127,7 +127,7 @@ fn fill(
         .fields(name)
         .ok_or_else(|| format!("the message {name} is not known"))?;
     each(bytes, |number, wire| {
-        // What a newer client sends and this table does not know is left out, as an unknown field would be.
+        // Skip fields from newer clients that are not in the table, like any other unknown field.
         let Some(field) = fields
             .iter()
             .find(|field| u64::from(field.number) == number)
@@ -206,7 +206,7 @@ fn value(table: &Table, scalar: &Scalar, wire: Wire<'_>, depth: usize) -> Result
             return match scalar {
                 Scalar::Boolean => Ok(json!(number != 0)),
                 Scalar::Float => Ok(json!(f64::from_bits(number))),
-                // Negative numbers are sent as the same bits without a sign.
+                // Negative numbers are sent as unsigned numbers with the same bits.
                 Scalar::Integer => Ok(json!(number.cast_signed())),
                 _ => Err("the body has a number where the kind has none".to_owned()),
             };
@@ -272,7 +272,7 @@ fn value(table: &Table, scalar: &Scalar, wire: Wire<'_>, depth: usize) -> Result
     }
 }
 
-/// Reads what is a JSON schema or something else.
+/// Decodes a field that holds either a JSON schema or an alternative, such as a list or a boolean.
 fn schema_or_other(
     table: &Table,
     scalar: &Scalar,
@@ -303,10 +303,10 @@ fn schema_or_other(
     })
 }
 
-/// A time as the API writes it; null if it is not set.
+/// Decodes a time into the API's text format. Returns null if the time is unset.
 fn time(bytes: &[u8], precision: u8) -> Result<Value, String> {
     let (seconds, nanoseconds) = (integer_of(bytes, 1)?, integer_of(bytes, 2)?);
-    // The zero time of Go is in the year 1 and means that there is none.
+    // Go's zero time is in the year 1 and means that the time is unset.
     if bytes.is_empty() || seconds <= -62_135_596_800 {
         return Ok(Value::Null);
     }
@@ -352,7 +352,7 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    /// A field whose value is bytes.
+    /// Encodes a field whose value is bytes.
     fn field(number: u8, bytes: &[u8]) -> Vec<u8> {
         assert!(bytes.len() < 128);
         let mut field = vec![number << 3 | 2, bytes.len() as u8];

@@ -1,4 +1,4 @@
-//! Writes objects, lists and events of watches in protobuf.
+//! Encodes objects, lists and watch events in protobuf.
 
 use std::fmt;
 
@@ -14,23 +14,23 @@ use serde_json::{Map, Value};
 use super::message::{self, Field, Scalar, Shape, Table};
 use super::{MAGIC, message_name};
 
-/// A varint.
+/// The wire type of a varint.
 const VARINT: u32 = 0;
-/// Eight bytes.
+/// The wire type of a fixed 8-byte value.
 const FIXED: u32 = 1;
-/// Bytes after their number.
+/// The wire type of length-prefixed bytes.
 const BYTES: u32 = 2;
 
-/// The field of the metadata, and of the items, in each list.
+/// The field numbers of the metadata and the items in every list.
 const LIST_METADATA: u32 = 1;
 const LIST_ITEMS: u32 = 2;
 
-/// Writes an object or a list, which is given as JSON, in protobuf. `None`: its kind has no message in the table.
+/// Encodes a JSON object or list in protobuf. Returns `None` if its kind has no message in the table.
 ///
-/// The items of a list are read and written one after another.
+/// The items of a list are parsed and encoded one at a time.
 ///
 /// # Errors
-/// What is no JSON.
+/// Fails if the input is not valid JSON.
 pub(crate) fn encode(json: &[u8]) -> Result<Option<Vec<u8>>, serde_json::Error> {
     let mut text = serde_json::Deserializer::from_slice(json);
     let document = text.deserialize_map(DocumentVisitor)?;
@@ -60,11 +60,11 @@ pub(crate) fn encode(json: &[u8]) -> Result<Option<Vec<u8>>, serde_json::Error> 
     Ok(Some(envelope(&api_version, &kind, &raw)))
 }
 
-/// Writes an event of a watch, which is given as a line of JSON, as a frame: four bytes with its length, and the event. `None`: the kind of its object
+/// Encodes a watch event from a line of JSON as a frame: a 4-byte length, followed by the event. Returns `None` if the kind of its object
 /// has no message in the table.
 ///
 /// # Errors
-/// What is no JSON.
+/// Fails if the input is not valid JSON.
 pub(crate) fn encode_event(line: &[u8]) -> Result<Option<Vec<u8>>, serde_json::Error> {
     #[derive(Deserialize)]
     struct Event<'a> {
@@ -95,7 +95,7 @@ pub(crate) fn encode_openapi(document: &Map<String, Value>) -> Vec<u8> {
     written
 }
 
-/// Puts the type of an object before its message.
+/// Wraps a message in the envelope that identifies its type.
 fn envelope(api_version: &str, kind: &str, raw: &[u8]) -> Vec<u8> {
     let mut envelope = Vec::with_capacity(raw.len() + api_version.len() + kind.len() + 32);
     envelope.extend_from_slice(MAGIC);
@@ -104,20 +104,20 @@ fn envelope(api_version: &str, kind: &str, raw: &[u8]) -> Vec<u8> {
         put_bytes(2, kind.as_bytes(), type_meta);
     });
     put_bytes(2, raw, &mut envelope);
-    // The encoding and the type of the content, which is as it is.
+    // The content encoding and content type are empty, because the content is plain protobuf.
     put_bytes(3, b"", &mut envelope);
     put_bytes(4, b"", &mut envelope);
     envelope
 }
 
-/// What is read of a document.
+/// A parsed document.
 #[derive(Default)]
 struct Document {
     api_version: String,
     kind: String,
-    /// Of a list, all but its items.
+    /// The top-level fields, excluding the items of a list.
     fields: Map<String, Value>,
-    /// The items of a list, as fields of its message.
+    /// The items of a list, already encoded as fields of its message.
     items: Option<Vec<u8>>,
 }
 
@@ -149,7 +149,7 @@ impl<'de> Visitor<'de> for DocumentVisitor {
                 }
             }
         }
-        // The items came before their kind.
+        // Handle items that preceded `apiVersion` or `kind` in the document.
         if let Some(message) = item_message(&document.api_version, &document.kind)
             && let Some(Value::Array(items)) = document.fields.remove("items")
         {
@@ -169,13 +169,13 @@ fn put_item(message: &[Field], item: &Map<String, Value>, out: &mut Vec<u8>) {
     });
 }
 
-/// The message of the items of a list of this kind. `None`: it is no list, or its items have no message in the table.
+/// Returns the message for the items of a list kind. Returns `None` if the kind is not a list, or if its items have no message in the table.
 fn item_message(api_version: &str, kind: &str) -> Option<&'static [Field]> {
     let item = kind.strip_suffix("List")?;
     message::table().fields(&message_name(api_version, item))
 }
 
-/// Writes items as they are read.
+/// A visitor that encodes items as they are parsed.
 struct Items(&'static [Field]);
 
 impl<'de> DeserializeSeed<'de> for Items {
@@ -207,7 +207,7 @@ impl<'de> Visitor<'de> for Items {
     }
 }
 
-/// Writes the fields of a message. What the table does not know, and a value that is not as its field wants it, is left out.
+/// Writes the fields of a message. Skips fields that are not in the table, and values of the wrong type.
 fn write_fields(table: &Table, fields: &[Field], object: &Map<String, Value>, out: &mut Vec<u8>) {
     for field in fields {
         let Field {
@@ -309,7 +309,7 @@ fn put_value(table: &Table, scalar: &Scalar, value: &Value, number: u32, out: &m
             }
         }
         (Scalar::Quantity, Value::String(text)) => put_texts(number, 1, [text.as_str()], out),
-        // A number is a quantity, too.
+        // A quantity may also be a JSON number.
         (Scalar::Quantity, Value::Number(value)) => {
             put_texts(number, 1, [value.to_string().as_str()], out);
         }
@@ -320,7 +320,7 @@ fn put_value(table: &Table, scalar: &Scalar, value: &Value, number: u32, out: &m
             }
         }
         (Scalar::Raw, value) => put_texts(number, 1, [value.to_string().as_str()], out),
-        // JSON is YAML.
+        // JSON is valid YAML.
         (Scalar::Yaml, value) => put_texts(number, 2, [value.to_string().as_str()], out),
         (Scalar::Parameter, Value::Object(parameter)) => {
             put_parameter(table, parameter, number, out);
@@ -368,18 +368,18 @@ fn put_parameter(table: &Table, parameter: &Map<String, Value>, number: u32, out
     });
 }
 
-/// A number without a fraction, also where it is written with one.
+/// Returns a whole number as an integer, even if it is written like `1.0`.
 fn integer(value: &Value) -> Option<i64> {
     let whole = |value: f64| (value.fract() == 0.0).then_some(value as i64);
     value.as_i64().or_else(|| value.as_f64().and_then(whole))
 }
 
-/// The texts of a list.
+/// Returns the strings in a list.
 fn texts(items: &[Value]) -> impl Iterator<Item = &str> {
     items.iter().filter_map(Value::as_str)
 }
 
-/// Writes a message that has these texts in one field.
+/// Writes a message that has these strings in one field.
 fn put_texts<'a>(
     number: u32,
     field: u32,
@@ -393,7 +393,7 @@ fn put_texts<'a>(
     });
 }
 
-/// Writes a number or a text, after the number that says which.
+/// Writes an integer or a string, preceded by the tag that indicates which it is.
 fn put_int_or_string(number: u32, which: i64, integer: i64, text: &str, out: &mut Vec<u8>) {
     put_nested(number, out, |message| {
         put_integer(1, which, message);

@@ -10,10 +10,11 @@ pub(super) struct Table(HashMap<&'static str, Vec<Field>>);
 #[derive(Debug)]
 pub(super) struct Field {
     pub(super) number: u32,
-    /// In JSON. A dot: the fields of the message inside are the outer one's own. A trailing asterisk: all members with this prefix.
+    /// The name in JSON. A dot means that the fields of the nested message are inlined. A trailing asterisk matches all members with that
+    /// prefix.
     pub(super) name: String,
     pub(super) shape: Shape,
-    /// A zero is something else than nothing.
+    /// True if a zero value differs from an absent one.
     pub(super) counts_when_zero: bool,
     pub(super) scalar: Scalar,
 }
@@ -37,9 +38,9 @@ pub(super) enum Scalar {
     MicroTime,
     Quantity,
     IntOrString,
-    /// JSON inside.
+    /// A message that wraps JSON.
     Raw,
-    /// A message that is nothing but a list of strings.
+    /// A message that contains only a list of strings.
     Texts,
     /// A JSON schema, or a list of them.
     Schemas,
@@ -47,7 +48,7 @@ pub(super) enum Scalar {
     SchemaOrBoolean,
     /// A JSON schema, or a list of strings.
     SchemaOrTexts,
-    /// YAML inside.
+    /// A message that wraps YAML.
     Yaml,
     /// A parameter of an operation in OpenAPI v2.
     Parameter,
@@ -67,13 +68,13 @@ impl Table {
 /// The files of the table.
 const FILES: [&str; 2] = [include_str!("messages.txt"), include_str!("openapi.txt")];
 
-/// The table, read at its first use.
+/// Returns the table, which is parsed on first use.
 pub(super) fn table() -> &'static Table {
     static TABLE: OnceLock<Table> = OnceLock::new();
     TABLE.get_or_init(|| read(&FILES))
 }
 
-/// A line that cannot be read is left out; a test sees to it that there is none.
+/// Parses the table. Skips invalid lines; a test ensures that all lines are valid.
 fn read(files: &[&'static str]) -> Table {
     let mut messages: HashMap<&'static str, Vec<Field>> = HashMap::new();
     let mut current = "";

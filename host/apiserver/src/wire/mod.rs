@@ -1,6 +1,6 @@
 //! The API in protobuf, `application/vnd.kubernetes.protobuf`, as typed Go clients read and write it.
 //!
-//! A table of messages says how the fields of JSON and those of protobuf correspond.
+//! A table of messages maps JSON fields to protobuf fields.
 
 mod decode;
 mod encode;
@@ -12,9 +12,9 @@ pub(crate) use self::encode::{encode, encode_event, encode_openapi};
 /// The first bytes of each document.
 const MAGIC: &[u8] = b"k8s\0";
 
-/// The name in the table of a kind.
+/// Returns the name of a kind's message in the table.
 fn message_name(api_version: &str, kind: &str) -> String {
-    // These belong to the machinery. The options may come under the name of any group.
+    // These kinds belong to the API machinery. `DeleteOptions` may be sent with the `apiVersion` of any group.
     match (api_version, kind) {
         (_, "DeleteOptions")
         | ("v1" | "", "Status" | "APIVersions" | "APIGroupList" | "APIGroup" | "APIResourceList")

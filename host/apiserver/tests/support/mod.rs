@@ -13,12 +13,12 @@ use jiff::Timestamp;
 use serde_json::{Value, json};
 use tower::ServiceExt;
 
-/// A server whose clock goes one second ahead at each look.
+/// A server whose clock advances by one second each time it is read.
 pub struct Api {
     pub server: ApiServer,
 }
 
-/// An answer: its code, its warnings, its document.
+/// A response with its status code, warnings and body.
 #[derive(Debug)]
 pub struct Answer {
     pub code: u16,
@@ -148,14 +148,14 @@ impl Api {
             .await
     }
 
-    /// The lines of a watch, until it ends or `count` have come.
+    /// Collects the events of a watch until it ends or `count` events have arrived.
     pub async fn watch(&self, path: &str, count: usize) -> Vec<Value> {
         let response = self.send("GET", path, &[], "").await;
         assert_eq!(response.status(), 200);
         Lines::of(response).take(count).await
     }
 
-    /// Waits until an object is gone. The collector works by itself; each look lets it.
+    /// Waits until an object is deleted. Yields between polls, so that the garbage collector can run.
     pub async fn gone(&self, path: &str) {
         for _ in 0..10_000 {
             if self.get(path).await.code == 404 {
@@ -167,7 +167,7 @@ impl Api {
     }
 }
 
-/// The lines of a watch that goes on.
+/// The lines of an open watch.
 pub struct Lines {
     body: ApiBody,
     rest: Vec<u8>,
@@ -202,7 +202,7 @@ impl Lines {
     }
 }
 
-/// Types and names of watch events, one a line.
+/// Formats the type and object name of each watch event, one per line.
 pub fn shown(events: &[Value]) -> String {
     let line = |event: &Value| {
         format!(

@@ -4,16 +4,16 @@ use serde_json::json;
 use super::*;
 use crate::wire::decode;
 
-/// The most levels of a generated message.
+/// The maximum nesting depth of a generated message.
 const LEVELS: usize = 4;
 
-/// Writes an object and reads it again.
+/// Encodes an object and decodes it again.
 fn round(value: &Value) -> Value {
     let encoded = encode(value.to_string().as_bytes()).unwrap();
     decode(&encoded.expect("a known kind"), 100).unwrap()
 }
 
-/// Fills a message of the table by chance: each choice takes a byte.
+/// Fills a message of the table with random values. Each choice consumes one byte.
 fn fill(name: &str, levels: usize, chance: &mut impl Iterator<Item = u8>) -> Map<String, Value> {
     let mut object = Map::new();
     for field in message::table().fields(name).expect("a known message") {
@@ -40,7 +40,7 @@ fn fill(name: &str, levels: usize, chance: &mut impl Iterator<Item = u8>) -> Map
     object
 }
 
-/// Makes a value that is not zero.
+/// Generates a nonzero value.
 fn make(scalar: &Scalar, levels: usize, chance: &mut impl Iterator<Item = u8>) -> Option<Value> {
     let byte = chance.next()?;
     let number = i64::from(byte) + 1;
@@ -145,7 +145,7 @@ fn the_documents_of_the_machinery_are_known() {
         json!({"kind": "PartialObjectMetadata", "apiVersion": "meta.k8s.io/v1", "metadata": {"name": "a"}}),
     ] {
         let mut expected = document.clone();
-        // An empty message cannot be told from none.
+        // An empty message is indistinguishable from an absent one.
         if document["metadata"] == json!({}) {
             expected.as_object_mut().unwrap().remove("metadata");
         }
