@@ -1,4 +1,4 @@
-//! Turns that owners share fairly.
+//! A queue that shares turns fairly among owners.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -8,11 +8,12 @@ use tokio::sync::oneshot;
 
 use crate::owners::{Owner, Owners};
 
-/// The number of pieces of work, expected to end sooner, that may overtake one that waits.
+/// The maximum number of shorter jobs that may overtake a waiting job.
 const MAX_OVERTAKES: u32 = 32;
 
-/// Hands out turns. [Groups](Owner::group) share the time by their weights, and owners of a group alternate: see [`Owners`]. Of the work of one
-/// owner, what is expected to end first is next; at most 32 of these overtake a piece that was there before.
+/// A queue that grants turns. [Groups](Owner::group) share the time according to their weights, and the owners in a group alternate. See
+/// [`Owners`]. Among the jobs of one owner, the one with the shortest expected duration is next. At most 32 such jobs overtake an earlier
+/// job.
 pub struct FairQueue {
     state: Mutex<State>,
 }
@@ -30,7 +31,7 @@ struct Waiting {
     grant: oneshot::Sender<Turn>,
 }
 
-/// The right to do a piece of work. Dropping it gives the turn back.
+/// A permit to run one job. Dropping it releases the turn.
 pub struct Turn {
     queue: Arc<FairQueue>,
     owner: Owner,
@@ -38,7 +39,7 @@ pub struct Turn {
 }
 
 impl FairQueue {
-    /// Creates a queue that hands out this many turns at a time.
+    /// Creates a queue that grants at most this many turns at a time.
     #[must_use]
     pub fn new(turns: u32) -> Arc<Self> {
         Arc::new(Self {
@@ -62,7 +63,7 @@ impl FairQueue {
         Some(self.turn(owner))
     }
 
-    /// Tells whether another owner had a turn recently.
+    /// Returns whether another owner had a turn recently.
     #[must_use]
     pub fn has_rivals(&self, owner: Owner) -> bool {
         self.state().owners.has_rivals(owner)
@@ -80,7 +81,7 @@ impl FairQueue {
     pub async fn take(self: &Arc<Self>, owner: impl Into<Owner>, expected: Duration) -> Turn {
         let owner = owner.into();
         loop {
-            // A turn that comes back goes to those who wait first, so none is free while someone waits.
+            // A released turn is granted to waiters first, so no turn is free while there are waiters.
             if let Some(turn) = self.try_take(owner) {
                 return turn;
             }
@@ -110,7 +111,7 @@ impl FairQueue {
                 return;
             };
             let turn = self.turn(next.owner);
-            // If the turn is no longer waited for, the turn comes back and goes to the next.
+            // If the waiter was dropped, the turn is released and granted to the next waiter.
             drop(next.grant.send(turn));
         }
     }
@@ -148,7 +149,7 @@ impl State {
 }
 
 impl Turn {
-    /// Counts the time of the turn from now on.
+    /// Restarts the measurement of the turn's duration.
     pub fn restart(&mut self) {
         self.since = Instant::now();
     }
@@ -172,7 +173,7 @@ mod tests {
 
     const EXPECTED: Duration = Duration::from_millis(50);
 
-    /// Checks the order in which waiting calls get the only turn, by the owner of each.
+    /// Checks the order in which waiting calls get the only turn, given the owner of each call.
     #[track_caller]
     fn check(owners: &[u128], expected: &[usize]) {
         let queue = FairQueue::new(1);
@@ -206,7 +207,7 @@ mod tests {
     fn owners_take_turns() {
         check(&[1, 1, 1], &[0, 1, 2]);
         check(&[1, 1, 1, 2, 3], &[0, 3, 4, 1, 2]);
-        // The owner of the turn before comes last.
+        // The owner of the previous turn comes last.
         check(&[0, 1], &[1, 0]);
     }
 

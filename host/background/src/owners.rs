@@ -3,21 +3,21 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-/// The number of owners and groups that are remembered. A forgotten one counts as new.
+/// The maximum number of tracked owners and groups. An evicted one counts as new.
 const REMEMBERED: usize = 1024;
-/// The number of turns since the last one of another owner, up to which that owner counts as active.
+/// The number of turns for which another owner still counts as active after its last turn.
 const RECENT: u64 = 64;
-/// The time that a turn counts for at least, and when it begins: its duration is not known yet.
+/// The minimum time charged for a turn. It is charged when the turn starts, because the duration is not known yet.
 const LEAST: Duration = Duration::from_micros(10);
 
-/// Whose work it is.
+/// The owner of a job.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Owner {
     /// Identifies the owner.
     pub id: u128,
     /// Identifies the group that shares its time, such as the Configurators of a namespace.
     pub group: u128,
-    /// The share of the group relative to other groups that wait. At least 1.
+    /// The share of the group relative to other waiting groups. At least 1.
     pub weight: u32,
 }
 
@@ -38,14 +38,13 @@ impl From<u128> for Owner {
     }
 }
 
-/// Decides whose turn is next.
+/// The scheduler that decides which owner gets the next turn.
 ///
-/// Groups that wait get time in proportion to their weights, regardless of the number of their owners. A group without work does not save
-/// time up. In a group, the owner whose last turn was longest ago is next, so an owner with much work keeps no other waiting for more than
-/// one turn.
+/// Waiting groups get time in proportion to their weights, regardless of how many owners they have. An idle group accumulates no credit.
+/// Within a group, the owner whose last turn is oldest is next, so a busy owner delays each other owner by at most one turn.
 #[derive(Default)]
 pub struct Owners {
-    /// Counts turns.
+    /// The number of turns started so far.
     turns: u64,
     /// The owner of the last turn.
     latest: Option<u128>,
@@ -54,7 +53,7 @@ pub struct Owners {
     last: HashMap<u128, u64>,
     /// The time that each group has used, in nanoseconds divided by its weight.
     used: HashMap<u128, u64>,
-    /// What the group of the last turn had used when that began. Every group counts as having used this much.
+    /// The time that the group of the last turn had used when that turn started. Every group counts as having used at least this much.
     virtual_time: u64,
 }
 
@@ -66,7 +65,7 @@ impl Owners {
         (self.used_by(owner), last)
     }
 
-    /// Tells whether another owner had a turn recently.
+    /// Returns whether another owner had a turn recently.
     #[must_use]
     pub fn has_rivals(&self, owner: Owner) -> bool {
         match self.latest {
@@ -75,7 +74,7 @@ impl Owners {
         }
     }
 
-    /// Records the beginning of a turn.
+    /// Records the start of a turn.
     pub fn begin(&mut self, owner: Owner) {
         if self.latest.is_some_and(|latest| latest != owner.id) {
             self.other = Some(self.turns);
@@ -90,7 +89,7 @@ impl Owners {
 
     /// Records the end of a turn, and its duration.
     pub fn end(&mut self, owner: Owner, lasted: Duration) {
-        // Not `used_by`: other groups had turns meanwhile, so that would count their time for this one too.
+        // Do not call `used_by` here. Other groups had turns in the meantime, and it would charge their time to this group too.
         let used = self.used.get(&owner.group).copied();
         let used = used.unwrap_or(self.virtual_time);
         self.add(used, owner, lasted.saturating_sub(LEAST));
@@ -102,7 +101,7 @@ impl Owners {
         used.max(self.virtual_time)
     }
 
-    /// Adds the time of a turn to what the owner's group has used.
+    /// Adds the duration of a turn to the time that the owner's group has used.
     fn add(&mut self, used: u64, owner: Owner, time: Duration) {
         let nanos = u64::try_from(time.as_nanos()).unwrap_or(u64::MAX);
         let used = used.saturating_add(nanos / u64::from(owner.weight.max(1)));
@@ -125,7 +124,8 @@ fn forget(known: &mut HashMap<u128, u64>, new: u128) {
 mod tests {
     use super::*;
 
-    /// Gives turns of these lengths, in milliseconds, to owners that always have work, for this time in all. Returns the time of each.
+    /// Simulates always-busy owners with the given turn lengths, for a total of `millis` milliseconds. Returns the time that each owner
+    /// received.
     fn shared(owners: &[(Owner, u64)], millis: u64) -> Vec<u64> {
         let mut order = Owners::default();
         let mut had = vec![0; owners.len()];
@@ -149,7 +149,7 @@ mod tests {
         let one = (owner(1, 10, 1), 1);
         let three = (owner(2, 20, 3), 1);
         assert_eq!(shared(&[one, three], 400), [100, 300]);
-        // Whatever the length of their turns, and the number of their owners.
+        // The shares do not depend on the length of turns or the number of owners.
         let long = (owner(2, 20, 3), 30);
         assert_eq!(shared(&[one, long], 4000), [1000, 3000]);
         let others = [one, (owner(3, 10, 1), 1), (owner(4, 10, 1), 1), three];

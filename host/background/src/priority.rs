@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use rustix::process::nice;
 
-/// The part of a processor that a thread gets beside a thread of the default niceness.
+/// The share of a processor that a thread gets when it competes with a thread of default niceness.
 ///
-/// A smaller part delays other threads less: on Linux, a thread that has used more than its part does not interrupt another one when it wakes,
-/// but waits until the other one has caught up.
+/// A smaller share delays other threads less. On Linux, a thread that has exceeded its share does not preempt another thread when it wakes.
+/// It waits until the other thread has caught up.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Part {
     /// About a quarter, for work with a deadline.
@@ -25,10 +25,10 @@ impl Part {
     }
 }
 
-/// Lowers the priority of this thread permanently, so that it gets this part of a processor. Has no effect if the system refuses.
+/// Permanently lowers the priority of this thread, so that it gets this share of a processor. Has no effect if the system refuses.
 ///
-/// On Linux 6.12 and later, the scheduler slice also becomes longer, so that a thread with a shorter one interrupts this thread when it
-/// wakes. Otherwise it may wait for the next tick of the scheduler, about 4 ms.
+/// On Linux 6.12 and later, this also lengthens the scheduler slice, so that a waking thread with a shorter slice preempts this thread.
+/// Otherwise the waking thread may wait for the next scheduler tick, about 4 ms.
 pub fn give_way(part: Part) {
     const SLICE: Duration = Duration::from_millis(50);
     // On Linux this affects the calling thread only.
@@ -38,9 +38,9 @@ pub fn give_way(part: Part) {
     }
 }
 
-/// Lets this thread permanently run only while a processor is idle, as far as the system allows: every other thread interrupts it at once. If
-/// all processors are busy it makes hardly any progress, so its work must be able to go on elsewhere. On systems other than Linux, this
-/// is [`give_way`] with a tenth.
+/// Permanently restricts this thread to idle processors, as far as the system allows. Every other thread preempts it immediately. If all
+/// processors are busy, it makes almost no progress, so its work must be able to continue elsewhere. On systems other than Linux, this calls
+/// [`give_way`] with a tenth.
 pub fn run_when_idle() {
     #[cfg(target_os = "linux")]
     linux::set_policy(linux::Policy::Idle, 0, Duration::ZERO);
@@ -52,7 +52,7 @@ pub fn run_when_idle() {
 mod linux {
     use super::Duration;
 
-    /// `SCHED_…` of Linux.
+    /// A Linux scheduling policy (`SCHED_…`).
     #[derive(Clone, Copy)]
     pub(super) enum Policy {
         Normal = 0,
@@ -110,7 +110,7 @@ mod tests {
     #[cfg(target_os = "linux")]
     #[test]
     fn a_thread_that_runs_when_idle_has_the_idle_policy_and_others_do_not() {
-        // The policy is the 41st field; the second, the name, may have spaces.
+        // The policy is the 41st field. The second field, the name, may contain spaces.
         let policy = || {
             let stat = std::fs::read_to_string("/proc/thread-self/stat").unwrap();
             let (_, fields) = stat.rsplit_once(')').unwrap();

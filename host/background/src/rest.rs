@@ -1,29 +1,29 @@
-//! Short rests of threads that use a processor for long.
+//! Short pauses for threads that use a processor for a long time.
 //!
-//! Threads of the kernel, which complete writes to disks for example, do not interrupt a thread of another control group at once, whatever its
-//! policy and priority. They would wait for the next tick of the scheduler, about 4 ms.
+//! Kernel threads, such as those that complete disk writes, do not immediately preempt a thread of another control group, regardless of its
+//! policy and priority. Without these pauses they would wait for the next scheduler tick, about 4 ms.
 
 use std::cell::Cell;
 use std::thread;
 use std::time::{Duration, Instant};
 
-/// The duration of a rest.
+/// The duration of a pause.
 pub const REST: Duration = Duration::from_micros(50);
-/// How long a job works between two rests.
+/// The time that a job works between two pauses.
 const WORK: Duration = Duration::from_millis(1);
 
 thread_local! {
-    /// When the job of this thread began, or rested last.
+    /// The time at which this thread's job started or last paused.
     static RESTED: Cell<Option<Instant>> = const { Cell::new(None) };
 }
 
-/// Marks that a job begins on this thread.
+/// Records that a job starts on this thread.
 pub(crate) fn begin() {
     RESTED.set(Some(Instant::now()));
 }
 
-/// Lets a job in the [background](crate::work::Background) rest if it has worked for 1 ms. Does nothing on other threads. Jobs call it between
-/// parts that take less than that.
+/// Pauses a [background](crate::work::Background) job if it has worked for 1 ms. Does nothing on other threads. Jobs call this between steps
+/// that each take less than 1 ms.
 pub fn rest_if_due() {
     let is_due = RESTED.get().is_some_and(|rested| rested.elapsed() >= WORK);
     if is_due {
@@ -38,7 +38,7 @@ mod tests {
 
     #[test]
     fn a_job_rests_after_each_millisecond() {
-        // Other threads do not rest.
+        // Other threads do not pause.
         rest_if_due();
         assert!(RESTED.get().is_none());
         let job = thread::spawn(|| {

@@ -21,14 +21,14 @@ pub const LARGE: usize = 256 << 10;
 pub struct Background {
     turns: Arc<FairQueue>,
     threads: Arc<Threads>,
-    /// Whether work runs on the thread that awaits it.
+    /// True if jobs run on the thread that awaits them.
     is_inline: bool,
 }
 
-/// Threads that start with the first job and stay. A new thread for each job would get memory that is not in use yet, and the kernel would have
-/// to clear all of it.
+/// A thread pool that starts with the first job and stays alive. A new thread for each job would get fresh memory, which the kernel would
+/// have to zero.
 struct Threads {
-    /// One for each job at a time.
+    /// The number of threads, one for each concurrent job.
     count: u32,
     pool: OnceLock<ThreadPool>,
 }
@@ -42,10 +42,10 @@ impl Threads {
             .num_threads(usize::try_from(self.count).unwrap_or(1))
             .thread_name(|_| "background".to_owned())
             .start_handler(|_| give_way(Part::Tenth))
-            // The job's caller is told. Without a handler, a panic would end the process.
+            // The job's caller receives an error. Without a handler, a panic would abort the process.
             .panic_handler(|_| {})
             .build()?;
-        // Another thread may have been quicker.
+        // Another thread may have created the pool first.
         Ok(self.pool.get_or_init(|| pool))
     }
 }
@@ -62,7 +62,7 @@ pub enum BackgroundError {
 }
 
 impl Background {
-    /// Creates a background that runs at most this many jobs at a time.
+    /// Creates an executor that runs at most this many jobs at a time.
     #[must_use]
     pub fn new(parallel: u32) -> Self {
         Self {
@@ -75,8 +75,8 @@ impl Background {
         }
     }
 
-    /// Creates a background that runs each job on the thread that awaits it. Simulations need this: virtual time must not advance during a
-    /// job, and the order of jobs must be reproducible.
+    /// Creates an executor that runs each job on the thread that awaits it. Simulations need this, because virtual time must not advance
+    /// during a job, and the order of jobs must be reproducible.
     #[must_use]
     pub fn inline() -> Self {
         Self {
@@ -94,7 +94,7 @@ impl Background {
     /// Processes a document of this size: in the background if it is [large](LARGE), otherwise at once.
     ///
     /// # Errors
-    /// As [`run`](Self::run).
+    /// See [`run`](Self::run).
     pub async fn run_for<T: Send + 'static>(
         &self,
         size: usize,
@@ -111,7 +111,7 @@ impl Background {
     /// even if the future is dropped.
     ///
     /// # Errors
-    /// If no thread can be started, or the job panics.
+    /// Fails if no thread can be started, or if the job panics.
     pub async fn run<T: Send + 'static>(
         &self,
         owner: impl Into<Owner>,
@@ -134,15 +134,15 @@ impl Background {
 }
 
 impl Default for Background {
-    /// Returns the background of the process, always the same. It runs [a job less](spare_processors) than there are processors, so that a
-    /// processor is left to other work.
+    /// Returns the process-wide shared executor. It runs [one job fewer](spare_processors) than there are processors, which leaves one
+    /// processor for other work.
     fn default() -> Self {
         static SHARED: LazyLock<Background> = LazyLock::new(|| Background::new(spare_processors()));
         SHARED.clone()
     }
 }
 
-/// Returns one less than the processors that the process may use, and at least 1.
+/// Returns the number of available processors minus one, but at least 1.
 #[must_use]
 pub fn spare_processors() -> u32 {
     let processors = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
@@ -177,7 +177,7 @@ mod tests {
         assert_eq!(waiting.await.unwrap(), 1);
     }
 
-    /// On two processors, two parts of the process with a background each would leave no processor to other work.
+    /// With two processors, two separate executors in one process would leave no processor for other work.
     #[tokio::test]
     async fn the_default_is_one_for_the_whole_process() {
         let turns = spare_processors();
