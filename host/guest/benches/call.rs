@@ -1,4 +1,4 @@
-//! What a fresh instance and call cost.
+//! Measures the cost of a fresh instance and a call.
 //!
 //! `cargo bench -p configurator-guest --bench call [-- MODULE.wasm HANDLER OBJECT.json]`; without arguments it measures
 //! a handler that does nothing.

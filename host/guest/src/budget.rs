@@ -1,4 +1,4 @@
-//! Memory that everything in a process shares, handed out in order.
+//! A process-wide memory budget that grants reservations in order.
 
 use std::collections::VecDeque;
 use std::pin::{Pin, pin};
@@ -15,9 +15,9 @@ const MAX_OVERTAKES: u32 = 32;
 ///
 /// # Guarantees
 /// - All reservations together never exceed the budget.
-/// - Reservations that do not fit wait in order. A smaller one may overtake a larger one that waits, and after 32 of
-///   these none does until the larger one was granted.
-/// - A wait that is dropped leaves the queue, and a reservation that is dropped returns its bytes.
+/// - Reservations that do not fit wait in order. A smaller one may overtake a larger one that waits. After 32 overtakes, no more are allowed
+///   until the larger one is granted.
+/// - A dropped wait leaves the queue, and a dropped reservation returns its bytes.
 #[derive(Debug, Clone)]
 pub struct MemoryBudget {
     shared: Arc<Shared>,
@@ -57,7 +57,7 @@ pub struct NeverFits {
 }
 
 impl MemoryBudget {
-    /// A budget of so many bytes.
+    /// Creates a budget of `limit` bytes.
     #[must_use]
     pub fn new(limit: u64) -> Self {
         Self {
@@ -72,7 +72,7 @@ impl MemoryBudget {
         }
     }
 
-    /// The budget, in bytes.
+    /// Returns the size of the budget, in bytes.
     #[must_use]
     pub fn limit(&self) -> u64 {
         self.shared.limit
@@ -106,7 +106,7 @@ impl MemoryBudget {
     /// Queues for this many bytes. The place in the queue is taken at once, not when the wait is first polled.
     ///
     /// # Errors
-    /// When the whole budget is smaller.
+    /// Fails if `bytes` exceeds the whole budget.
     pub fn reserve(&self, bytes: u64) -> Result<Wait, NeverFits> {
         let limit = self.limit();
         if bytes > limit {
@@ -134,8 +134,8 @@ impl MemoryBudget {
         })
     }
 
-    /// Grants what fits now. Reservations are handed over outside of the lock, because one whose wait was dropped returns its bytes
-    /// at once.
+    /// Grants the reservations that fit now. They are sent outside the lock, because a reservation whose wait was dropped returns its bytes
+    /// immediately.
     fn grant(&self) {
         let granted = self.state().granted();
         for waiting in granted {
@@ -196,7 +196,7 @@ impl State {
     }
 }
 
-/// A place in the queue for memory. Dropping it gives up the place.
+/// A place in the queue for memory. Dropping it leaves the queue.
 #[derive(Debug)]
 pub struct Wait {
     budget: MemoryBudget,
@@ -212,7 +212,7 @@ impl Wait {
         state.waiting.iter().any(|waiting| waiting.id == self.id)
     }
 
-    /// Waits on this thread. Not for threads of an async runtime.
+    /// Blocks this thread until the memory is granted. Do not call it on a thread of an async runtime.
     #[must_use]
     pub fn blocking(self) -> Reservation {
         let mut wait = pin!(self);
@@ -233,7 +233,7 @@ impl Future for Wait {
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Reservation> {
         match Pin::new(&mut self.granted).poll(context) {
             Poll::Ready(Ok(reservation)) => Poll::Ready(reservation),
-            // The sender is in the queue of the budget that this holds, until it has sent.
+            // The sender cannot be dropped early: it stays in the budget's queue until it sends, and this wait keeps the budget alive.
             Poll::Ready(Err(_)) | Poll::Pending => Poll::Pending,
         }
     }
@@ -268,20 +268,20 @@ pub struct Reservation {
 }
 
 impl Reservation {
-    /// The reserved bytes.
+    /// Returns the number of reserved bytes.
     #[must_use]
     pub const fn bytes(&self) -> u64 {
         self.bytes
     }
 
-    /// Returns whether it has all bytes of the budget.
+    /// Returns whether the reservation holds the whole budget.
     #[must_use]
     pub fn is_whole_budget(&self) -> bool {
         self.bytes >= self.budget.limit()
     }
 
-    /// Grows by this many bytes if they are free, also ahead of others that wait: what holds memory and cannot go on
-    /// would keep them waiting longer.
+    /// Grows by this many bytes if they are free, even ahead of waiting reservations. A blocked call that holds memory would only make the
+    /// others wait longer.
     #[must_use]
     pub fn try_grow(&mut self, more: u64) -> bool {
         let mut state = self.budget.state();
@@ -298,7 +298,7 @@ impl Reservation {
         self.bytes = self.bytes.saturating_add(std::mem::take(&mut other.bytes));
     }
 
-    /// Returns all but this many bytes.
+    /// Shrinks the reservation to this many bytes, and releases the rest.
     pub fn shrink_to(&mut self, bytes: u64) {
         let surplus = self.bytes.saturating_sub(bytes);
         self.bytes = self.bytes.saturating_sub(surplus);
@@ -316,7 +316,7 @@ impl Drop for Reservation {
 mod tests {
     use super::*;
 
-    /// Which of these waits have been granted.
+    /// Returns the indexes of the waits that have been granted.
     fn granted(waits: &[Wait]) -> Vec<usize> {
         let waits = waits.iter().enumerate();
         waits

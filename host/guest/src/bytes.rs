@@ -1,4 +1,4 @@
-//! What a module is made of, before it is compiled.
+//! The bytes of a module before compilation.
 
 use std::fmt;
 use std::ops::Deref;
@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use crate::digest::Digest;
 
-/// The bytes of a component, with their digest: it is computed once, and is always that of these bytes. A clone shares them.
+/// The bytes of a component, with their digest. The digest is computed once and always matches the bytes. Clones share the bytes.
 #[derive(Clone, PartialEq, Eq)]
 pub struct ModuleBytes {
     digest: Digest,
@@ -14,7 +14,7 @@ pub struct ModuleBytes {
 }
 
 impl ModuleBytes {
-    /// SHA-256 of the bytes.
+    /// Returns the SHA-256 of the bytes.
     #[must_use]
     pub const fn digest(&self) -> &Digest {
         &self.digest
@@ -39,7 +39,7 @@ impl From<Vec<u8>> for ModuleBytes {
 }
 
 impl<T: AsRef<[u8]> + ?Sized> From<&T> for ModuleBytes {
-    /// Of a copy of these bytes.
+    /// Copies the bytes, and computes their digest.
     fn from(bytes: &T) -> Self {
         bytes.as_ref().to_vec().into()
     }

@@ -1,10 +1,9 @@
 //! Precompiled modules in a folder.
 //!
-//! A precompiled module is machine code that the host runs unchecked, so what may be read from the folder is decided by
-//! ownership: the folder and each file belong to the host's user, and nobody else can write to them. All of it is
-//! checked on open descriptors, and files are reached through the folder's descriptor, so nothing can be swapped in
-//! between. A checksum finds files that were damaged, and a file says which module it is of. What fails a check is never
-//! run; the module is compiled anew.
+//! A precompiled module is machine code that the host runs unchecked, so trust is based on ownership. The folder and each file must belong
+//! to the host's user, and must not be writable by other users. All checks use open descriptors, and files are opened through the folder's
+//! descriptor, so nothing can be swapped after a check. A checksum detects damaged files, and each file records the digest of its module.
+//! The host never runs a file that fails a check, and compiles the module again instead.
 
 use std::fs::File;
 use std::hash::{Hash, Hasher};
@@ -27,34 +26,34 @@ use crate::digest::Digest;
 use crate::engine::engine;
 use crate::options::GuestOptions;
 
-/// Every file has after the code: this, the SHA-256 of the module's source, and the checksum of the code. It need not withstand anybody, since
-/// nobody else can write here, but be quick: a runtime as large as Python's has 40 MB of code. It is that of the checksums of all parts, which
-/// are worked out side by side.
+/// The marker that starts the trailer of every file. It follows the code, and precedes the SHA-256 of the module's source and the checksum
+/// of the code. The checksum need not resist attackers, because other users cannot write here. It must be fast, because a runtime such as
+/// Python's has 40 MB of code. It covers the checksums of all parts, which are computed in parallel.
 const MAGIC: &[u8; 8] = b"cfgr\0cw3";
 
-/// Bytes of [`MAGIC`], digest and checksum.
+/// The combined size of [`MAGIC`], the digest and the checksum, in bytes.
 const TRAILER: usize = 8 + 32 + 16;
-/// What files end in.
+/// The file extension of precompiled modules.
 const ENDING: &str = ".cwasm";
-/// Size of a part.
+/// The size of one checksummed part, in bytes.
 const PART: usize = 1 << 20;
-/// How much of a part is read at a time.
+/// The size of one read within a part, in bytes.
 const READ: usize = 1 << 16;
-/// Parts for which no thread is started.
+/// The maximum number of parts that are checksummed without an extra thread.
 const FEW_PARTS: u64 = 4;
 
 /// The folder cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum CacheError {
-    /// It cannot be made or opened.
+    /// The folder cannot be created or opened.
     #[error("the module cache {} cannot be used: {reason}", path.display())]
     Unusable {
         /// The folder.
         path: PathBuf,
-        /// What the system says.
+        /// The I/O error.
         reason: std::io::Error,
     },
-    /// It belongs to somebody else, or somebody else can write to it.
+    /// The folder belongs to another user, or other users can write to it.
     #[error(
         "the module cache {} is not safe to use: {reason}. What lies in it is run as machine code; give it to this user with `chown` and `chmod 700`, or choose another folder",
         path.display()
@@ -62,12 +61,12 @@ pub enum CacheError {
     Untrusted {
         /// The folder.
         path: PathBuf,
-        /// Which rule it breaks.
+        /// The rule that the folder violates.
         reason: Distrust,
     },
 }
 
-/// Which rule of trust a folder or file breaks.
+/// The trust rule that a folder or file violates.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Distrust {
     /// It belongs to another user.
@@ -89,7 +88,7 @@ pub enum Distrust {
     Irregular,
 }
 
-/// Why an entry was not taken.
+/// The reason why a cache entry was rejected.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum EntryError {
     #[error(transparent)]
@@ -107,13 +106,13 @@ pub(crate) struct ModuleCache {
     folder: OwnedFd,
     path: PathBuf,
     max_size: u64,
-    /// Distinguishes engines whose code would not fit each other.
+    /// A hash that distinguishes engines with incompatible machine code.
     compatibility: String,
     written: AtomicU64,
 }
 
 impl ModuleCache {
-    /// Opens the folder; makes it, for this user alone, where there is none.
+    /// Opens the folder. If it is missing, creates it with access for this user only.
     pub(crate) fn open(path: &Path, max_size: u64, engine: &Engine) -> Result<Self, CacheError> {
         let unusable = |reason: std::io::Error| CacheError::Unusable {
             path: path.into(),
@@ -144,7 +143,7 @@ impl ModuleCache {
         })
     }
 
-    /// The precompiled module of this source, or `None`. An entry that must not be taken is left alone, with a warning.
+    /// Returns the precompiled module for this source, or `None`. Logs a warning for a rejected entry, and leaves the entry in place.
     pub(crate) fn get(&self, engine: &Engine, source: &Digest) -> Option<Component> {
         let name = self.name(source);
         match self.read(engine, &name, source) {
@@ -157,7 +156,7 @@ impl ModuleCache {
         }
     }
 
-    /// Stores a precompiled module. Failure costs only time, so it is only a warning.
+    /// Stores a precompiled module. A failure only costs time, so it is logged as a warning.
     pub(crate) fn put(&self, source: &Digest, component: &Component) {
         let name = self.name(source);
         let stored = component
@@ -187,12 +186,12 @@ impl ModuleCache {
             return Ok(None);
         };
         let component = deserialize(engine, &file)?;
-        // The time of its last use decides what is evicted; not worth a warning where it cannot be set.
+        // The time of last use determines the eviction order. A failure to set it is not worth a warning.
         let _ = file.set_modified(now());
         Ok(Some(component))
     }
 
-    /// A file that may be run as the code of this source, or `None` where there is none.
+    /// Opens and verifies the file with the code for this source. Returns `None` if the file does not exist.
     fn checked(&self, name: &str, source: &Digest) -> Result<Option<File>, EntryError> {
         // Without NONBLOCK, a pipe in the place of a file would block.
         let flags = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::CLOEXEC | OFlags::NONBLOCK;
@@ -239,7 +238,8 @@ impl ModuleCache {
         Ok(rustix::fs::fsync(&self.folder)?)
     }
 
-    /// Removes what has not been used for longest, until the folder is under its size with so many bytes more: the volume may have no more.
+    /// Evicts the least recently used files until `needed` more bytes fit within the size limit. The volume may have no space beyond that
+    /// limit.
     fn make_room(&self, needed: u64) -> std::io::Result<()> {
         let mut files = self.files()?;
         let mut size: u64 = files.iter().map(|file| file.size).sum();
@@ -261,7 +261,7 @@ impl ModuleCache {
             let Ok(name) = entry.file_name().to_str() else {
                 continue;
             };
-            // Also those that a crash left aside.
+            // This also includes temporary files that a crash left behind.
             if !name.contains(ENDING) {
                 continue;
             }
@@ -280,7 +280,7 @@ impl ModuleCache {
     }
 }
 
-/// The module cache as its operator sees it.
+/// The administrative interface to the module cache.
 pub struct CacheFolder {
     cache: ModuleCache,
 }
@@ -290,21 +290,21 @@ pub struct CacheFolder {
 pub struct CachedModule {
     /// The name of its file.
     pub file: String,
-    /// The digest of the module; `None` for what a crash has left.
+    /// The digest of the module, or `None` for a temporary file that a crash left behind.
     pub module: Option<Digest>,
-    /// Its bytes.
+    /// The size of the file, in bytes.
     pub size: u64,
-    /// When it was last used, in seconds since 1970.
+    /// The time of last use, in seconds since 1970.
     pub used: i64,
-    /// Whether this build of the host would use it.
+    /// True if the file is compatible with this build of the host.
     pub fits: bool,
 }
 
 impl CacheFolder {
-    /// That of these options, which is made where there is none.
+    /// Opens the cache folder in these options, and creates it if it is missing.
     ///
     /// # Errors
-    /// When it cannot be used, or somebody else can write to it; when there is none in the options.
+    /// Fails if the folder is unusable or writable by other users, or the options specify no folder.
     pub fn open(options: &GuestOptions) -> Result<Self, CacheError> {
         let path = options.module_cache.clone().unwrap_or_default();
         let unusable = |error: wasmtime::Error| CacheError::Unusable {
@@ -316,7 +316,7 @@ impl CacheFolder {
         Ok(Self { cache })
     }
 
-    /// What is in it, that which was used least lately first.
+    /// Lists the cached modules, least recently used first.
     ///
     /// # Errors
     /// When the folder cannot be read.
@@ -342,7 +342,7 @@ impl CacheFolder {
         Ok(modules.collect())
     }
 
-    /// Why the host would not use it, where it would not. That it is of another build is not looked at.
+    /// Returns the reason why the host would reject this file, if any. Does not check compatibility with this build.
     #[must_use]
     pub fn verify(&self, module: &CachedModule) -> Option<String> {
         let Some(source) = &module.module else {
@@ -352,10 +352,10 @@ impl CacheFolder {
         checked.err().map(|error| error.to_string())
     }
 
-    /// Removes it.
+    /// Deletes a cached module.
     ///
     /// # Errors
-    /// When that is not possible.
+    /// Fails if the file cannot be deleted.
     pub fn remove(&self, module: &CachedModule) -> std::io::Result<()> {
         rustix::fs::unlinkat(&self.cache.folder, &module.file, AtFlags::empty())?;
         Ok(())
@@ -402,8 +402,8 @@ fn check_code(file: &File, source: &Digest) -> Result<(), EntryError> {
     Ok(())
 }
 
-/// The checksums of the parts of so many bytes of a file, in order. This thread and one more take part after part, so that neither waits for the other
-/// when it comes late: two read about as fast as memory is.
+/// Returns the checksums of the parts in the first `code` bytes of a file, in order. This thread and one helper each take the next free
+/// part, so neither waits if the other starts late. Two threads come close to the memory bandwidth.
 fn parts(file: &File, code: u64) -> std::io::Result<Vec<u128>> {
     let count = code.div_ceil(PART as u64);
     let next = AtomicU64::new(0);
@@ -464,11 +464,11 @@ fn checksum(parts: impl IntoIterator<Item = u128>) -> [u8; 16] {
     reason = "machine code can only be trusted, not checked; this module is about that trust"
 )]
 fn deserialize(engine: &Engine, file: &File) -> Result<Component, EntryError> {
-    // The descriptor, not the name: what was checked is what is mapped.
+    // Use the descriptor instead of the name, so that the mapped file is the one that was checked.
     let path = format!("/proc/self/fd/{}", file.as_raw_fd());
-    // SAFETY: the file is what `write` of this module left there. It and its folder belong to this process's user, who
-    // could change the process itself as well, and are writable by nobody else; its checksum matches; its name holds
-    // the engine's compatibility hash. Files are never written in place, so the mapping does not change.
+    // SAFETY: this module's `write` created the file. The file and its folder belong to this process's user, who could also modify the
+    // process itself, and no other user can write to them. The checksum matches, and the name contains the engine's compatibility hash.
+    // Files are never written in place, so the mapping does not change.
     unsafe { Component::deserialize_file(engine, path) }
         .map_err(|error| EntryError::Refused(format!("{error:#}")))
 }
@@ -516,7 +516,7 @@ mod tests {
         cache.make_room(6).unwrap();
         assert_eq!(cache.files().unwrap()[0].name, format!("new{ENDING}"));
         assert_eq!(left(), 1);
-        // What alone is too large is kept alone: it would be compiled each time.
+        // A file that exceeds the limit on its own is kept as the only file. Otherwise it would be compiled every time.
         cache.make_room(100).unwrap();
         assert_eq!(left(), 0);
     }

@@ -1,8 +1,8 @@
 //! One call of a guest, under limits: in a fresh instance, or in one that has served calls before.
 //!
-//! A call begins with the memory that calls of its module have had so far, and takes more from the budget of the process
-//! as it grows. When the budget has no more, the call is given up: it returns all its memory, waits for as much as its limit
-//! allows, and is made again. So whatever waits for memory holds none, and a call is made again for lack of memory at most once.
+//! A call starts with as much memory as earlier calls of its module have used, and takes more from the process's budget as it grows. If the
+//! budget is exhausted, the call is aborted. It releases all its memory, waits for as much as its limit allows, and runs again. A call that
+//! waits for memory therefore holds none, and a call is repeated for lack of memory at most once.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -29,7 +29,7 @@ use crate::trap::{classify, transfer_limit};
 use crate::v0_1::{HandleError, Pre};
 use crate::wasi::Wasi;
 
-/// A call to be made.
+/// A pending call.
 pub(crate) struct Work<'w> {
     pub(crate) module: &'w Arc<Module>,
     pub(crate) handler: &'w str,
@@ -38,7 +38,7 @@ pub(crate) struct Work<'w> {
     pub(crate) log: LogSink,
 }
 
-/// The instance or memory that an attempt to make a call begins with.
+/// The instance or memory that an attempt starts with.
 pub(crate) enum Start {
     /// An instance that has served calls before.
     Kept(Box<Instance>),
@@ -46,7 +46,7 @@ pub(crate) enum Start {
     New(Reservation),
 }
 
-/// The start that an attempt needs.
+/// The kind of instance that an attempt needs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Need {
     /// An instance that has served calls before, or a new one.
@@ -57,21 +57,21 @@ pub(crate) enum Need {
     Whole,
 }
 
-/// What calls need of the runtime.
+/// The runtime resources that calls need.
 pub(crate) struct Caller {
     pub(crate) engine: Engine,
     pub(crate) ticker: Ticker,
     pub(crate) tick: Duration,
     pub(crate) log_limits: LogLimits,
-    /// Memory of all guests.
+    /// The memory budget of all guests.
     pub(crate) budget: MemoryBudget,
     pub(crate) idle: Arc<IdleInstances>,
-    /// Room for the instances of callers that block.
+    /// The instance slots for blocking callers.
     pub(crate) slots: Slots,
 }
 
 impl Caller {
-    /// Returns what the call can begin with now: a kept instance, or free memory. Other kept instances are evicted to make room.
+    /// Returns an idle instance or free memory with which the call can start now. Evicts other idle instances to make room.
     pub(crate) fn try_start(&self, work: &Work<'_>, need: Need) -> Option<Start> {
         if need == Need::Any && work.limits.instance_calls > 1 {
             let Work { module, limits, .. } = work;
@@ -89,12 +89,12 @@ impl Caller {
         }
     }
 
-    /// Queues for the memory of a call. Kept instances are evicted to make room.
+    /// Queues for the memory of a call. Evicts idle instances to make room.
     pub(crate) fn queue(&self, work: &Work<'_>, need: Need) -> Result<Wait, CallFault> {
         self.wait_for(self.wanted(work, need))
     }
 
-    /// The memory that an attempt begins with, in bytes.
+    /// Returns the memory that an attempt starts with, in bytes.
     fn wanted(&self, work: &Work<'_>, need: Need) -> u64 {
         let whole = whole(work.limits, &self.budget);
         match need {
@@ -115,10 +115,10 @@ impl Caller {
         Ok(wait)
     }
 
-    /// Makes an attempt to call a handler. The future waits for nothing: see [`drive`](crate::drive).
+    /// Attempts to call a handler. The future never waits for an external event: see [`drive`](crate::drive).
     ///
     /// # Errors
-    /// The start that another attempt needs, when this one failed because of the host.
+    /// Returns the kind of instance that the next attempt needs, if this attempt failed because of the host.
     pub(crate) async fn attempt(&self, work: &Work<'_>, start: Start) -> Result<CallReport, Need> {
         let is_kept = matches!(start, Start::Kept(_));
         let report = self.call(work, start).await?;
@@ -126,14 +126,15 @@ impl Caller {
             report.result,
             Err(CallFault::Trap { .. } | CallFault::Memory { .. } | CallFault::Stack { .. })
         );
-        // Traces of earlier calls in the instance must not count. A handler is a pure function, so calling it again does no harm.
+        // State left by earlier calls must not cause a failure. A handler is a pure function, so it is safe to call it again in a new
+        // instance.
         match is_kept && is_spoilt {
             true => Err(Need::New),
             false => Ok(report),
         }
     }
 
-    /// Calls a handler to its end, on this thread.
+    /// Runs a call to completion on this thread.
     pub(crate) fn call_blocking(&self, work: &Work<'_>) -> CallReport {
         let mut need = Need::Any;
         loop {
@@ -153,7 +154,7 @@ impl Caller {
         }
     }
 
-    /// Calls a handler in this instance, or in a new one, and keeps the instance where it may serve more calls.
+    /// Calls a handler in the given instance or a new one. Keeps the instance if it may serve more calls.
     async fn call(&self, work: &Work<'_>, start: Start) -> Result<CallReport, Need> {
         let Work {
             module,
@@ -216,7 +217,7 @@ impl Caller {
                     // No call may wait for memory that an idle instance holds.
                     while self.budget.waiting() > 0 && self.idle.evict() {}
                 }
-                // Giving the instance back is part of what the call costs.
+                // Releasing the instance counts toward the cost of the call.
                 None => drop(store),
             }
             output
@@ -226,7 +227,7 @@ impl Caller {
         Ok(CallReport { result, cost })
     }
 
-    /// Calls `describe` on this thread. Returns also the memory that it took, in bytes.
+    /// Calls `describe` on this thread. Also returns the memory that the call used, in bytes.
     pub(crate) fn describe(
         &self,
         pre: &Pre,
@@ -278,8 +279,8 @@ impl Caller {
         store
     }
 
-    /// Sets the limits of the next call. The call steps aside at each tick after it has used a tick of CPU time. CPU time decides, because the
-    /// system may interrupt a short call for several ticks.
+    /// Sets the limits of the next call. Once the call has used a tick of CPU time, it yields at every tick. CPU time is the criterion
+    /// because the system may preempt a short call for several ticks.
     fn prepare(&self, store: &mut Store<CallState>, limits: &CallLimits, watch: Stopwatch) {
         store.set_hostcall_fuel(transfer_limit(limits));
         let (deadline, tick) = (limits.deadline, self.tick);
@@ -295,7 +296,7 @@ impl Caller {
     }
 }
 
-/// What a call has cost, but for its time.
+/// Returns the cost of a call, excluding its time.
 fn cost_of(state: &CallState) -> CallCost {
     CallCost {
         memory_peak: state.limiter.peak(),
@@ -305,13 +306,13 @@ fn cost_of(state: &CallState) -> CallCost {
     }
 }
 
-/// The most memory that a call under these limits holds, in bytes.
+/// Returns the maximum memory that a call with these limits can hold, in bytes.
 fn whole(limits: &CallLimits, budget: &MemoryBudget) -> u64 {
     let most = limits.memory.saturating_add(TABLES_SIZE);
     most.min(budget.limit())
 }
 
-/// Checks a call before it is made. Returns the size of the input in bytes.
+/// Validates a call before it runs. Returns the size of the input in bytes.
 pub(crate) fn check_call(
     module: &Module,
     handler: &str,

@@ -1,9 +1,10 @@
 //! The order in which calls run.
 //!
-//! A call begins with a short turn and keeps it until it has used a tick of CPU time. Then it returns that turn and continues with a *long*
-//! turn. If no long turn is free, the call is aborted, releases its memory, waits for a long turn, and is made again, which is safe because a
-//! handler is a pure function. So long calls wait for each other, and short calls never wait for them. If the last call for the same objects
-//! was long, the next one waits for a long turn before it begins. If calls for them yield to others, a tenth of a tick is enough for that.
+//! A call starts with a short turn and keeps it until it has used a tick of CPU time. Then it returns that turn and continues with a *long*
+//! turn. If no long turn is free, the call is aborted, releases its memory, waits for a long turn, and runs again. That is safe because a
+//! handler is a pure function. Long calls therefore wait for each other, and short calls never wait for them. If the last call for the same
+//! objects was long, the next one waits for a long turn before it starts. A call that yields to others already counts as long after a tenth
+//! of a tick.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,7 +15,7 @@ use configurator_core::handler::CallLimits;
 use crate::long_calls::{Kind, LongCalls};
 use crate::owner::owner_of;
 
-/// Size in bytes from which an input makes the call begin with a long turn.
+/// The input size, in bytes, from which a call starts with a long turn.
 const LARGE_INPUT: u64 = 1 << 20;
 /// The fraction of a tick from which a call that yields to others is long. A short call keeps a thread of the runtime until it ends, so many calls
 /// that use most of a tick would delay others.
@@ -104,7 +105,7 @@ impl QueuedCall<'_> {
         }
     }
 
-    /// Tells whether the call has a long turn.
+    /// Returns whether the call has a long turn.
     #[must_use]
     pub const fn is_long(&self) -> bool {
         self.long.is_some()
@@ -115,8 +116,8 @@ impl QueuedCall<'_> {
         self.short = None;
     }
 
-    /// Exchanges the short turn for a long one. Returns `None` if no long turn is free: the caller must abort the call,
-    /// [wait](Self::take_turn), now for a long turn, and make the call again.
+    /// Exchanges the short turn for a long one. Returns `None` if no long turn is free. The caller must then abort the call,
+    /// [wait](Self::take_turn) for a long turn, and repeat the call.
     pub fn exchange_turn(&mut self) -> Option<Turn> {
         self.return_short_turn();
         let turn = self.long.take();
@@ -204,7 +205,7 @@ mod tests {
         }
     }
 
-    /// Groups by their weight and number of tasks. Each task makes calls that end in one poll, and has other things to do between them.
+    /// Each group has a weight and a number of tasks. Each task makes calls that end in one poll, and does other work between them.
     #[tokio::test]
     async fn groups_share_time_by_their_weights_if_no_call_is_interrupted() {
         const GROUPS: [(u32, u32); 2] = [(1, 12), (3, 4)];
@@ -236,7 +237,7 @@ mod tests {
         }
         tasks.join_all().await;
         let [light, heavy] = [0, 1].map(|group| counts[group].load(Relaxed));
-        // Three times, but for what the times of turns differ.
+        // The expected ratio is three, with a margin because the durations of turns vary.
         assert!(heavy > 2 * light, "{light} and {heavy} calls");
     }
 }

@@ -6,11 +6,11 @@ use wasmparser::{Parser, Payload};
 /// cost.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct CodeLimits {
-    /// Bytes of one function. Default: 2 MiB; the largest of CPython has 417 KiB.
+    /// The maximum size of one function, in bytes. Default: 2 MiB. CPython's largest function has 417 KiB.
     pub function_size: u64,
-    /// Functions of all core modules together. Default: 100,000; a module in Python has 13,355.
+    /// The maximum number of functions in all core modules together. Default: 100,000. A Python module has 13,355.
     pub functions: u64,
-    /// Bytes of all functions together. Default: 64 MiB; a module in Python has 6.3 MiB.
+    /// The maximum total size of all functions, in bytes. Default: 64 MiB. A Python module has 6.3 MiB.
     pub code_size: u64,
 }
 
@@ -24,17 +24,17 @@ impl Default for CodeLimits {
     }
 }
 
-/// Code passes a limit.
+/// The code exceeds a limit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum CodeTooLarge {
-    /// One function passes the limit.
+    /// One function exceeds the limit.
     #[error("its function {index} has {size} bytes, and a function may have {limit}")]
     Function {
-        /// Counts all functions with code, from 0.
+        /// The zero-based index among all functions with code.
         index: u64,
-        /// In bytes.
+        /// The size of the function, in bytes.
         size: u64,
-        /// In bytes.
+        /// The limit, in bytes.
         limit: u64,
     },
     /// There are too many functions.
@@ -45,18 +45,18 @@ pub enum CodeTooLarge {
         /// The allowed number of functions.
         limit: u64,
     },
-    /// All functions together pass the limit.
+    /// The total size of all functions exceeds the limit.
     #[error("its functions have {size} bytes in all, and those of a module may have {limit}")]
     Code {
-        /// In bytes.
+        /// The total size, in bytes.
         size: u64,
-        /// In bytes.
+        /// The limit, in bytes.
         limit: u64,
     },
 }
 
-/// Checks the code of a component, in time that is linear in its size. Whatever cannot be read is left to the compiler, which refuses
-/// it before it compiles any function.
+/// Checks the code of a component, in time that is linear in its size. Malformed input is left to the compiler, which rejects it before it
+/// compiles any function.
 pub(crate) fn check(bytes: &[u8], limits: &CodeLimits) -> Result<(), CodeTooLarge> {
     let mut code_size: u64 = 0;
     let mut functions: u64 = 0;
@@ -118,7 +118,7 @@ mod tests {
         assert_eq!(told, expected);
     }
 
-    /// A core module with functions of so many instructions of one byte each.
+    /// Returns a core module whose functions have these numbers of one-byte instructions.
     fn module(functions: &[usize]) -> String {
         let functions = functions
             .iter()

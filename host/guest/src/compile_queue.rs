@@ -1,4 +1,4 @@
-//! The queue of modules that are to be compiled.
+//! The queue of modules that wait for compilation.
 
 use std::collections::{HashSet, VecDeque};
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
@@ -8,8 +8,8 @@ use configurator_background::owners::{Owner, Owners};
 
 use crate::digest::Digest;
 
-/// Lets a few modules be compiled at a time, in the [order of their owners](Owners), so an owner with many modules does not keep others waiting.
-/// No module is compiled twice at a time.
+/// A queue that limits concurrent compilations. It grants turns in the [order of their owners](Owners), so an owner with many modules does
+/// not keep others waiting. The same module is never compiled twice concurrently.
 pub(crate) struct CompileQueue {
     state: Mutex<State>,
     changed: Condvar,
@@ -29,7 +29,7 @@ struct Waiting {
     module: Digest,
 }
 
-/// A module may be compiled while this lives.
+/// A guard that permits compiling one module.
 pub(crate) struct Turn<'q> {
     queue: &'q CompileQueue,
     module: Digest,
@@ -38,7 +38,7 @@ pub(crate) struct Turn<'q> {
 }
 
 impl CompileQueue {
-    /// Room for so many compilations at a time.
+    /// Creates a queue that allows `parallel` concurrent compilations.
     pub(crate) fn new(parallel: u32) -> Self {
         Self {
             state: Mutex::new(State {
@@ -52,7 +52,7 @@ impl CompileQueue {
         }
     }
 
-    /// Waits on this thread for a turn, or until the module is `found` because another has compiled it.
+    /// Blocks until a turn is free, or until `found` returns the module because another thread has compiled it.
     pub(crate) fn take<T>(
         &self,
         owner: impl Into<Owner>,
@@ -99,7 +99,7 @@ impl CompileQueue {
 }
 
 impl State {
-    /// Returns the id of the load that may begin now.
+    /// Returns the id of the load that may start now.
     fn next(&self) -> Option<u64> {
         if self.free == 0 {
             return None;

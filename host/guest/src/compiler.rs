@@ -1,7 +1,7 @@
-//! The compiler of modules: in this process, or in a process for each module, which the operating system holds to limits.
+//! Compiles modules, either in this process or in one child process per module, whose limits the operating system enforces.
 //!
-//! The cost of compiling a function does not follow from its size: 2 KiB of nested loops take longer than all of CPython. No limit on
-//! the content of a module bounds it. A thread cannot be ended from outside, but a process can.
+//! The size of a function does not predict the cost of compiling it: 2 KiB of nested loops take longer than all of CPython. No limit on the
+//! content of a module bounds that cost. A process can be killed, but a thread cannot.
 
 use std::ffi::OsString;
 use std::io::{Read, Write};
@@ -17,26 +17,26 @@ use wasmtime::component::Component;
 use crate::engine::engine;
 use crate::options::GuestOptions;
 
-/// Threads of a process that compiles: more of them need more memory at a time.
+/// The number of threads in a compiler process. More threads raise the peak memory.
 const THREADS: &str = "2";
-/// The niceness of a process that compiles; 19 is the lowest priority.
+/// The niceness of a compiler process. 19 is the lowest priority.
 const NICENESS: i32 = 10;
-/// The most that is read of what such a process says, in bytes.
+/// The maximum size of the error output that is read from a compiler process, in bytes.
 const MAX_MESSAGE: u64 = 4 << 10;
-/// The most that is read of the machine code for each byte of a module; CPython takes 7 for each byte of its functions.
+/// The maximum number of machine code bytes that are read per byte of the module. CPython needs 7 per byte of its functions.
 const MAX_GROWTH: u64 = 64;
-/// Signals that end a process which passes its CPU time, or runs out of memory. Their numbers are the same on all systems.
+/// The signals that end a process that exceeds its CPU time or runs out of memory. Their numbers are the same on all systems.
 const SIGABRT: i32 = 6;
 const SIGXCPU: i32 = 24;
 
 /// The compiler of modules.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub enum Compiler {
-    /// On threads of this process. Only [`CodeLimits`](crate::code_size::CodeLimits) bound the time and memory of a compilation, so this is
-    /// for modules whose authors you trust.
+    /// Compiles on threads of this process. Only [`CodeLimits`](crate::code_size::CodeLimits) bound the time and memory of a compilation, so
+    /// use this only for modules whose authors you trust.
     #[default]
     InProcess,
-    /// In a process for each module, with limits on memory and CPU time.
+    /// Compiles each module in its own process, with limits on memory and CPU time.
     Process(CompilerProcess),
 }
 
@@ -54,19 +54,20 @@ pub struct CompilerProcess {
 /// Limits of a process that compiles a module.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct CompilerLimits {
-    /// Memory, in bytes, with what the allocator keeps. A module in Python takes about 560 MiB, of which 345 MiB are in use at a time.
+    /// The memory limit in bytes, including memory that the allocator retains. A Python module needs about 560 MiB, of which 345 MiB are in
+    /// use at one time.
     pub memory: u64,
-    /// CPU time, in whole seconds. A module in Python takes about 10 s.
+    /// The CPU time limit, in whole seconds. A Python module needs about 10 s.
     pub time: Duration,
 }
 
 /// Why a module was not compiled.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum CompileError {
-    /// The compiler refuses it.
+    /// The compiler rejects the module.
     #[error("{0}")]
     Refused(String),
-    /// Compiling passes a limit.
+    /// The compilation exceeds a limit.
     #[error("{0}")]
     TooExpensive(String),
     /// The host has failed.
@@ -92,8 +93,8 @@ impl Compiler {
 
 #[allow(unsafe_code, reason = "machine code can only be trusted, not checked")]
 fn trusted(engine: &Engine, code: &[u8]) -> Result<Component, CompileError> {
-    // SAFETY: the code comes through a pipe from a process that this one has started, running a program that its operator named for
-    // that. Anyone able to change it could change this process as well.
+    // SAFETY: the code arrives through a pipe from a child process, which runs the program that the operator configured for this purpose.
+    // Anyone who can modify that program could also modify this process.
     unsafe { Component::deserialize(engine, code) }
         .map_err(|error| CompileError::Refused(format!("{error:#}")))
 }
@@ -117,10 +118,10 @@ impl CompilerProcess {
             .arg(self.limits.time.as_secs().to_string())
             .arg(options.memory.to_string())
             .arg(options.stack.to_string())
-            // The environment of a host holds credentials, and a compiler reads what a stranger has made.
+            // The host's environment holds credentials, and the compiler reads untrusted input.
             .env_clear()
             .env("RAYON_NUM_THREADS", THREADS)
-            // Where the program's allocator is mimalloc: memory that it reserves counts when it is used.
+            // If the program uses mimalloc, this makes reserved memory count only once it is used.
             .env("MIMALLOC_ARENA_EAGER_COMMIT", "0")
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
@@ -134,7 +135,7 @@ impl CompilerProcess {
             .saturating_add(1 << 20);
         let (code, message) = std::thread::scope(|scope| {
             scope.spawn(move || {
-                // If the compiler has ended, its exit status says why.
+                // If the compiler has exited, its exit status gives the reason.
                 let _ = stdin.map(|mut stdin| stdin.write_all(bytes));
             });
             let message = scope.spawn(move || read(stderr, MAX_MESSAGE));
@@ -164,7 +165,7 @@ impl CompilerProcess {
     }
 }
 
-/// Reads to the end, and keeps at most so many bytes.
+/// Reads until the end of the pipe, or at most `most` bytes.
 fn read(pipe: Option<impl Read>, most: u64) -> Vec<u8> {
     let mut kept = Vec::new();
     let _ = pipe.map(|pipe| pipe.take(most).read_to_end(&mut kept));

@@ -1,4 +1,4 @@
-//! How long a call may run.
+//! Enforces the time limit of a call.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
@@ -11,10 +11,10 @@ use crate::drive::step_aside;
 /// Wall time is capped at this many times the deadline.
 const WALL_FACTOR: u32 = 10;
 
-/// The clocks of one call. Asked on the thread that runs it.
+/// The clocks of one call. Read them only on the thread that runs the call.
 #[derive(Debug, Clone)]
 pub(crate) struct Stopwatch {
-    /// What the CPU clock of the thread showed at the start, in nanoseconds, had all of the call run on this thread.
+    /// The thread's CPU clock at the start, in nanoseconds, adjusted as if the whole call had run on this thread.
     cpu: Arc<AtomicI64>,
     wall: Instant,
 }
@@ -22,16 +22,16 @@ pub(crate) struct Stopwatch {
 /// A call ran too long.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum DeadlineExceeded {
-    /// In CPU time.
+    /// The call exceeded its CPU time.
     #[error("it used {used:.0?} of CPU time")]
     Cpu { used: Duration },
-    /// In wall time.
+    /// The call exceeded its wall time.
     #[error("it took {used:?} of wall time")]
     Wall { used: Duration },
 }
 
 impl Stopwatch {
-    /// Starts now.
+    /// Starts both clocks.
     pub(crate) fn start() -> Self {
         Self {
             cpu: Arc::new(AtomicI64::new(thread_cpu_nanos())),
@@ -39,7 +39,7 @@ impl Stopwatch {
         }
     }
 
-    /// CPU time since the start.
+    /// Returns the CPU time since the start.
     pub(crate) fn cpu(&self) -> Duration {
         Duration::from_nanos(u64::try_from(self.cpu_nanos()).unwrap_or(0))
     }
@@ -48,7 +48,7 @@ impl Stopwatch {
         thread_cpu_nanos().saturating_sub(self.cpu.load(Ordering::Relaxed))
     }
 
-    /// Wall time since the start.
+    /// Returns the wall time since the start.
     pub(crate) fn wall(&self) -> Duration {
         self.wall.elapsed()
     }
@@ -56,7 +56,7 @@ impl Stopwatch {
     /// Returns the CPU time since the start.
     ///
     /// # Errors
-    /// When the time is up.
+    /// Fails if the call has exceeded its deadline.
     pub(crate) fn check(&self, deadline: Duration) -> Result<Duration, DeadlineExceeded> {
         let cpu_time = self.cpu();
         if cpu_time > deadline {
@@ -69,8 +69,7 @@ impl Stopwatch {
         Ok(cpu_time)
     }
 
-    /// Stops the CPU clock, [steps aside](step_aside), and goes on with the clock of the thread on which the call is
-    /// polled next.
+    /// Stops the CPU clock, [steps aside](step_aside), and resumes with the clock of the thread that polls the call next.
     pub(crate) async fn step_aside(self) {
         let used = self.cpu_nanos();
         step_aside().await;

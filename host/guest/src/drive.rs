@@ -1,4 +1,4 @@
-//! On which threads a call runs.
+//! Polls calls on the appropriate thread.
 
 use std::cell::Cell;
 use std::future::poll_fn;
@@ -8,11 +8,11 @@ use std::task::{Context, Poll, Waker};
 
 use configurator_core::handler::CallFault;
 
-/// A call on a stack of its own. It waits for nothing: when it is pending it has stepped aside at a tick, and goes on
-/// when it is polled, on whichever thread.
+/// A call on its own stack. It never waits for an external event. A pending call has only yielded at a tick, and continues when any thread
+/// polls it.
 pub(crate) type Fiber<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
-/// Why a call gave no result.
+/// The reason why a call produced no result.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum DriveError {
     /// The caller's runtime is being dropped.
@@ -34,18 +34,18 @@ impl From<DriveError> for CallFault {
     }
 }
 
-/// The progress of a call until it steps aside, or ends before.
+/// The state of a call after it has yielded or finished.
 pub(crate) enum Begun<'a, T> {
-    /// It has ended.
+    /// The call has finished.
     Ended(T),
-    /// It lasts longer.
+    /// The call has yielded, and needs more time.
     Lasts(Fiber<'a, T>),
 }
 
-/// Runs a call on this thread until it steps aside.
+/// Runs a call on this thread until it yields or finishes.
 ///
-/// Most calls take less than it costs to wake another thread. A call steps aside at the first tick at which it has used a tick of CPU time,
-/// so none holds a thread of the caller's runtime for more than two.
+/// Most calls take less time than waking another thread. A call yields at the first tick at which it has used a tick of CPU time, so no call
+/// holds a thread of the caller's runtime for more than two ticks.
 pub(crate) fn begin<T>(mut call: Fiber<'_, T>) -> Result<Begun<'_, T>, DriveError> {
     Ok(match step(&mut call)? {
         Poll::Ready(result) => Begun::Ended(result),
@@ -57,7 +57,7 @@ thread_local! {
     static STEPS_OFTEN: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Returns whether a call on this thread steps aside at every tick, even if it has used less than a tick of CPU time.
+/// Returns whether a call on this thread yields at every tick, even if it has used less than a tick of CPU time.
 pub(crate) fn steps_often() -> bool {
     STEPS_OFTEN.get()
 }
@@ -87,7 +87,7 @@ pub(crate) fn drive_blocking<T>(mut call: Fiber<'_, T>) -> Result<T, DriveError>
     }
 }
 
-/// Gives the thread back to who polls the call, once. Nobody is woken.
+/// Yields once to the code that polls the call. Does not notify any waker.
 pub(crate) async fn step_aside() {
     let mut stepped = false;
     poll_fn(|_| {
@@ -123,7 +123,7 @@ mod tests {
 
     use super::*;
 
-    /// A call that steps aside so many times, and gives the threads that it ran on.
+    /// Returns a call that yields `ticks` times and returns the threads that it ran on.
     fn call(ticks: u32) -> Fiber<'static, Vec<ThreadId>> {
         Box::pin(async move {
             let mut threads = vec![current().id()];

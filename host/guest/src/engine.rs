@@ -1,34 +1,34 @@
-//! How wasmtime is set up: the same result everywhere, cheap fresh instances, nothing that a guest could exhaust.
+//! Configures wasmtime for deterministic results, cheap fresh instances, and bounded resources.
 
 use wasmtime::{Config, Enabled, Engine, InstanceAllocationStrategy, PoolingAllocationConfig};
 
 use crate::options::GuestOptions;
 
-/// Core instances of one component. A Python module has 14.
+/// The maximum number of core instances in one component. A Python module has 14.
 const CORE_INSTANCES: u32 = 32;
-/// Linear memories of one component.
+/// The maximum number of linear memories in one component.
 const MEMORIES: u32 = 4;
-/// Tables of one component.
+/// The maximum number of tables in one component.
 pub(crate) const TABLES: u32 = 8;
-/// Elements of one table. The largest of a JavaScript module has 7,688.
+/// The maximum number of elements in one table. The largest table of a JavaScript module has 7,688.
 pub(crate) const TABLE_ELEMENTS: usize = 20_000;
-/// What a slot keeps of a memory between two instances, instead of giving it back: page faults are what an instance costs.
-/// All slots together keep at most an eighth of the memory of guests, beyond it.
+/// The maximum bytes of a memory that a slot keeps resident between instances, because page faults dominate the cost of an instance. All
+/// slots together keep at most an eighth of the guest memory budget, in addition to that budget.
 const KEEP_MEMORY: u64 = 16 << 20;
 /// The largest linear memory, in bytes.
 const MAX_MEMORY: u64 = 1 << 32;
 /// Memories are reserved in pages of this size, in bytes.
 const PAGE: u64 = 64 << 10;
-/// What a slot keeps of a table.
+/// The bytes of a table that a slot keeps resident between instances.
 const KEEP_TABLE: usize = 1 << 20;
-/// What a fiber has of stack for the host, beside the guest's own: conversions of what goes in and comes out.
+/// The stack space that a fiber reserves for the host, in addition to the guest's. The host uses it to convert inputs and outputs.
 const HOST_STACK: usize = 2 << 20;
-/// Bookkeeping of one component instance, with its core instances.
+/// The maximum size of the bookkeeping for one component instance, including its core instances.
 const INSTANCE_SIZE: usize = 4 << 20;
 
-/// An engine with room for `slots` instances at a time.
+/// Creates an engine with room for `slots` concurrent instances.
 ///
-/// What wasmtime leaves undefined is pinned: NaNs are canonical, relaxed SIMD is off. Threads and concurrency are off.
+/// The engine removes sources of nondeterminism: NaNs are canonical, and relaxed SIMD is off. Threads and concurrency are also off.
 pub(crate) fn engine(options: &GuestOptions, slots: u32) -> wasmtime::Result<Engine> {
     let mut config = Config::new();
     config
@@ -36,7 +36,8 @@ pub(crate) fn engine(options: &GuestOptions, slots: u32) -> wasmtime::Result<Eng
         .wasm_relaxed_simd(false)
         .concurrency_support(false)
         .epoch_interruption(true)
-        // Traps name functions, and nothing else walks these stacks. Without it a precompiled module is smaller by an eighth, and starts sooner.
+        // Traps only name functions, and nothing else walks these stacks. Without this data, a precompiled module is an eighth smaller and
+        // starts faster.
         .generate_address_map(false)
         .native_unwind_info(false)
         .max_wasm_stack(options.stack)

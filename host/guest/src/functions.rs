@@ -1,4 +1,4 @@
-//! Machine code of single functions, for modules that have most of theirs in common.
+//! A cache of the machine code of individual functions, for modules that share most of their functions.
 
 use std::borrow::Cow;
 use std::collections::HashMap;
@@ -7,41 +7,41 @@ use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 
 use wasmtime::CacheStore;
 
-/// The most bytes that are kept. The runtimes of JavaScript and Python have 5 and 35 MB.
+/// The maximum size of the cache, in bytes. The JavaScript and Python runtimes need 5 and 35 MB.
 const MAX_BYTES: usize = 256 << 20;
 
-/// Functions that were compiled, in memory: of a module that is built anew, only what has changed is compiled. That is for who works on a
-/// module; modules of a language with a runtime gain most, because the runtime never changes. A clone is the same.
+/// An in-memory cache of compiled functions, intended for developing modules. When a module is rebuilt, only its changed functions are
+/// compiled. Languages with a runtime benefit most, because the runtime never changes. Clones share the cache.
 #[derive(Debug, Clone, Default)]
 pub struct CompiledFunctions {
     store: Arc<Store>,
 }
 
-/// What the compiler asks and tells.
+/// The store that the compiler reads and writes.
 #[derive(Default)]
 struct Store(RwLock<Functions>);
 
 #[derive(Default)]
 struct Functions {
-    /// By a hash of all that they are made of; so none is ever taken for another.
+    /// The machine code, keyed by a hash of all compilation inputs, so that functions are never confused.
     compiled: HashMap<Vec<u8>, Vec<u8>>,
     bytes: usize,
 }
 
 impl CompiledFunctions {
-    /// None yet.
+    /// Creates an empty cache.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// How many there are.
+    /// Returns the number of cached functions.
     #[must_use]
     pub fn len(&self) -> usize {
         self.store.read().compiled.len()
     }
 
-    /// Whether there are none.
+    /// Returns whether the cache is empty.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.len() == 0
@@ -67,7 +67,7 @@ impl CacheStore for Store {
         let mut functions = self.0.write().unwrap_or_else(PoisonError::into_inner);
         let size = key.len().saturating_add(function.len());
         if functions.bytes.saturating_add(size) > MAX_BYTES {
-            // What is in use comes again with the next module; to know it would cost more than it saves.
+            // Clear everything. The next module adds the functions in use again, and tracking their use would cost more than it saves.
             *functions = Functions::default();
         }
         functions.bytes = functions.bytes.saturating_add(size);

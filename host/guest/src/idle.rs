@@ -9,15 +9,15 @@ use crate::module::Module;
 use crate::state::CallState;
 use crate::v0_1::Live;
 
-/// An instance, and what it has of the host.
+/// An instance, with its host state.
 pub(crate) struct Instance {
     pub(crate) store: Store<CallState>,
     pub(crate) live: Live,
-    /// Calls that it has served.
+    /// The number of calls that the instance has served.
     pub(crate) calls: u32,
 }
 
-/// The instances that wait for their next call. At most so many: the one that has waited longest goes first.
+/// A bounded pool of instances that wait for their next call. The instance that has been idle the longest is evicted first.
 pub(crate) struct IdleInstances {
     room: usize,
     idle: Mutex<VecDeque<Idle>>,
@@ -25,9 +25,9 @@ pub(crate) struct IdleInstances {
 
 struct Idle {
     module: Weak<Module>,
-    /// Whose calls it has served: what they have left in its memory is for nobody else.
+    /// The owner whose calls the instance has served. No other owner may see the data that those calls left in memory.
     owner: u128,
-    /// Its memory is held under the limit of its first call.
+    /// The memory limit of the instance's first call, which still applies to it.
     memory_limit: u64,
     instance: Instance,
 }
@@ -40,7 +40,7 @@ impl IdleInstances {
         }
     }
 
-    /// The one of this module, owner and limit that was used last: what it touched may still be in the processor's caches.
+    /// Takes the most recently used instance for this module, owner and limit, because its memory may still be in the CPU caches.
     pub(crate) fn take(
         &self,
         module: &Arc<Module>,
@@ -71,7 +71,7 @@ impl IdleInstances {
         let surplus = idle.len().saturating_sub(self.room);
         let gone: Vec<Idle> = idle.drain(..surplus).collect();
         drop(idle);
-        // Their memory is given back outside of the lock.
+        // Release their memory outside the lock.
         drop(gone);
     }
 
@@ -79,12 +79,12 @@ impl IdleInstances {
     pub(crate) fn evict(&self) -> bool {
         let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
         let oldest = idle.pop_front();
-        // Its memory is given back outside of the lock.
+        // Release its memory outside the lock.
         drop(idle);
         oldest.is_some()
     }
 
-    /// Gives back the memory of instances whose module is no more.
+    /// Drops the instances whose module has been unloaded, which releases their memory.
     pub(crate) fn purge(&self) {
         let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
         let is_gone = |one: &Idle| one.module.strong_count() == 0;

@@ -1,4 +1,4 @@
-//! How large an input is, before it is handed to a guest.
+//! Measures an input before it is passed to a guest.
 
 use configurator_core::desired::{Content, DesiredEntry, PipelinePlan};
 use configurator_core::document::Document;
@@ -6,7 +6,7 @@ use configurator_core::handler::{Cause, HandlerInput, ResourceObject};
 use configurator_core::request::{ConfigOperation, Operation, Request};
 use configurator_core::result::{RequestResult, ResultEntry};
 
-/// The bytes of all documents, bodies and texts that can be large.
+/// Returns the total size in bytes of all documents, bodies and texts that can be large.
 pub(crate) fn input_size(input: &HandlerInput) -> u64 {
     let objects = match &input.resource_object {
         ResourceObject::One(object) => object.object.size(),

@@ -1,11 +1,11 @@
 //! Runs handler modules.
 //!
-//! A [`GuestRuntime`](runtime::GuestRuntime) loads WebAssembly components of the package `configurator:handler` and
-//! calls their handlers: each call in a fresh instance, on a stack of its own, under the limits of that call. What goes in and
-//! comes out are the types of `configurator-core`; nothing of wasmtime shows.
+//! A [`GuestRuntime`](runtime::GuestRuntime) loads WebAssembly components of the package `configurator:handler` and calls their handlers.
+//! Each call runs on its own stack and under its own limits, in a fresh instance unless its limits allow reuse. Inputs and outputs use the
+//! types of `configurator-core`, and the API exposes no wasmtime types.
 //!
-//! A guest can do nothing but compute. It has no files, no network, no environment; its clock is the call's `now`,
-//! its randomness the call's `seed`, so the same input gives the same output.
+//! A guest can only compute. It has no files, network or environment. Its clock is the call's `now` and its randomness comes from the call's
+//! `seed`, so the same input gives the same output.
 //!
 //! ```
 //! use configurator_guest::options::GuestOptions;

@@ -1,4 +1,4 @@
-//! Holds the memory of one call under its limit, and all calls under the budget of the process.
+//! Keeps the memory of one call within its limit, and all calls within the budget of the process.
 
 use wasmtime::ResourceLimiter;
 
@@ -8,39 +8,39 @@ use crate::engine::{TABLE_ELEMENTS, TABLES};
 /// Size of an element of a table, in bytes.
 const TABLE_ELEMENT: usize = size_of::<usize>();
 
-/// The most that all tables of a call take, in bytes.
+/// The maximum total size of the tables of a call, in bytes.
 pub(crate) const TABLES_SIZE: u64 = TABLES as u64 * (TABLE_ELEMENTS * TABLE_ELEMENT) as u64;
 
-/// Counts the memory of a call. Growth of linear memory past the limit traps. So does growth, also of tables, that the budget
-/// of the process has no room for.
+/// The memory accounting of one call. The guest traps if its linear memory grows past the limit. It also traps if its memory or tables grow
+/// beyond the free budget of the process.
 #[derive(Debug)]
 pub(crate) struct MemoryLimiter {
     limit: u64,
     reservation: Reservation,
     /// Linear memory, in bytes.
     used: u64,
-    /// The most that `used` was.
+    /// The peak value of `used`.
     peak: u64,
     last_growth: u64,
-    /// Tables, in bytes. They are bounded by their number and their elements, not by the limit.
+    /// The size of the tables, in bytes. Their number and element count bound them, but the memory limit does not.
     tables: u64,
     lacked_room: bool,
 }
 
-/// The guest asked for more memory than it may have.
+/// The guest requested more memory than its limit allows.
 #[derive(Debug, thiserror::Error)]
 #[error("it asked for {wanted} bytes of memory in all")]
 pub(crate) struct MemoryExceeded {
     pub(crate) wanted: u64,
 }
 
-/// The memory that the guest asked for is in use by other calls.
+/// Other calls are using the memory that the guest requested.
 #[derive(Debug, thiserror::Error)]
 #[error("other calls have the memory that it asked for")]
 struct LacksRoom;
 
 impl MemoryLimiter {
-    /// At most `limit` bytes, of which `reservation` is reserved already.
+    /// Creates a limiter for at most `limit` bytes, starting with an existing reservation.
     pub(crate) const fn new(limit: u64, reservation: Reservation) -> Self {
         Self {
             limit,
@@ -64,7 +64,7 @@ impl MemoryLimiter {
             .shrink_to(self.used.saturating_add(self.tables));
     }
 
-    /// Reserves what is missing for this many bytes of linear memory and of tables.
+    /// Grows the reservation to cover this many bytes of linear memory and tables.
     fn hold(&mut self, memory: u64, tables: u64) -> wasmtime::Result<()> {
         let wanted = memory.saturating_add(tables);
         let lacking = wanted.saturating_sub(self.reservation.bytes());
@@ -78,12 +78,12 @@ impl MemoryLimiter {
         Err(wasmtime::Error::new(LacksRoom))
     }
 
-    /// The limit, in bytes.
+    /// Returns the limit, in bytes.
     pub(crate) const fn limit(&self) -> u64 {
         self.limit
     }
 
-    /// The most linear memory that the call has had, in bytes.
+    /// Returns the peak linear memory of the call, in bytes.
     pub(crate) const fn peak(&self) -> u64 {
         self.peak
     }

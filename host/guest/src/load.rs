@@ -1,4 +1,4 @@
-//! From bytes to a module, or to a message that says what is wrong with them.
+//! Loads bytes as a module, or explains why they are unusable.
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
@@ -20,10 +20,10 @@ use crate::state::CallState;
 use crate::v0_1;
 use crate::wasi;
 
-/// What the messages say a module must be.
+/// The world that a module must implement, as error messages name it.
 const WORLD: &str = "configurator:handler/configurator@0.1.0";
 
-/// Why a file is no usable module. Each message begins with the name that the caller gave it.
+/// The reason why a file cannot be loaded as a module. Each message starts with the name that the caller gave the file.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum LoadError {
     /// The bytes are not WebAssembly.
@@ -31,9 +31,9 @@ pub enum LoadError {
         "{name} is not a WebAssembly file: {found}. A module is a component of the world {WORLD}"
     )]
     NotWasm {
-        /// Of the file.
+        /// The name of the file.
         name: String,
-        /// What it is instead.
+        /// A description of the file's actual content.
         found: String,
     },
     /// The file is a core module.
@@ -41,25 +41,25 @@ pub enum LoadError {
         "{name} is a core WebAssembly module, not a component. Make it one with `wasm-tools component new`"
     )]
     CoreModule {
-        /// Of the file.
+        /// The name of the file.
         name: String,
     },
-    /// The component is malformed, or uses what the host has switched off.
+    /// The component is malformed, or uses a feature that the host has disabled.
     #[error("{name} is not a valid component: {message}")]
     Invalid {
-        /// Of the file.
+        /// The name of the file.
         name: String,
-        /// What wasmtime says.
+        /// The error message from wasmtime.
         message: String,
     },
-    /// The component exports something else.
+    /// The component does not export the handler interface.
     #[error(
         "{name} is a component of another world: it does not export configurator:handler/handler. It exports: {exports}. A module implements the world {WORLD}"
     )]
     OtherWorld {
-        /// Of the file.
+        /// The name of the file.
         name: String,
-        /// What it exports.
+        /// The component's exports.
         exports: String,
     },
     /// The component is for another version of the package.
@@ -68,27 +68,27 @@ pub enum LoadError {
         v0_1::VERSION
     )]
     OtherVersion {
-        /// Of the file.
+        /// The name of the file.
         name: String,
         /// The version that it exports.
         found: String,
     },
-    /// The export has the right name and other types.
+    /// The export has the right name but different types.
     #[error(
         "{name} does not implement {WORLD} as this host knows it: {message}. Build it against the wit folder of this version"
     )]
     OtherTypes {
-        /// Of the file.
+        /// The name of the file.
         name: String,
-        /// Which item differs.
+        /// A description of the item that differs.
         message: String,
     },
-    /// The component needs what no module gets.
+    /// The component has imports that the host does not offer.
     #[error(
         "{name} imports {imports}, which the host does not offer: a module gets logging and, for its language's runtime, WASI 0.2 without files and network"
     )]
     NotOffered {
-        /// Of the file.
+        /// The name of the file.
         name: String,
         /// The imports, separated by commas.
         imports: String,
@@ -96,64 +96,64 @@ pub enum LoadError {
     /// The file is too large.
     #[error("{name} has {size} bytes; at most {limit} are loaded")]
     TooLarge {
-        /// Of the file.
+        /// The name of the file.
         name: String,
-        /// In bytes.
+        /// The size of the file, in bytes.
         size: u64,
-        /// In bytes.
+        /// The limit, in bytes.
         limit: u64,
     },
-    /// The code of the component passes a limit.
+    /// The code of the component exceeds a limit.
     #[error("{name} is not compiled: {reason}")]
     CodeTooLarge {
-        /// Of the file.
+        /// The name of the file.
         name: String,
-        /// The limit that it passes.
+        /// The exceeded limit.
         reason: CodeTooLarge,
     },
-    /// Compiling the component passes a limit.
+    /// Compiling the component exceeds a limit.
     #[error("{name} is not compiled: {message}")]
     TooExpensive {
-        /// Of the file.
+        /// The name of the file.
         name: String,
-        /// The limit that it passes, and what to do.
+        /// The exceeded limit, and how to fix the problem.
         message: String,
     },
-    /// The component needs more room than an instance has.
+    /// The component exceeds the resource limits of an instance.
     #[error("{name} does not fit into an instance of this host: {message}")]
     DoesNotFit {
-        /// Of the file.
+        /// The name of the file.
         name: String,
-        /// The number and the limit.
+        /// The required amount and the limit.
         message: String,
     },
     /// `describe` failed.
     #[error("{name} does not describe itself: {fault}")]
     Describe {
-        /// Of the file.
+        /// The name of the file.
         name: String,
-        /// How the call ended.
+        /// The fault that ended the call.
         fault: CallFault,
     },
-    /// `describe` lists no handler, two of one name, or one without a name.
+    /// `describe` lists no handler, two handlers with the same name, or a handler without a name.
     #[error("{name} describes itself wrongly: {message}")]
     Description {
-        /// Of the file.
+        /// The name of the file.
         name: String,
-        /// What is wrong.
+        /// The problem with the description.
         message: String,
     },
     /// The host itself failed.
     #[error("{name} could not be loaded: {message}")]
     Host {
-        /// Of the file.
+        /// The name of the file.
         name: String,
-        /// What happened.
+        /// The cause of the failure.
         message: String,
     },
 }
 
-/// Loads modules and knows those in use.
+/// The loader of modules, which also tracks the modules in use.
 pub(crate) struct Loader {
     linker: Linker<CallState>,
     cache: Option<ModuleCache>,
@@ -167,7 +167,7 @@ pub(crate) struct Loader {
 }
 
 impl Loader {
-    /// A loader whose modules are compiled for the linker's engine.
+    /// Creates a loader that compiles modules for the linker's engine.
     pub(crate) fn new(
         linker: Linker<CallState>,
         cache: Option<ModuleCache>,
@@ -222,7 +222,7 @@ impl Loader {
             None => self.compile(bytes, &digest, name)?,
         };
         let module = self.finish(caller, &component, bytes, name);
-        // Loads of the same module that wait find it from now on.
+        // From now on, waiting loads of the same module find it.
         drop(turn);
         module
     }
@@ -256,7 +256,7 @@ impl Loader {
         loaded.get(digest).and_then(Weak::upgrade)
     }
 
-    /// The component, mapped from the cache where it is there: then its code is shared with the page cache.
+    /// Returns the component from the cache, if present. Its code is memory-mapped, and shared with the page cache.
     fn cached(&self, digest: &Digest) -> Option<Component> {
         self.cache.as_ref()?.get(self.linker.engine(), digest)
     }
@@ -411,7 +411,7 @@ fn is_offered(import: &str) -> bool {
         || (wasi::is_served(interface) && is_version(version, wasi::VERSION))
 }
 
-/// Whether a version like `0.1.3` is one of the line `0.1`.
+/// Returns whether a version such as `0.1.3` belongs to a release line such as `0.1`.
 pub(crate) fn is_version(version: &str, line: &str) -> bool {
     version
         .strip_prefix(line)

@@ -1,4 +1,4 @@
-//! What guests log.
+//! The logs of guests.
 
 use std::fmt;
 use std::io::Write as _;
@@ -7,34 +7,34 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use crate::options::LogLimits;
 
-/// Where the lines of a call go. It is called on the thread that runs the guest, so it must be quick.
+/// The destination for the log lines of a call. It runs on the guest's thread, so it must be fast.
 ///
-/// It is made by the host for each call and knows whose call it is; the guest does not.
+/// The host creates a sink for each call. The sink knows whom the call belongs to, but the guest does not.
 pub type LogSink = Arc<dyn Fn(LogLine) + Send + Sync>;
 
-/// A sink that drops every line.
+/// Returns a sink that drops every line.
 #[must_use]
 pub fn no_log() -> LogSink {
     Arc::new(drop)
 }
 
-/// How important a line is.
+/// The severity of a line.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum LogLevel {
     /// Every detail.
     Trace,
-    /// For whoever looks for a mistake.
+    /// Details for troubleshooting.
     Debug,
-    /// What happens.
+    /// Normal operation.
     Info,
-    /// Something is odd.
+    /// Something unexpected happened.
     Warn,
     /// Something failed.
     Error,
 }
 
 impl LogLevel {
-    /// The name, in lower case.
+    /// Returns the name in lower case.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -47,12 +47,12 @@ impl LogLevel {
     }
 }
 
-/// One line of a guest's log, cut to [`LogLimits`].
+/// One line of a guest's log, truncated to [`LogLimits`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LogLine {
-    /// How important it is.
+    /// The severity.
     pub level: LogLevel,
-    /// What the guest says.
+    /// The guest's message.
     pub message: String,
     /// Names and values.
     pub fields: Vec<(String, String)>,
@@ -67,19 +67,19 @@ impl fmt::Display for LogLine {
     }
 }
 
-/// The log of one call: delivers lines while the limits allow, and keeps the end of everything for a fault's message.
+/// The log of one call. It delivers lines while the limits allow, and keeps the tail of all output for a fault's message.
 pub(crate) struct CallLog {
     limits: LogLimits,
     sink: LogSink,
     lines: u32,
     bytes: usize,
     dropped: u64,
-    /// Ends with what the tail has: at most twice as long, so that little is moved for each line.
+    /// A buffer that ends with the tail. It grows to twice the tail's length before it is trimmed, so that each line moves few bytes.
     tail: Vec<u8>,
 }
 
 impl CallLog {
-    /// An empty log.
+    /// Creates an empty log.
     pub(crate) fn new(limits: LogLimits, sink: LogSink) -> Self {
         Self {
             limits,
@@ -91,7 +91,7 @@ impl CallLog {
         }
     }
 
-    /// The guest logs a line.
+    /// Records a line that the guest logged.
     pub(crate) fn line(&mut self, mut line: LogLine) {
         let bytes = line.cut(self.limits.line_bytes);
         // Writing to memory does not fail.
@@ -106,7 +106,7 @@ impl CallLog {
         (self.sink)(line);
     }
 
-    /// The guest writes to stdout or stderr: only the tail keeps it.
+    /// Records output to stdout or stderr. Only the tail keeps it.
     pub(crate) fn output(&mut self, bytes: &[u8]) {
         let excess = bytes.len().saturating_sub(self.limits.tail);
         self.tail
@@ -114,21 +114,21 @@ impl CallLog {
         self.trim_tail();
     }
 
-    /// Lines delivered.
+    /// Returns the number of delivered lines.
     pub(crate) const fn lines(&self) -> u32 {
         self.lines
     }
 
-    /// Lines dropped because of the limits.
+    /// Returns the number of lines that were dropped because of the limits.
     pub(crate) const fn dropped(&self) -> u64 {
         self.dropped
     }
 
-    /// The end of what the guest logged and wrote.
+    /// Returns the tail of the guest's log and output.
     pub(crate) fn tail(&self) -> String {
         let excess = self.tail.len().saturating_sub(self.limits.tail);
         let bytes = self.tail.get(excess..).unwrap_or_default();
-        // The beginning may be cut inside of a character.
+        // The tail may start in the middle of a character.
         let whole = bytes
             .iter()
             .position(|byte| byte & 0xC0 != 0x80)
@@ -162,7 +162,7 @@ pub(crate) fn without_repetition(sink: LogSink) -> impl Fn() -> LogSink {
 }
 
 impl LogLine {
-    /// Cuts the line to `limit` bytes and returns its length. Fields that do not fit are dropped.
+    /// Truncates the line to `limit` bytes and returns its length. Fields that do not fit are dropped.
     fn cut(&mut self, limit: usize) -> usize {
         if self.message.len() > limit {
             let end = self.message.floor_char_boundary(limit.saturating_sub(3));

@@ -15,16 +15,17 @@ use crate::deadline::thread_cpu_nanos;
 use crate::drive::{Begun, DriveError, Fiber, drive_blocking, drive_while};
 use crate::ticker::ShortTicks;
 
-/// Stack of such a thread, in bytes. The call has a stack of its own.
+/// The stack size of a long call's thread, in bytes. The call itself has a separate stack.
 const STACK: usize = 256 << 10;
-/// How long a thread that runs only while a processor is idle may get less than a quarter of one.
+/// The time after which an idle-priority thread counts as starved if it gets less than a quarter of a processor.
 const STARVING: Duration = Duration::from_millis(100);
-/// How long processors count as busy after a thread has starved: the first time, and at most. The time doubles if threads starve again and
-/// again. It is short at first, because processors are often busy for a moment. It grows, because a thread takes up to 1.5 s to notice.
+/// The initial and the maximum time for which processors count as busy after a thread has starved. The time doubles if threads starve
+/// repeatedly. It is short at first, because processors are often busy only briefly. It grows because a thread takes up to 1.5 s to notice
+/// starvation.
 const BUSY: [Duration; 2] = [Duration::from_millis(500), Duration::from_secs(10)];
-/// A thread that starves within this time after another one starves again.
+/// The time after one starvation within which another counts as a repetition.
 const AGAIN: Duration = Duration::from_secs(20);
-/// Kinds of call that are remembered because the last call lasted.
+/// The maximum number of call kinds that are remembered as long.
 const KINDS: usize = 4096;
 
 /// Long turns, and the kinds of call that need them.
@@ -35,9 +36,9 @@ pub struct LongCalls {
 
 #[derive(Default)]
 struct Lasted {
-    /// The CPU time of the last call of each kind, with its number among those that lasted.
+    /// The CPU time of the last call of each kind, with its sequence number among the long calls.
     kinds: HashMap<Kind, (Duration, u64)>,
-    /// Counts the calls that lasted.
+    /// The number of long calls recorded so far.
     noted: u64,
 }
 
@@ -60,7 +61,7 @@ impl Kind {
 }
 
 impl LongCalls {
-    /// Uses these turns.
+    /// Creates a tracker that uses these long turns.
     #[must_use]
     pub fn new(turns: Arc<FairQueue>) -> Self {
         Self {
@@ -75,13 +76,13 @@ impl LongCalls {
         &self.turns
     }
 
-    /// Returns the CPU time of the last call of this kind, if it lasted.
+    /// Returns the CPU time of the last call of this kind, if that call was long.
     #[must_use]
     pub fn expected(&self, kind: Kind) -> Option<Duration> {
         Some(self.lasted().kinds.get(&kind)?.0)
     }
 
-    /// Remembers the CPU time of a call that lasted, and forgets the kind of one that did not.
+    /// Records the CPU time of a long call. After a short call, forgets its kind.
     pub fn note(&self, kind: Kind, lasted: Option<Duration>) {
         let mut known = self.lasted();
         let Some(time) = lasted else {
@@ -104,10 +105,10 @@ impl LongCalls {
     }
 }
 
-/// Runs a call to its end on a thread that runs only while a processor is idle. If that thread starves, the call continues on a thread of low
-/// priority, and so do others while the processors count as [busy](BUSY).
+/// Runs a call to completion on an idle-priority thread, which runs only while a processor is idle. If that thread starves, the call
+/// continues on a low-priority thread. Other calls also use low-priority threads while the processors count as [busy](BUSY).
 ///
-/// The first thread rests at each tick, so its ticks are short.
+/// The idle-priority thread sleeps briefly at each tick, so it uses short ticks.
 pub(crate) async fn run<T: Send + 'static>(
     mut turn: Turn,
     mut call: Fiber<'static, T>,
@@ -139,18 +140,18 @@ pub(crate) async fn run<T: Send + 'static>(
     ended
 }
 
-/// Returns whether a thread that runs only while a processor is idle would starve.
+/// Returns whether an idle-priority thread is expected to starve.
 fn are_busy() -> bool {
     starved().is_some_and(|starved| starved.at.elapsed() < starved.busy)
 }
 
-/// Returns the last time such a thread of this process starved.
+/// Returns the last time that an idle-priority thread of this process starved.
 fn starved() -> MutexGuard<'static, Option<Starved>> {
     static STARVED: Mutex<Option<Starved>> = Mutex::new(None);
     STARVED.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// When a thread starved, and for how long processors count as busy from then on.
+/// The time at which a thread starved, and how long processors count as busy from then on.
 #[derive(Clone, Copy)]
 struct Starved {
     at: Instant,
@@ -158,7 +159,7 @@ struct Starved {
 }
 
 impl Starved {
-    /// A thread starves at this time. Threads that starve together count as one.
+    /// Returns the state after a thread starves at this time. Threads that starve together count as one.
     fn after(last: Option<Self>, at: Instant) -> Self {
         let [first, most] = BUSY;
         let busy = match last.map(|last| (last, at.saturating_duration_since(last.at))) {

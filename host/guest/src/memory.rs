@@ -1,52 +1,52 @@
-//! The memory that the process may have, and the shares of its parts.
+//! The memory available to the process, and the shares of its subsystems.
 
 use std::path::{Path, PathBuf};
 
-/// Assumed where neither a limit nor the machine's memory is known, in bytes.
+/// The memory that is assumed if neither a limit nor the machine's memory is known, in bytes.
 const UNKNOWN: u64 = 1 << 30;
-/// Where control groups are mounted.
+/// The mount point of control groups.
 const MOUNT: &str = "/sys/fs/cgroup";
 /// Limits at or above this stand for "no limit" in version 1 of control groups, in bytes.
 const NO_LIMIT: u64 = 1 << 60;
 
-/// Part of the memory that a process may have.
+/// A share of the memory available to the process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Share {
     /// The number of equal parts, of which this is one.
     parts: u64,
-    /// The least size, in bytes.
+    /// The minimum size, in bytes.
     least: u64,
 }
 
-/// Memory of guests: a quarter, and at least what one call has by default.
+/// The share of guests: a quarter, and at least the default memory limit of one call.
 pub const GUEST_MEMORY: Share = Share {
     parts: 4,
     least: 64 << 20,
 };
 
 impl Share {
-    /// One of `parts`, and at least `least` bytes.
+    /// Creates a share of one in `parts`, with a minimum of `least` bytes.
     #[must_use]
     pub const fn new(parts: u64, least: u64) -> Self {
         Self { parts, least }
     }
 
-    /// The share of this many bytes, in bytes.
+    /// Returns this share of a total, in bytes.
     #[must_use]
     pub fn of(self, bytes: u64) -> u64 {
         (bytes / self.parts.max(1)).max(self.least)
     }
 }
 
-/// The memory that this process may have, in bytes: the smallest limit of its control group and of those above it, or the
-/// memory of the machine where that is less. 1 GiB on a system that tells neither.
+/// Returns the memory available to this process, in bytes. That is the smallest limit of its control group and that group's ancestors, or
+/// the machine's memory if that is less. Returns 1 GiB if the system reports neither.
 #[must_use]
 pub fn available_memory() -> u64 {
     let read = |path: &Path| std::fs::read_to_string(path).ok();
     available(&read)
 }
 
-/// As [`available_memory`], with the system's files as `read` gives them.
+/// Works like [`available_memory`], but reads the system's files through `read`.
 fn available(read: &impl Fn(&Path) -> Option<String>) -> u64 {
     let groups = read(Path::new("/proc/self/cgroup")).unwrap_or_default();
     let limit = groups
@@ -61,7 +61,8 @@ fn available(read: &impl Fn(&Path) -> Option<String>) -> u64 {
         .unwrap_or(UNKNOWN)
 }
 
-/// The smallest limit of a control group, as in `0::/pod/container` or `4:memory:/pod/container`, and of those above it.
+/// Returns the smallest limit of a control group and its ancestors. `group` is a line such as `0::/pod/container` or
+/// `4:memory:/pod/container`.
 fn limit_of(group: &str, read: &impl Fn(&Path) -> Option<String>) -> Option<u64> {
     let mut parts = group.splitn(3, ':').skip(1);
     let (controllers, path) = (parts.next()?, parts.next()?);
@@ -72,7 +73,7 @@ fn limit_of(group: &str, read: &impl Fn(&Path) -> Option<String>) -> Option<u64>
     } else {
         return None;
     };
-    // A container sees its own group at the mount, whatever the path says.
+    // A container sees its own group at the mount point, regardless of the path.
     let folders = Path::new(path.trim_start_matches('/')).ancestors();
     let limits = folders.filter_map(|folder| {
         let limit = read(&mount.join(folder).join(file))?;
@@ -81,7 +82,7 @@ fn limit_of(group: &str, read: &impl Fn(&Path) -> Option<String>) -> Option<u64>
     limits.filter(|limit| *limit < NO_LIMIT).min()
 }
 
-/// The total in `/proc/meminfo`, in bytes.
+/// Returns the total memory in `/proc/meminfo`, in bytes.
 fn machine_memory(text: &str) -> Option<u64> {
     let total = text
         .lines()
@@ -96,7 +97,7 @@ mod tests {
 
     const GIB: u64 = 1 << 30;
 
-    /// The memory available on a system with these files, in MiB.
+    /// Returns the memory available on a system with these files, in MiB.
     fn mebibytes(files: &[(&str, &str)]) -> u64 {
         let read = |path: &Path| {
             let path = path.to_str().unwrap().trim_end_matches('/');

@@ -10,24 +10,24 @@ use crate::digest::Digest;
 use crate::idle::IdleInstances;
 use crate::v0_1::Pre;
 
-/// A compiled and checked module. One of each digest is in memory, however many Configurators use it.
+/// A compiled and validated module. Only one copy per digest is in memory, regardless of how many Configurators use it.
 pub struct Module {
     pub(crate) facts: Facts,
     pub(crate) pre: Pre,
-    /// Has instances of it that wait for a call.
+    /// The pool that holds the module's idle instances.
     pub(crate) idle: Arc<IdleInstances>,
-    /// The most memory that a call has had so far, in bytes.
+    /// The peak memory of any call so far, in bytes.
     pub(crate) memory: AtomicU64,
 }
 
-/// The instances go with it.
+/// Drops the module's idle instances.
 impl Drop for Module {
     fn drop(&mut self) {
         self.idle.purge();
     }
 }
 
-/// What there is to know about a module.
+/// The static properties of a module.
 pub(crate) struct Facts {
     pub(crate) digest: Digest,
     pub(crate) size: usize,
@@ -37,19 +37,19 @@ pub(crate) struct Facts {
 }
 
 impl Module {
-    /// SHA-256 of the component's bytes.
+    /// Returns the SHA-256 of the component's bytes.
     #[must_use]
     pub const fn digest(&self) -> &Digest {
         &self.facts.digest
     }
 
-    /// What the module says of itself: never empty, and no two handlers of one name.
+    /// Returns the module's description. It has at least one handler, and the handlers' names are unique.
     #[must_use]
     pub const fn description(&self) -> &ModuleDescription {
         &self.facts.description
     }
 
-    /// The names of its handlers, separated by commas, for messages.
+    /// Returns the names of the handlers, separated by commas, for messages.
     #[must_use]
     pub fn handler_names(&self) -> String {
         let handlers = &self.facts.description.handlers;
@@ -57,19 +57,19 @@ impl Module {
         names.join(", ")
     }
 
-    /// Size of the component, in bytes.
+    /// Returns the size of the component, in bytes.
     #[must_use]
     pub const fn size(&self) -> usize {
         self.facts.size
     }
 
-    /// What it imports, as written in the component: `configurator:handler/log@0.1.0`.
+    /// Returns the imports as the component names them, such as `configurator:handler/log@0.1.0`.
     #[must_use]
     pub fn imports(&self) -> &[String] {
         &self.facts.imports
     }
 
-    /// The version of `configurator:handler` that it was built for: `0.1.0`.
+    /// Returns the version of `configurator:handler` that the module was built for, such as `0.1.0`.
     #[must_use]
     pub fn world_version(&self) -> &str {
         &self.facts.version

@@ -1,4 +1,4 @@
-//! What an embedder can set.
+//! The options that an embedder can set.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -14,41 +14,41 @@ use crate::memory::{GUEST_MEMORY, available_memory};
 /// Settings of a [`GuestRuntime`](crate::runtime::GuestRuntime).
 #[derive(Debug, Clone)]
 pub struct GuestOptions {
-    /// Calls that may run at a time; the others wait for their turn. Default: one per core.
+    /// The maximum number of concurrent calls. Further calls wait for their turn. Default: one per core.
     pub parallel_calls: u32,
-    /// Long calls, which use more CPU time than [`tick`](Self::tick), that may run at a time beside those. Default: one less than there are
-    /// processors, and at least one.
+    /// The maximum number of concurrent long calls, in addition to `parallel_calls`. A long call uses more CPU time than one
+    /// [`tick`](Self::tick). Default: the number of processors minus one, and at least one.
     pub parallel_long_calls: u32,
-    /// Instances that are kept for their next call, of all modules together; only where `limits.instance_calls` is more than 1. Each
-    /// keeps its memory. Default: two per core.
+    /// The maximum number of instances that are kept for reuse, across all modules. Applies only if `limits.instance_calls` is more than 1.
+    /// Each idle instance keeps its memory. Default: two per core.
     pub idle_instances: u32,
-    /// Memory of guests in the whole process, in bytes: linear memories and tables of the calls that run and of the instances that
-    /// are kept. A call that does not fit waits. It is the ceiling of `limits.memory` as well. Default: a quarter of the memory that
-    /// the process may have ([`available_memory`]), and at least 64 MiB.
+    /// The total memory for guests in this process, in bytes. It covers the linear memories and tables of running calls and idle instances.
+    /// A call that does not fit waits. This is also the upper bound for `limits.memory`. Default: a quarter of the memory available to the
+    /// process ([`available_memory`]), and at least 64 MiB.
     pub memory: u64,
-    /// Largest module, in bytes. Default: 128 MiB.
+    /// The maximum size of a module, in bytes. Default: 128 MiB.
     pub max_module_size: u64,
     /// Limits of the code of a module.
     pub code: CodeLimits,
     /// The compiler of modules. Default: this process.
     pub compiler: Compiler,
-    /// Modules that may be compiled at a time; the others wait, and their owners take turns. Default: 2.
+    /// The maximum number of concurrent compilations. Further modules wait, and their owners take turns. Default: 2.
     pub parallel_compilations: u32,
-    /// Stack of a guest, in bytes. Default: 512 KiB.
+    /// The stack size of a guest, in bytes. Default: 512 KiB.
     pub stack: usize,
-    /// How often the deadlines of running calls are looked at: a call may last as much longer. A call that has used more CPU time
-    /// than this leaves the thread of its caller at the next look. Default: 10 ms.
+    /// The interval at which the deadlines of running calls are checked. A call can overrun its deadline by this much. A call that has used
+    /// more CPU time than one tick leaves its caller's thread at the next check. Default: 10 ms.
     pub tick: Duration,
-    /// Limits of the one call of `describe` at load. Default: 5 s, 256 MiB, 1 MiB of output.
+    /// The limits for the call of `describe` when a module is loaded. Default: 5 s, 256 MiB, 1 MiB of output.
     pub describe: CallLimits,
-    /// What is kept of a guest's log.
+    /// The limits for a guest's log.
     pub log: LogLimits,
-    /// Folder for precompiled modules. Default: none, every load compiles.
+    /// The folder for precompiled modules. Default: none, so every load compiles the module.
     pub module_cache: Option<PathBuf>,
-    /// Size that the folder is kept under, in bytes. Default: 1 GiB.
+    /// The size limit of the cache folder, in bytes. Default: 1 GiB.
     pub module_cache_size: u64,
-    /// Functions that need not be compiled again. They are of this process, so where they are used every module is compiled in it.
-    /// Default: none, every function of a module that is not in the folder is compiled.
+    /// A cache of compiled functions. The cache lives in this process, so setting it makes every module compile in this process. Default:
+    /// none, so every function of an uncached module is compiled.
     pub functions: Option<CompiledFunctions>,
 }
 
@@ -81,16 +81,16 @@ impl Default for GuestOptions {
     }
 }
 
-/// What is kept of the log of one call. The rest is dropped and counted.
+/// The limits for the log of one call. Excess lines are dropped and counted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LogLimits {
-    /// Lines delivered. Default: 1,000.
+    /// The maximum number of delivered lines. Default: 1,000.
     pub lines: u32,
-    /// Bytes delivered: messages, and names and values of fields. Default: 64 KiB.
+    /// The maximum number of delivered bytes, counting messages and the names and values of fields. Default: 64 KiB.
     pub bytes: usize,
-    /// Bytes of one line; a longer one is cut. Default: 4 KiB.
+    /// The maximum length of one line, in bytes. Longer lines are truncated. Default: 4 KiB.
     pub line_bytes: usize,
-    /// Bytes of log, stdout and stderr that a fault's message carries. Default: 8 KiB.
+    /// The number of trailing bytes of log, stdout and stderr that a fault's message includes. Default: 8 KiB.
     pub tail: usize,
 }
 

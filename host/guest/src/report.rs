@@ -1,4 +1,4 @@
-//! What became of a call.
+//! The outcome and cost of a call.
 
 use std::time::Duration;
 
@@ -7,22 +7,22 @@ use configurator_core::handler::{CallFault, HandlerOutput};
 /// The outcome of one call, and what it cost.
 #[derive(Debug, Clone, PartialEq)]
 pub struct CallReport {
-    /// The output, or why there is none.
+    /// The output, or the fault that prevented it.
     pub result: Result<HandlerOutput, CallFault>,
-    /// What it cost; all zero for a call that never began.
+    /// The cost of the call. All zero if the call never started.
     pub cost: CallCost,
 }
 
-/// What a call cost.
+/// The resources that a call used.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct CallCost {
-    /// CPU time of the threads that ran it: instantiation, the guest's own work, conversion of input and output.
+    /// The CPU time of the threads that ran the call. It covers instantiation, the guest's own work, and the conversion of input and output.
     pub cpu_time: Duration,
-    /// Wall time of the same, without the wait for its turn.
+    /// The wall time of the same work, excluding the wait for a turn.
     pub wall_time: Duration,
-    /// How long it waited for its turn: see [`GuestOptions::parallel_calls`](crate::options::GuestOptions::parallel_calls).
+    /// The time that the call waited for its turn. See [`GuestOptions::parallel_calls`](crate::options::GuestOptions::parallel_calls).
     pub queue_time: Duration,
-    /// The most linear memory that the guest had, in bytes.
+    /// The peak linear memory of the guest, in bytes.
     pub memory_peak: u64,
     /// Log lines that were delivered.
     pub log_lines: u32,
@@ -31,7 +31,7 @@ pub struct CallCost {
 }
 
 impl CallReport {
-    /// The report of a call that never began.
+    /// Returns the report of a call that never started.
     pub(crate) fn not_begun(fault: CallFault) -> Self {
         Self {
             result: Err(fault),

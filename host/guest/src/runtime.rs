@@ -26,7 +26,7 @@ use crate::slots::Slots;
 use crate::ticker::Ticker;
 use crate::v0_1;
 
-/// Instances that may exist at a time for callers that block: loading, and [`GuestRuntime::call_blocking`].
+/// The maximum number of concurrent instances for blocking callers: loading, and [`GuestRuntime::call_blocking`].
 const BLOCKING_SLOTS: u32 = 4;
 
 /// Stack of the thread that compiles a module, in bytes.
@@ -41,33 +41,33 @@ pub struct GuestRuntime {
 struct Inner {
     caller: Caller,
     loader: Loader,
-    /// The order of [`GuestRuntime::call`].
+    /// The queue that orders the calls of [`GuestRuntime::call`].
     queue: CallQueue,
 }
 
 /// The runtime could not be started.
 #[derive(Debug, thiserror::Error)]
 pub enum GuestError {
-    /// An option has no sense.
+    /// An option has an invalid value.
     #[error("the option {option} is {value}; it must be {rule}")]
     Option {
         /// Its name in [`GuestOptions`].
         option: &'static str,
         /// Its value.
         value: String,
-        /// What it must be.
+        /// The rule that the value must meet.
         rule: &'static str,
     },
     /// wasmtime does not run on this machine with these options.
     #[error("the WebAssembly engine does not start: {message}")]
     Engine {
-        /// What wasmtime says.
+        /// The error message from wasmtime.
         message: String,
     },
     /// The folder for precompiled modules cannot be used.
     #[error(transparent)]
     Cache(#[from] CacheError),
-    /// The thread that keeps the deadlines could not be started.
+    /// The thread that enforces deadlines could not be started.
     #[error("the thread for deadlines does not start")]
     Thread(#[source] std::io::Error),
 }
@@ -76,7 +76,7 @@ impl GuestRuntime {
     /// Starts the engine.
     ///
     /// # Errors
-    /// When an option has no sense, or the machine has no room for a thread or address space.
+    /// Fails if an option is invalid, or the machine cannot provide a thread or enough address space.
     pub fn new(options: GuestOptions) -> Result<Self, GuestError> {
         check_options(&options)?;
         let engine_error = |error: wasmtime::Error| GuestError::Engine {
@@ -119,13 +119,13 @@ impl GuestRuntime {
         })
     }
 
-    /// Loads a module: compiles it, or takes it from the cache; checks its exports and imports; calls `describe`.
-    /// A module that is loaded already is returned as it is. `name` is for messages.
+    /// Loads a module: compiles it or takes it from the cache, checks its exports and imports, and calls `describe`. If the module is
+    /// already loaded, returns that module. `name` appears in messages.
     ///
-    /// Runs on a thread of its own; large modules take seconds to compile.
+    /// Runs on its own thread, because large modules take seconds to compile.
     ///
     /// # Errors
-    /// See [`LoadError`]; each says what is wrong with the file and what to do.
+    /// See [`LoadError`]. Each error describes the problem with the file and how to fix it.
     pub async fn load(
         &self,
         bytes: impl Into<ModuleBytes>,
@@ -134,10 +134,10 @@ impl GuestRuntime {
         self.load_for(0, bytes, name).await
     }
 
-    /// As [`load`](Self::load), for this owner: when several modules wait to be compiled, owners take turns.
+    /// Works like [`load`](Self::load), on behalf of this owner. When several modules wait to be compiled, their owners take turns.
     ///
     /// # Errors
-    /// As there.
+    /// The same as for `load`.
     pub async fn load_for(
         &self,
         owner: impl Into<Owner>,
@@ -166,10 +166,10 @@ impl GuestRuntime {
             .unwrap_or_else(|_| Err(failed("the loading thread panicked".into())))
     }
 
-    /// As [`load`](Self::load), on this thread. Not for threads of an async runtime.
+    /// Works like [`load`](Self::load), but blocks this thread. Do not call it on a thread of an async runtime.
     ///
     /// # Errors
-    /// As there.
+    /// The same as for `load`.
     pub fn load_blocking(
         &self,
         bytes: impl Into<ModuleBytes>,
@@ -187,7 +187,7 @@ impl GuestRuntime {
         self.inner.loader.find(&digest.parse().ok()?)
     }
 
-    /// The memory of all guests: linear memories and tables of calls that run and of instances that are kept.
+    /// Returns the memory budget of all guests. It covers the linear memories and tables of running calls and idle instances.
     #[must_use]
     pub fn memory(&self) -> &MemoryBudget {
         &self.inner.caller.budget
@@ -205,7 +205,7 @@ impl GuestRuntime {
         self.inner.queue.waiting_long()
     }
 
-    /// How many instances wait for their next call.
+    /// Returns the number of idle instances.
     #[must_use]
     pub fn idle_instances(&self) -> usize {
         self.inner.caller.idle.len()
@@ -218,22 +218,23 @@ impl GuestRuntime {
 
     /// Calls a handler in a fresh instance, or in one that has served calls of the same owner. Needs a tokio runtime.
     ///
-    /// A call that uses less CPU time than a tick runs on the thread that polls the future. One that lasts longer goes on on a thread of
-    /// its own, which gives way to all others. So no guest keeps a thread of the caller's runtime for longer than two ticks of CPU time.
+    /// A call that uses less than a tick of CPU time runs on the thread that polls the future. A longer call continues on its own thread,
+    /// which has a lower priority than all others. No guest therefore occupies a thread of the caller's runtime for more than two ticks of
+    /// CPU time.
     ///
     /// # Guarantees
-    /// The same module and input give the same output, unless a limit of `limits` is hit. Nothing that a guest does
-    /// harms the host or other calls. If the future is dropped before its turn, the call is not made.
-    /// When as many calls run as the options allow, the future waits for its turn: owners alternate, and the calls of one owner come in
-    /// order, but for those that yield. When there is no memory for the call, it waits for that without a turn, in the order of [`MemoryBudget`].
+    /// The same module and input give the same output, unless the call hits one of `limits`. A guest cannot harm the host or other calls. If
+    /// the future is dropped before its turn, the call does not run. When the maximum number of calls is running, the future waits for its
+    /// turn. Owners alternate, and the calls of one owner run in order, except for those that yield. If no memory is free, the call waits
+    /// for memory without holding a turn, in the order of [`MemoryBudget`].
     ///
-    /// Calls that use more than a tick run beside the short ones, as many at a time as the options allow. One more is aborted after a
-    /// tick, releases its memory and its turn, waits for a long turn, and is made again. Owners take turns. A call waits for a long turn
-    /// before it begins if the last call for its objects was long, or if its input has 1 MiB or more. If a call yields, the next one for its objects
-    /// does so from a tenth of a tick on.
+    /// Calls that use more than a tick run alongside the short ones, up to the limit in the options. A call beyond that limit is aborted
+    /// after a tick, releases its memory and its turn, waits for a long turn, and runs again. Owners take turns. A call waits for a long
+    /// turn before it starts if the last call for its objects was long, or if its input has 1 MiB or more. For this purpose, a call that
+    /// yields counts as long after a tenth of a tick.
     ///
-    /// A call that finds no more memory while it runs is stopped as well, waits for all the memory that its limit allows, and is made
-    /// again. If a call is made again, each line of its log is delivered once.
+    /// A call that exhausts the free memory while it runs is also aborted. It waits for all the memory that its limit allows, and runs
+    /// again. Each log line of a repeated call is delivered only once.
     pub async fn call(
         &self,
         module: &Arc<Module>,
@@ -289,7 +290,7 @@ impl GuestRuntime {
             let ticker = &inner.caller.ticker;
             let ended = match run(Box::pin(attempt), &mut queued, ticker).await {
                 Ok(Some(ended)) => ended,
-                // It is made again, with a long turn.
+                // The call runs again, with a long turn.
                 Ok(None) => continue,
                 Err(error) => return CallReport::not_begun(error.into()),
             };
@@ -304,8 +305,8 @@ impl GuestRuntime {
         }
     }
 
-    /// As [`call`](Self::call), but to its end on this thread, and at the latest when another such call has ended.
-    /// Not for threads of an async runtime that has other work.
+    /// Works like [`call`](Self::call), but runs the call to completion on this thread. It may first wait for another blocking call to
+    /// finish. Do not call it on a thread of an async runtime that has other work.
     #[must_use]
     pub fn call_blocking(
         &self,
@@ -330,7 +331,7 @@ impl GuestRuntime {
 }
 
 impl Inner {
-    /// Waits for a turn, and for what the call begins with. While it waits for memory it has no short turn.
+    /// Waits for a turn, and for the instance or memory that the call starts with. The call holds no short turn while it waits for memory.
     async fn admit(
         &self,
         work: &Work<'_>,

@@ -1,4 +1,4 @@
-//! Room for the instances of callers that block.
+//! Limits the number of instances for blocking callers.
 
 use std::sync::{Condvar, Mutex, PoisonError};
 
@@ -8,11 +8,11 @@ pub(crate) struct Slots {
     freed: Condvar,
 }
 
-/// One instance may be made while this lives.
+/// A guard that permits creating one instance.
 pub(crate) struct Slot<'a>(&'a Slots);
 
 impl Slots {
-    /// Room for `count` instances.
+    /// Creates slots for `count` instances.
     pub(crate) const fn new(count: u32) -> Self {
         Self {
             free: Mutex::new(count),

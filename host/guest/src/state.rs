@@ -1,4 +1,4 @@
-//! What the host keeps of a call while the guest runs.
+//! The host's state for a call while the guest runs.
 
 use crate::limiter::MemoryLimiter;
 use crate::log::CallLog;

@@ -1,4 +1,4 @@
-//! Makes running guests look at their deadline.
+//! Interrupts running guests periodically, so that they check their deadline.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -7,14 +7,14 @@ use std::time::Duration;
 
 use wasmtime::Engine;
 
-/// Ticks without a running call after which the thread sleeps until the next one. Waking it costs a call some
-/// microseconds, so it does not sleep between calls that follow each other closely. Each tick costs as much.
+/// The number of ticks without a running call after which the thread sleeps until the next call. Waking the thread costs a call a few
+/// microseconds, so it stays awake between calls in quick succession. Each tick costs about as much.
 const IDLE_TICKS: u32 = 3;
 
-/// The time between ticks while a call [rests](crate::long_calls) at each of them.
+/// The time between ticks while a long call [sleeps](crate::long_calls) briefly at each of them.
 const SHORT_TICK: Duration = Duration::from_millis(1);
 
-/// Increments the engine's epoch while calls run. Its thread ends with it.
+/// A thread that increments the engine's epoch while calls run. The thread stops when the ticker is dropped.
 pub(crate) struct Ticker {
     shared: Arc<Shared>,
     thread: Thread,
@@ -22,16 +22,16 @@ pub(crate) struct Ticker {
 
 struct Shared {
     running: AtomicUsize,
-    /// Calls that want short ticks.
+    /// The number of calls that need short ticks.
     resting: AtomicUsize,
     asleep: AtomicBool,
     ended: AtomicBool,
 }
 
-/// While this lives, a call is running.
+/// A guard that marks a call as running.
 pub(crate) struct Running<'a>(&'a Shared);
 
-/// While this lives, ticks are short.
+/// A guard that keeps ticks short.
 pub(crate) struct ShortTicks(Arc<Shared>);
 
 impl Ticker {
@@ -53,7 +53,7 @@ impl Ticker {
         Ok(Self { shared, thread })
     }
 
-    /// A call begins.
+    /// Registers a running call.
     pub(crate) fn running(&self) -> Running<'_> {
         self.shared.running.fetch_add(1, Ordering::SeqCst);
         // Either this sees that the thread sleeps, or the thread sees this call before it does.
@@ -63,7 +63,7 @@ impl Ticker {
         Running(&self.shared)
     }
 
-    /// Shortens the ticks. The one that has begun is not shortened.
+    /// Shortens the ticks, starting with the next one.
     pub(crate) fn shorten(&self) -> ShortTicks {
         self.shared.resting.fetch_add(1, Ordering::Relaxed);
         ShortTicks(Arc::clone(&self.shared))

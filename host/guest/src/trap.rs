@@ -1,4 +1,4 @@
-//! From wasmtime's errors to faults.
+//! Converts wasmtime's errors to faults.
 
 use std::fmt::Write as _;
 
@@ -9,13 +9,13 @@ use crate::deadline::DeadlineExceeded;
 use crate::limiter::MemoryExceeded;
 use crate::state::CallState;
 
-/// Frames of the guest that a message shows.
+/// The maximum number of guest frames in a message.
 const FRAMES: usize = 8;
 
-/// Room for what a value takes on the host beyond its bytes: a list of empty texts is larger here than in the guest.
+/// An allowance for the host-side overhead of values. For example, a list of empty strings is larger on the host than in the guest.
 const OVERHEAD: u64 = 1 << 20;
 
-/// How many bytes one transfer from the guest may take on the host, before they are counted exactly.
+/// Returns the maximum host memory for one transfer from the guest, in bytes. This bound applies before the exact size is counted.
 ///
 /// wasmtime checks it before it copies, so a guest that returns far too much costs nothing.
 pub(crate) fn transfer_limit(limits: &CallLimits) -> usize {
@@ -26,7 +26,7 @@ pub(crate) fn transfer_limit(limits: &CallLimits) -> usize {
     usize::try_from(bytes).unwrap_or(usize::MAX)
 }
 
-/// Why the guest did not return.
+/// Returns the fault that explains why the guest did not return.
 pub(crate) fn classify(
     error: &wasmtime::Error,
     limits: &CallLimits,
@@ -56,7 +56,7 @@ pub(crate) fn classify(
             message: causes(error),
         };
     }
-    // Without frames of the guest the failure came after it had returned: its output could not be read.
+    // Without guest frames, the failure happened after the guest returned, while its output was read.
     if backtrace.is_none() && !error.is::<Trap>() {
         let cause = error.root_cause().to_string();
         return if cause.contains("too much data is being copied") {
@@ -75,7 +75,7 @@ pub(crate) fn classify(
     }
 }
 
-/// The causes without the backtrace, outermost first.
+/// Returns the causes without the backtrace, outermost first.
 fn causes(error: &wasmtime::Error) -> String {
     let mut text = String::new();
     for cause in error.chain() {

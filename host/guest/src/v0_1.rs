@@ -71,16 +71,16 @@ pub(crate) struct Live {
         TypedFunc<(String, wit::HandlerInput), (Result<wit::HandlerOutput, wit::HandlerError>,)>,
 }
 
-/// Why [`Live::handle`] gave no output.
+/// The reason why [`Live::handle`] produced no output.
 pub(crate) enum HandleError {
     /// The guest trapped, or what it returned could not be read.
     Wasm(wasmtime::Error),
-    /// Everything else.
+    /// Any other failure.
     Fault(CallFault),
 }
 
 impl Pre {
-    /// A linker with what modules of this world may import.
+    /// Returns a linker with the imports that modules of this world may use.
     pub(crate) fn linker(engine: &Engine) -> wasmtime::Result<Linker<CallState>> {
         let mut linker = Linker::new(engine);
         wasi::add_to_linker(&mut linker)?;
@@ -109,7 +109,7 @@ impl Pre {
         Ok(from_guest::module_description(description, limit)?)
     }
 
-    /// A new instance.
+    /// Creates a new instance.
     pub(crate) async fn instantiate(
         &self,
         store: &mut Store<CallState>,
@@ -165,7 +165,7 @@ where
         })
     }
 
-    /// The function in an instance of the component that was checked.
+    /// Returns the function from an instance of the checked component.
     #[allow(
         unsafe_code,
         reason = "the type is not checked again with every instance"

@@ -58,7 +58,7 @@ fn entries(folder: &Path) -> Vec<PathBuf> {
 #[test]
 fn a_function_that_was_compiled_is_not_compiled_again() {
     let functions = CompiledFunctions::new();
-    // In a new runtime each time, as the scenarios and the host of `configurator dev` have.
+    // Use a new runtime each time, as the scenarios and the host of `configurator dev` do.
     let compile_and_call = |bytes: &[u8]| {
         let runtime = GuestRuntime::new(GuestOptions {
             parallel_calls: 1,
@@ -76,15 +76,15 @@ fn a_function_that_was_compiled_is_not_compiled_again() {
     let module = Guest::new().build();
     let compiled = compile_and_call(&module);
     assert!(compiled > 1);
-    // The same code with another note in it.
+    // The same code with an additional custom section.
     let noted = [&*module, b"\x00\x02\x01v"].concat();
-    // Wasmtime takes a few of its own for others when its threads make them in another order.
+    // Wasmtime misses the cache for a few of its own functions if its threads compile them in another order.
     assert!(compile_and_call(&noted) < compiled * 3 / 2);
     let other = Guest::new().body("(drop (i32.const 1))").build();
     assert!(compile_and_call(&other) > compiled);
 }
 
-/// A folder with the entry of one module, and the module.
+/// Returns a cache folder with the entry of one module, and that module.
 fn filled() -> (TempDir, PathBuf, Vec<u8>) {
     let folder = TempDir::new().unwrap();
     let bytes = Guest::new().build();
@@ -96,7 +96,7 @@ fn filled() -> (TempDir, PathBuf, Vec<u8>) {
     (folder, entry, bytes)
 }
 
-/// The entry is not taken: the module is compiled anew, and what it is replaced with is a good one.
+/// Checks that a corrupted entry is rejected, and replaced with a valid one by compiling the module again.
 #[track_caller]
 fn check_replaced(folder: &TempDir, entry: &Path, bytes: &[u8], spoil: impl FnOnce()) {
     let good = fs::read(entry).unwrap();
@@ -265,7 +265,7 @@ fn an_operator_sees_what_is_there_and_what_is_wrong_with_it() {
 #[test]
 fn a_file_of_another_user_is_not_taken() {
     let (folder, entry, bytes) = filled();
-    // Only root can give files away.
+    // Only root can change the owner of a file.
     if fs::metadata(&entry).unwrap().uid() != 0 {
         return;
     }

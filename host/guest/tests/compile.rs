@@ -57,7 +57,7 @@ fn code_that_passes_a_limit_is_refused_with_both_numbers() {
     );
 }
 
-/// A compiler that is a script. It finds machine code of a good module in `code`.
+/// A fake compiler that is a script. The file `code` holds the machine code of a valid module.
 struct Script {
     folder: TempDir,
     text: &'static str,
@@ -73,7 +73,7 @@ impl Script {
         self.folder.path().join(name)
     }
 
-    /// Keeps the machine code of this module.
+    /// Stores the machine code of this module for the script.
     fn knows(&self, bytes: &[u8]) {
         let cache = self.path("cache");
         let runtime = GuestRuntime::new(GuestOptions {
@@ -145,7 +145,7 @@ async fn a_module_that_several_load_is_compiled_once() {
         tokio::task::yield_now().await;
     }
     std::fs::write(script.path("gate"), "").unwrap();
-    // A module that nobody has any more would be compiled again.
+    // Keep the modules alive, because a dropped module would be compiled again.
     let mut modules = Vec::new();
     for load in loads {
         modules.push(load.await.unwrap());

@@ -68,7 +68,7 @@ fn each_call_has_memory_of_its_own() {
     }
 }
 
-/// Grows by a page with each call, and traps in its fourth.
+/// Returns a guest that grows by a page with each call, and traps in its fourth call.
 fn counts_its_calls() -> Guest {
     Guest::new()
         .items("(global $calls (mut i32) (i32.const 0))")
@@ -79,7 +79,7 @@ fn counts_its_calls() -> Guest {
         )
 }
 
-/// The peaks of memory of calls, in pages: each call of an instance grows it by one, from two.
+/// Returns the peak memory of each call, in pages. An instance starts with two pages, and each call adds one.
 fn pages(limits: &CallLimits, calls: u32) -> Vec<u64> {
     let runtime = runtime();
     let module = runtime
@@ -101,9 +101,9 @@ fn an_instance_may_serve_several_calls() {
     };
     assert_eq!(pages(&reused(1), 3), [3, 3, 3]);
     assert_eq!(pages(&reused(2), 5), [3, 4, 3, 4, 3]);
-    // The fourth call of an instance traps; it is made once more in a fresh one.
+    // The fourth call of an instance traps, and is repeated in a fresh instance.
     assert_eq!(pages(&reused(100), 7), [3, 4, 5, 3, 4, 5, 3]);
-    // So is one that passes the memory of all calls together.
+    // A call is also repeated if the memory accumulated by all calls of the instance exceeds the limit.
     let four_pages = CallLimits {
         memory: 4 << 16,
         ..reused(100)
@@ -129,7 +129,7 @@ fn an_instance_serves_calls_of_one_owner() {
     };
     assert_eq!(["one", "one", "other", "one"].map(pages), [3, 4, 3, 5]);
     assert_eq!(runtime.idle_instances(), 2);
-    // Their memory is given back when nobody can call them any more.
+    // Dropping the module releases its idle instances.
     drop(module);
     assert_eq!(runtime.idle_instances(), 0);
 }

@@ -1,4 +1,4 @@
-//! Modules that mean harm. Each is stopped, says why, and leaves everything else alone.
+//! Hostile modules. The runtime stops each one and reports why, and nothing else is affected.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,
@@ -136,7 +136,7 @@ fn a_module_that_begins_too_large_is_a_memory_fault() {
 
 #[test]
 fn a_hundred_megabytes_are_refused_before_they_are_copied() {
-    // The message of the error is said to begin at 0 and to have 100 MB.
+    // The guest claims that the error message starts at address 0 and has 100 MB.
     let guest = Guest::new()
         .returns(json!({"err": {"message": "x"}}))
         .memory(1600)
@@ -335,7 +335,7 @@ async fn more_loops_than_turns_keep_no_short_call_waiting() {
             called.await
         })
     });
-    // All have begun, and all but one were given up at their first tick.
+    // All calls have started, and all but one were aborted at their first tick.
     while runtime.waiting_long_calls() < LOOPS - 1 {
         tokio::task::yield_now().await;
     }
@@ -349,14 +349,14 @@ async fn more_loops_than_turns_keep_no_short_call_waiting() {
         let fault = call.await.unwrap().result.unwrap_err();
         assert!(matches!(fault, CallFault::Deadline { .. }), "{fault}");
     }
-    // Those that were made again have delivered their line once.
+    // The repeated calls have delivered their line only once.
     assert_eq!(lines.load(Ordering::SeqCst), LOOPS);
 }
 
 #[tokio::test]
 async fn a_call_that_the_system_interrupts_for_some_ticks_is_a_short_one() {
     let runtime = runtime();
-    // It logs, reaches points where ticks are looked at, and logs again.
+    // The guest logs, passes points at which ticks are checked, and logs again.
     let spin = "(local.set $i (i32.const 10)) (loop $more (br_if $more (local.tee $i (i32.sub (local.get $i) (i32.const 1)))))";
     let guest = Guest::new().body(&format!("{LOG} {spin} {LOG}"));
     let guest = runtime.load_blocking(guest.build(), "short").unwrap();
@@ -370,7 +370,7 @@ async fn a_call_that_the_system_interrupts_for_some_ticks_is_a_short_one() {
     });
     let called = runtime.call(&guest, "root", input("{}"), limits(), log);
     called.await.result.unwrap();
-    // One that lasts goes on on another thread.
+    // A long call would continue on another thread.
     let here = std::thread::current().id();
     assert_eq!(*threads.lock().unwrap(), [here, here]);
 }
@@ -400,7 +400,7 @@ async fn a_long_call_gets_cpu_time_though_all_processors_are_busy() {
     let fault = called.await.result.unwrap_err();
     is_over.store(true, Ordering::Relaxed);
     busy.into_iter().for_each(|thread| thread.join().unwrap());
-    // It used up its CPU time before ten times that had passed.
+    // The call used up its CPU time before it hit the wall time limit, which is ten times as long.
     assert!(fault.to_string().contains("of CPU time"), "{fault}");
 }
 

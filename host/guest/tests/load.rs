@@ -1,4 +1,4 @@
-//! Files that are no usable module, each with its message.
+//! Files that cannot be loaded as a module, each with its error message.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,
@@ -316,7 +316,7 @@ proptest! {
         if let Some(cut) = cut {
             bytes.truncate(cut.index(bytes.len()));
         }
-        // Whether it loads or not, it returns, and a good module still loads.
+        // The load returns whether or not it succeeds, and a valid module still loads afterward.
         let _ = RUNTIME.load_blocking(&bytes, "damaged");
         RUNTIME.load_blocking(&*MODULE, "good").unwrap();
     }

@@ -1,4 +1,4 @@
-//! Calls share one budget of memory: what does not fit waits, and holds nothing meanwhile.
+//! Calls share one memory budget. A call that does not fit waits, and holds no memory meanwhile.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,
@@ -24,11 +24,11 @@ use fixture::{Guest, input};
 const MIB: u64 = 1 << 20;
 const LOG: &str =
     "(call $log (i32.const 3) (i32.const 16) (i32.const 20) (i32.const 0) (i32.const 0))";
-/// Takes some ticks.
+/// A loop that runs for several ticks.
 const SPIN: &str = "(local.set $i (i32.const 30000000))
     (loop $more (br_if $more (local.tee $i (i32.sub (local.get $i) (i32.const 1)))))";
 
-/// A runtime whose guests have so much memory in all.
+/// Returns a runtime with this total memory for guests.
 fn runtime(memory: u64, parallel_calls: u32) -> GuestRuntime {
     GuestRuntime::new(GuestOptions {
         memory,
@@ -38,7 +38,7 @@ fn runtime(memory: u64, parallel_calls: u32) -> GuestRuntime {
     .unwrap()
 }
 
-/// A module whose handler grows its memory by so many pages and traps if it cannot.
+/// Returns a module whose handler grows its memory by `pages`, and traps if it cannot.
 fn grows(runtime: &GuestRuntime, pages: u32, then: &str) -> Arc<Module> {
     let body = format!(
         "(if (i32.eq (memory.grow (i32.const {pages})) (i32.const -1)) (then (unreachable))) {then}"
@@ -64,7 +64,7 @@ async fn until(condition: impl Fn() -> bool) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn calls_that_allocate_never_hold_more_than_the_budget() {
     const CALLS: usize = 24;
-    // A call that lasts longer than a tick can be made again, and would count while it waits.
+    // A call that lasts longer than a tick may be repeated, and would be counted while it waits.
     let runtime = GuestRuntime::new(GuestOptions {
         memory: 10 * MIB,
         parallel_calls: u32::try_from(CALLS).unwrap(),
@@ -188,7 +188,7 @@ fn a_thread_that_calls_waits_for_memory_without_a_slot() {
                 runtime.call_blocking(&large, "root", &input("{}"), &limits(4 * MIB), no_log());
             called.result.unwrap();
         };
-        // More than there are slots for callers that block.
+        // Start more calls than the number of slots for blocking callers.
         let calls = [(); 6].map(|()| scope.spawn(call));
         while runtime.memory().waiting() < calls.len() {
             std::thread::yield_now();

@@ -1,4 +1,4 @@
-//! WASI as modules see it: it grants nothing, and its time and chance are the run's.
+//! WASI as modules see it. It grants no access, and its time and randomness come from the run.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,
@@ -42,7 +42,7 @@ const CLOCKS: &str = r#"
 (import "wasi:io/poll@0.2.0" "[method]pollable.block" (func $block (param i32)))
 "#;
 
-/// The last lines of the guest's log, and how the call ended.
+/// Returns the last lines of the guest's log, and the outcome of the call.
 fn run(guest: &Guest, input: &Arc<HandlerInput>) -> (Vec<String>, Result<(), CallFault>) {
     let runtime = runtime();
     let module = runtime

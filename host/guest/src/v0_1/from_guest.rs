@@ -1,4 +1,4 @@
-//! What a handler returned, checked and in the words of the core.
+//! Validates a handler's output, and converts it to the core's types.
 
 mod desired;
 mod requests;
@@ -13,7 +13,7 @@ use configurator_core::request as req;
 use super::bindings::configurator::handler::types as wit_types;
 use super::bindings::exports::configurator::handler::handler as wit;
 
-/// What an element of a list counts besides its texts, in bytes.
+/// The size that each list element counts for in addition to its strings, in bytes.
 const ELEMENT: u64 = 16;
 
 pub(super) fn handler_output(
@@ -44,11 +44,11 @@ pub(super) fn module_description(
     Ok(core::ModuleDescription { handlers })
 }
 
-/// Counts what it reads; stops at the limit.
+/// A converter that counts the bytes it reads, and fails at the limit.
 struct Reader {
     size: u64,
     limit: u64,
-    /// For one status.
+    /// The size limit for one status.
     status_limit: u64,
 }
 

@@ -1,4 +1,4 @@
-//! What a handler gets, in the words of the bindings.
+//! Converts a handler's input to the types of the bindings.
 
 mod desired;
 mod requests;

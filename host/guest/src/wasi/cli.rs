@@ -9,7 +9,7 @@ use super::bindings::wasi::cli::{
 use super::io::{Empty, LogTail};
 use crate::state::CallState;
 
-/// A terminal. There is none.
+/// A terminal. The type is uninhabited, because guests never get one.
 pub enum Terminal {}
 
 impl environment::Host for CallState {

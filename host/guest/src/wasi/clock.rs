@@ -1,4 +1,4 @@
-//! `wasi:clocks`: time begins at the run's `now` and passes only while the guest sleeps.
+//! `wasi:clocks`: time starts at the run's `now` and passes only while the guest sleeps.
 
 use std::time::Duration;
 
@@ -9,13 +9,13 @@ use super::bindings::wasi::clocks::{monotonic_clock, wall_clock};
 use super::io::Pollable;
 use crate::state::CallState;
 
-/// Where the monotonic clock begins, in nanoseconds. Not at zero, which some runtimes take for a broken clock.
+/// The initial value of the monotonic clock, in nanoseconds. It is nonzero, because some runtimes treat zero as a broken clock.
 const START: u64 = 1_000_000_000;
 
-/// A clock that stands still unless it is moved.
+/// A clock that advances only when it is moved explicitly.
 pub(super) struct VirtualClock {
     now: Timestamp,
-    /// What the monotonic clock showed at that time.
+    /// The value of the monotonic clock at `now`.
     start: u64,
     monotonic: u64,
 }
@@ -29,23 +29,23 @@ impl VirtualClock {
         }
     }
 
-    /// Another run begins: its time is this. The monotonic clock goes on, since a runtime that has seen it may not see it go back.
+    /// Sets the time for a new run. The monotonic clock continues, because a runtime must never see it go backward.
     pub(super) fn restart(&mut self, now: Timestamp) {
         self.now = now;
         self.start = self.monotonic;
     }
 
-    /// Nanoseconds since an arbitrary point.
+    /// Returns the nanoseconds since an arbitrary point.
     pub(super) const fn monotonic(&self) -> u64 {
         self.monotonic
     }
 
-    /// Sleeps until this point, which takes no time.
+    /// Advances the clock to this instant without waiting.
     pub(super) fn sleep_until(&mut self, instant: u64) {
         self.monotonic = self.monotonic.max(instant);
     }
 
-    /// Time since the Unix epoch; zero before it.
+    /// Returns the time since the Unix epoch, or zero for an earlier time.
     fn wall(&self) -> Duration {
         let start = Duration::from_millis(u64::try_from(self.now.as_millis()).unwrap_or(0));
         start.saturating_add(Duration::from_nanos(self.monotonic - self.start))

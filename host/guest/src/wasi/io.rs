@@ -6,22 +6,22 @@ use super::bindings::wasi::io::streams::StreamError;
 use super::bindings::wasi::io::{error, poll, streams};
 use crate::state::CallState;
 
-/// What a guest may write before it asks again, in bytes.
+/// The number of bytes that a guest may write before it must request another permit.
 const PERMIT: u64 = 64 << 10;
 
-/// Pollables that one call of `poll` may name.
+/// The maximum number of pollables in one call of `poll`.
 const POLLED: usize = 1000;
 
 /// Something to wait for.
 #[derive(Debug, Clone, Copy)]
 pub enum Pollable {
-    /// Has come.
+    /// Already ready.
     Ready,
-    /// A point of the monotonic clock.
+    /// Ready at this instant of the monotonic clock.
     At(u64),
 }
 
-/// The failure of a stream. None ever fails.
+/// The error of a stream. The type is uninhabited, because streams never fail.
 pub enum Failure {}
 
 /// A stream without content.

@@ -1,6 +1,6 @@
-//! WASI 0.2 that grants nothing: the runtimes of many languages import it even where their programs need none of it.
+//! An implementation of WASI 0.2 that grants no access. Many language runtimes import WASI even if their programs do not use it.
 //!
-//! Its clock and randomness are the run's, so it takes nothing from a guest's determinism.
+//! The clock and the randomness come from the run, so guests stay deterministic.
 
 mod cli;
 
@@ -66,10 +66,10 @@ const SERVED: [&str; 18] = [
 /// Versions of WASI that are served.
 pub(crate) const VERSION: &str = "0.2";
 
-/// Handles that a guest may hold at a time.
+/// The maximum number of handles that a guest may hold at a time.
 const HANDLES: usize = 1000;
 
-/// What a guest sees of the world.
+/// The WASI state of a guest.
 pub(crate) struct Wasi {
     table: ResourceTable,
     clock: VirtualClock,
@@ -77,7 +77,7 @@ pub(crate) struct Wasi {
 }
 
 impl Wasi {
-    /// The world of a run: its time and its chance.
+    /// Creates the state for a run with this time and random seed.
     pub(crate) fn new(now: Timestamp, seed: u64) -> Self {
         let mut table = ResourceTable::new();
         table.set_max_capacity(HANDLES);
@@ -88,7 +88,7 @@ impl Wasi {
         }
     }
 
-    /// The world of another run, for an instance that has handles of this one.
+    /// Resets the time and the seed for another run. The instance keeps its handles.
     pub(crate) fn restart(&mut self, now: Timestamp, seed: u64) {
         self.clock.restart(now);
         self.random = Random::new(seed);
@@ -107,17 +107,17 @@ impl Wasi {
     }
 }
 
-/// Whether an interface, named without its version, is served.
+/// Returns whether the host serves an interface, given its name without the version.
 pub(crate) fn is_served(interface: &str) -> bool {
     SERVED.contains(&interface) || refused::INTERFACES.contains(&interface)
 }
 
-/// Adds what every module may import.
+/// Adds the interfaces that every module may import.
 pub(crate) fn add_to_linker(linker: &mut Linker<CallState>) -> wasmtime::Result<()> {
     bindings::Wasi::add_to_linker::<_, HasSelf<CallState>>(linker, |state| state)
 }
 
-/// The linker for one component: with the stubs that it needs.
+/// Returns a linker for one component, with the stubs that the component needs.
 pub(crate) fn linker_for(
     component: &Component,
     linker: &Linker<CallState>,

@@ -1,12 +1,12 @@
-//! `wasi:random`: chance that follows from the run's seed.
+//! `wasi:random`: deterministic random numbers, derived from the run's seed.
 
 use super::bindings::wasi::random::{insecure, insecure_seed, random};
 use crate::state::CallState;
 
-/// Bytes that one call may ask for.
+/// The maximum number of bytes that one call may request.
 const MOST: u64 = 1 << 20;
 
-/// SplitMix64. Not for keys: the host makes those, and a pure function must not.
+/// A SplitMix64 generator. It is unsuitable for keys. The host generates those, because a pure function must not.
 pub(super) struct Random(u64);
 
 impl Random {

@@ -1,8 +1,7 @@
-//! `wasi:filesystem` and `wasi:sockets`: there are no folders and no network.
+//! `wasi:filesystem` and `wasi:sockets`: stubs that provide no folders and no network.
 //!
-//! The runtimes of languages import them whether or not a program opens anything (Python imports all of both), so they
-//! link. What could give a handle fails with an error that the language raises; everything else needs a handle that
-//! nobody can have.
+//! Language runtimes import these interfaces even if a program opens nothing (Python imports all of both), so they must link. Functions that
+//! could return a handle fail with an error that the language raises. All other functions need a handle, which a guest can never obtain.
 
 use wasmtime::component::types::{ComponentFunc, ComponentItem, Type};
 use wasmtime::component::{Component, Linker, ResourceType, Val};
@@ -27,13 +26,13 @@ pub(super) const INTERFACES: [&str; 9] = [
     "wasi:sockets/udp-create-socket",
 ];
 
-/// Error codes that say "you may not", in the words of the two packages.
+/// The error codes for "permission denied" in the two packages.
 const DENIALS: [&str; 2] = ["not-permitted", "access-denied"];
 
-/// A file, folder or socket. There is none.
+/// A file, folder or socket. The type is uninhabited, because guests never get one.
 enum Handle {}
 
-/// Defines what a component imports of these interfaces, in the version that it imports.
+/// Defines stubs for the refused interfaces that a component imports, in the version that it imports.
 pub(super) fn stub(component: &Component, linker: &mut Linker<CallState>) -> wasmtime::Result<()> {
     let engine = component.engine();
     for (import, item) in component.component_type().imports(engine) {
@@ -70,7 +69,7 @@ pub(super) fn stub(component: &Component, linker: &mut Linker<CallState>) -> was
     Ok(())
 }
 
-/// The host's type of a resource. These interfaces repeat those of `wasi:io` that they use.
+/// Returns the host type of a resource. These interfaces re-export the resources of `wasi:io` that they use.
 fn resource(name: &str) -> ResourceType {
     match name {
         "error" => ResourceType::host::<Failure>(),
@@ -81,7 +80,7 @@ fn resource(name: &str) -> ResourceType {
     }
 }
 
-/// What a function answers: no folders, or a denial where its type has one. `None` is a trap.
+/// Returns the result of a stub: an empty list of folders, or a denial if the function's type has one. `None` means that the stub traps.
 fn answer(interface: &str, function: &ComponentFunc) -> Option<Val> {
     match function.results().next()? {
         Type::List(_) if interface == PREOPENS => Some(Val::List(Vec::new())),

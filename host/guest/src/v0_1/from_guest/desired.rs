@@ -70,7 +70,7 @@ impl Reader {
         })
     }
 
-    /// The operation that writes a value under a key.
+    /// Returns the operation that writes a value under a key.
     fn config_write(&mut self, key: wit::ConfigKey, value: String) -> Read<req::ConfigOperation> {
         let verb = req::ConfigVerb::Update;
         let value = Some(self.text(value)?);

@@ -160,7 +160,7 @@ fn config_operation(operation: &req::ConfigOperation) -> wit_requests::ConfigOpe
                 verb: match request.verb {
                     req::ConfigVerb::Create => wit_requests::ConfigAppConfVerb::Create,
                     req::ConfigVerb::Delete => wit_requests::ConfigAppConfVerb::Delete,
-                    // There is no `get` of these: a plan comes from a handler, which cannot say it.
+                    // `get` cannot occur for app-conf keys: a plan comes from a handler, and the contract does not offer that verb here.
                     req::ConfigVerb::Update | req::ConfigVerb::Get => {
                         wit_requests::ConfigAppConfVerb::Update
                     }
@@ -175,7 +175,7 @@ fn config_operation(operation: &req::ConfigOperation) -> wit_requests::ConfigOpe
             verb: match request.verb {
                 req::ConfigVerb::Get => wit_requests::ConfigBasicVerb::Get,
                 req::ConfigVerb::Delete => wit_requests::ConfigBasicVerb::Delete,
-                // There is no `create` of these, for the same reason.
+                // `create` cannot occur for basic keys, for the same reason.
                 req::ConfigVerb::Update | req::ConfigVerb::Create => {
                     wit_requests::ConfigBasicVerb::Put
                 }
