@@ -1,10 +1,10 @@
-//! What a program says when it is asked something.
+//! Captures the output of a program.
 
 use std::ffi::OsStr;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-/// What a program writes to standard output, which may be nothing, where it can be run and succeeds.
+/// Runs a program and returns its standard output, which may be empty. Returns `None` if the program cannot be run or fails.
 pub(crate) fn answer<P: AsRef<OsStr>>(
     program: P,
     arguments: &[&str],

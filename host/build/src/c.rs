@@ -14,13 +14,13 @@ use crate::language::Language;
 use crate::module::{Compiled, Workshop};
 use crate::{contract, sdk, tool, venv};
 
-/// Installs a compiler into a module's folder.
+/// The command that installs a compiler into a module's folder.
 pub(crate) const INSTALL_ZIG: &str =
     "python3 -m venv .venv && .venv/bin/pip install ziglang==0.17.1";
 const INSTALL: &str = "python3 -m venv .venv && .venv/bin/pip install ziglang==0.17.1\nor set WASI_SDK_PATH to a WASI SDK: https://github.com/WebAssembly/wasi-sdk";
-/// Bytes of the module's stack.
+/// The size of the module's stack, in bytes.
 const STACK: usize = 256 * 1024;
-/// What a module has in place of the C library's own, and what is between the SDK and the bindings that are made of the contract.
+/// The replacements for parts of the C library, and the glue between the SDK and the generated bindings.
 const GLUE: [(&str, &str); 9] = [
     ("libc.c", include_str!("c/libc.c")),
     ("component.h", include_str!("c/component.h")),
@@ -35,8 +35,8 @@ const GLUE: [(&str, &str); 9] = [
     ),
     ("component_text.c", include_str!("c/component_text.c")),
 ];
-/// What is compiled before the sources. The linker takes the first definition that it finds, and what replaces a part of the C library comes
-/// before what asks for it.
+/// The files that are compiled before the sources. The linker takes the first definition that it finds, so replacements for the C library
+/// come before the code that uses them.
 const COMPILED: [&str; 10] = [
     "libc.c",
     "component.c",
@@ -57,7 +57,7 @@ const WASI: &[u8] = b"wasi_snapshot_preview1";
 struct Manifest {
     name: String,
     version: Option<String>,
-    /// The folder of the SDK, from that of the module.
+    /// The folder of the SDK, relative to the module's folder.
     #[serde(default = "sdk")]
     sdk: PathBuf,
 }
@@ -75,7 +75,7 @@ pub(crate) fn build(workshop: &mut Workshop<'_>) -> Result<Compiled, BuildError>
     let bindings = bindings(workshop)?;
     let core = workshop.work.join("core.wasm");
     command
-        // Assertions stay: they cost little, and say why a module traps.
+        // Keep assertions: they are cheap, and explain why a module traps.
         .args(["-mexec-model=reactor", "-O2", "-UNDEBUG", "-g0"])
         .args(["-Wall", "-Wextra", "-Wno-missing-field-initializers"])
         .arg(format!("-Wl,-z,stack-size={STACK}"))
@@ -105,7 +105,7 @@ pub(crate) fn build(workshop: &mut Workshop<'_>) -> Result<Compiled, BuildError>
     })
 }
 
-/// What is made of the contract, and what connects it with the SDK, in a folder.
+/// Writes the generated bindings and the glue for the SDK to a folder, and returns that folder.
 fn bindings(workshop: &mut Workshop<'_>) -> Result<PathBuf, BuildError> {
     let (mut resolve, world) = contract::resolve(&workshop.contract()?)?;
     let mut files = Files::default();
@@ -116,7 +116,7 @@ fn bindings(workshop: &mut Workshop<'_>) -> Result<PathBuf, BuildError> {
     for (name, content) in files.iter() {
         let mut content = content.to_vec();
         if name.ends_with(".c") {
-            // Nobody can mend what is generated.
+            // Suppress warnings in generated code, because users cannot fix them.
             content.splice(
                 0..0,
                 *b"#pragma clang diagnostic ignored \"-Weverything\"\n",
@@ -130,7 +130,7 @@ fn bindings(workshop: &mut Workshop<'_>) -> Result<PathBuf, BuildError> {
     Ok(workshop.work.join("bindings"))
 }
 
-/// What it imports beside logging, which is nothing unless it calls a function of the C library that asks the system.
+/// Returns what the module imports besides logging. It imports WASI only if it calls a C library function that makes a system call.
 fn imports(core: &[u8]) -> Imports {
     match core.windows(WASI.len()).any(|bytes| bytes == WASI) {
         true => Imports::Wasi,
@@ -138,8 +138,8 @@ fn imports(core: &[u8]) -> Imports {
     }
 }
 
-/// Those of the module, which lie in its folder and in `src`, and those of the SDK. Their paths begin at the folder: what they say of themselves
-/// (`__FILE__`) is the same everywhere.
+/// Returns the module's sources, from its folder and from `src`, and the SDK's sources. The paths are relative to the folder, so `__FILE__`
+/// is the same on every machine.
 fn sources(folder: &Path, sdk: &Path) -> Result<Vec<PathBuf>, BuildError> {
     let manifest = folder.join("module.toml");
     let mut sources = in_c(folder, Path::new(""));
@@ -160,7 +160,7 @@ fn sources(folder: &Path, sdk: &Path) -> Result<Vec<PathBuf>, BuildError> {
     Ok(sources)
 }
 
-/// Sources below a folder, in the same order everywhere: the same component.
+/// Returns the C sources in a subfolder. They are sorted, so that every machine builds the same component.
 fn in_c(folder: &Path, below: &Path) -> Vec<PathBuf> {
     let files = folder
         .join(below)
@@ -175,7 +175,7 @@ fn in_c(folder: &Path, below: &Path) -> Vec<PathBuf> {
     sources
 }
 
-/// One that knows the target, as far as its own arguments; and what it says it is.
+/// Returns the command of a compiler that supports the target, with its compiler-specific arguments, and the compiler's version string.
 fn compiler(workshop: &Workshop<'_>) -> Result<(Command, String), BuildError> {
     let folder = workshop.folder;
     if let Some(sdk) = std::env::var_os("WASI_SDK_PATH") {
@@ -183,7 +183,7 @@ fn compiler(workshop: &Workshop<'_>) -> Result<(Command, String), BuildError> {
         let version = answer(&clang, &["--version"], folder);
         if let Some(version) = version {
             let mut command = Command::new(clang);
-            // The stack below the data, as zig has it: one that is too deep traps, and writes over nothing.
+            // Place the stack below the data, as zig does. A stack overflow then traps instead of overwriting data.
             command.args(["--target=wasm32-wasip1", "-Wl,--stack-first"]);
             let version = version.lines().next().unwrap_or_default().to_owned();
             return Ok((command, version));

@@ -1,4 +1,4 @@
-//! Core module to component, what the component may import, and who made it.
+//! Encodes a core module as a component, checks its imports, and embeds its metadata.
 
 use std::fs;
 use std::path::Path;
@@ -9,34 +9,34 @@ use wit_parser::{Resolve, WorldId, WorldItem};
 
 use crate::error::BuildError;
 
-/// The only interface with functions that a module of a language without a runtime imports.
+/// The only interface with functions that a module imports if its language has no runtime.
 const LOG: &str = "configurator:handler/log@0.1.0";
-/// What every module exports.
+/// The interface that every module exports.
 const HANDLER: &str = "configurator:handler/handler@0.1.0";
-/// Interfaces that runtimes of languages need, and that the host grants nothing by.
+/// The prefix of the interfaces that language runtimes need. The host grants no access through them.
 const WASI: &str = "wasi:";
-/// Of the imports that core modules of Go and C have.
+/// The name of the WASI module that core modules from Go and C import.
 const ADAPTER: &str = "wasi_snapshot_preview1";
 
-/// What may be imported beside logging.
+/// The imports that are allowed besides logging.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Imports {
     /// Nothing.
     Nothing,
-    /// What the language's runtime asks of WASI.
+    /// The WASI interfaces that the language's runtime needs.
     Wasi,
 }
 
-/// Who made a component, as it says itself.
+/// The provenance metadata that is embedded in a component.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Metadata {
     /// The name of the module.
     pub name: String,
-    /// Its version, where its manifest has one.
+    /// The version, if the manifest has one.
     pub version: Option<String>,
-    /// The revision of its sources, where they are under version control; with `-dirty` where they differ from it.
+    /// The revision of the sources, if they are under version control. Ends in `-dirty` if they have uncommitted changes.
     pub revision: Option<String>,
-    /// Where its sources are.
+    /// The URL of the source repository.
     pub source: Option<String>,
     /// The language, and the version of its compiler.
     pub language: (String, String),
@@ -47,7 +47,7 @@ pub struct Metadata {
 /// Encodes a core module that carries the contract's types as a component, and checks it.
 ///
 /// # Errors
-/// When it does not fit the contract, or imports what no module gets.
+/// Fails if the module does not match the contract, or has a forbidden import.
 pub fn encode(core: &[u8], imports: Imports) -> Result<Vec<u8>, String> {
     let mut encoder = ComponentEncoder::default();
     encoder.validate(true);
@@ -66,10 +66,10 @@ pub fn encode(core: &[u8], imports: Imports) -> Result<Vec<u8>, String> {
     Ok(component)
 }
 
-/// Checks that a component exports handlers, and imports logging and what is allowed beside it.
+/// Checks that a component exports handlers, and imports only logging and the allowed interfaces.
 ///
 /// # Errors
-/// When it does not; with what it has instead.
+/// Fails if the check does not pass. The message names the forbidden imports or the missing export.
 pub fn check(component: &[u8], imports: Imports) -> Result<(), String> {
     match wit_component::decode(component).map_err(|error| format!("{error:#}"))? {
         DecodedWasm::Component(resolve, world) => check_world(&resolve, world, imports),
@@ -116,10 +116,10 @@ fn check_world(resolve: &Resolve, world: WorldId, allowed: Imports) -> Result<()
 }
 
 impl Metadata {
-    /// The component, which says this of itself.
+    /// Returns the component with this metadata embedded.
     ///
     /// # Errors
-    /// When it is no component, or a text is none that metadata can have.
+    /// Fails if the input is not a component, or a value is invalid as metadata.
     pub fn embed(&self, component: &[u8]) -> Result<Vec<u8>, String> {
         let said =
             |error: &dyn std::fmt::Display| format!("its metadata cannot be written: {error:#}");
@@ -145,7 +145,8 @@ impl Metadata {
     }
 }
 
-/// Writes a component aside and renames it, so that a host that reloads the file never sees half of it. One that is there already is left.
+/// Writes a component to a temporary file and renames it, so that a host that reloads the file never sees a partial write. An existing
+/// identical file is left untouched.
 ///
 /// # Errors
 /// When the file cannot be written.

@@ -1,4 +1,4 @@
-//! The contract with modules, as the tools of other languages want it.
+//! The WIT contract, in the form that the tools of other languages need.
 
 use std::fs;
 use std::path::Path;
@@ -19,7 +19,7 @@ pub(crate) const FILES: [(&str, &str); 5] = [
 /// The world that modules implement.
 pub(crate) const WORLD: &str = "configurator";
 
-/// Writes the files to a folder, which is made.
+/// Creates a folder and writes the files to it.
 pub(crate) fn write(folder: &Path) -> Result<(), BuildError> {
     fs::create_dir_all(folder).map_err(BuildError::file("make", folder))?;
     for (name, text) in FILES {
@@ -29,7 +29,7 @@ pub(crate) fn write(folder: &Path) -> Result<(), BuildError> {
     Ok(())
 }
 
-/// The package and its world, from files that [`write`] wrote.
+/// Parses the package and its world from the files that [`write`] wrote.
 pub(crate) fn resolve(folder: &Path) -> Result<(Resolve, WorldId), BuildError> {
     let mut resolve = Resolve::default();
     let world = resolve

@@ -1,53 +1,53 @@
-//! Why sources do not become a module.
+//! Errors from building a module.
 
 use std::path::PathBuf;
 
 use crate::language::Language;
 
-/// Why sources do not become a module. Each message says what to do.
+/// An error from building a module. Each message explains how to fix it.
 #[derive(Debug, thiserror::Error)]
 pub enum BuildError {
-    /// No language's manifest is there.
+    /// The folder has no manifest of a supported language.
     #[error(
         "{folder} is no module: it has none of {manifests}. `configurator new LANGUAGE NAME` makes one"
     )]
     NoModule {
-        /// What was looked at.
+        /// The folder that was inspected.
         folder: PathBuf,
-        /// What would make it one.
+        /// The names of the supported manifests.
         manifests: String,
     },
-    /// Manifests of several languages are there.
+    /// The folder has manifests of several languages.
     #[error(
         "{folder} has manifests of several languages: {found}. Say which is meant, with `--language`"
     )]
     Ambiguous {
-        /// What was looked at.
+        /// The folder that was inspected.
         folder: PathBuf,
         /// The manifests.
         found: String,
     },
-    /// What a new module is to be called is no name.
+    /// The name for a new module is invalid.
     #[error(
         "{name:?} is no name for a module: lower-case letters, digits and hyphens, a letter first, at most {limit} characters"
     )]
     Name {
-        /// What it was to be called.
+        /// The requested name.
         name: String,
-        /// The most characters.
+        /// The maximum number of characters.
         limit: usize,
     },
-    /// What a new module is to be called is something else in its language.
+    /// The name for a new module is reserved in its language.
     #[error(
         "{name:?} cannot be the name of a module in {language}, where it means something else: choose another, such as {name}-config"
     )]
     Reserved {
-        /// What it was to be called.
+        /// The requested name.
         name: String,
-        /// Of the module.
+        /// The language of the module.
         language: Language,
     },
-    /// A new module would be where something is.
+    /// The folder for a new module is not empty.
     #[error("{folder} is not empty: a new module needs a folder of its own")]
     Taken {
         /// The folder.
@@ -58,7 +58,7 @@ pub enum BuildError {
     Manifest {
         /// The file.
         path: PathBuf,
-        /// What is wrong with it, and what to do.
+        /// The problem, and how to fix it.
         message: String,
     },
     /// A program is missing.
@@ -66,49 +66,49 @@ pub enum BuildError {
         "to build a module in {language}, {what} is needed, and is not there: {why}\n{install}"
     )]
     MissingTool {
-        /// Of the module.
+        /// The language of the module.
         language: Language,
         /// The program.
         what: String,
-        /// How it was looked for.
+        /// The reason why the program counts as missing.
         why: String,
         /// Commands that install it.
         install: String,
     },
-    /// A program has said no. What it wrote is in [`output`](Self::Failed::output), and was told as progress.
+    /// A program has failed. Its output is in [`output`](Self::Failed::output), and was also reported as progress.
     #[error("`{command}` has failed ({status})")]
     Failed {
-        /// What was run.
+        /// The command that was run.
         command: String,
-        /// Its exit.
+        /// The exit status.
         status: String,
-        /// What it wrote, as it wrote it.
+        /// The program's output, unmodified.
         output: String,
     },
-    /// What the compiler made is no module.
+    /// The compiler's output is not a valid module.
     #[error("{what} does not become a module: {message}")]
     Component {
-        /// What was compiled.
+        /// The name of the input that was compiled.
         what: String,
-        /// What is wrong, and what to do.
+        /// The problem, and how to fix it.
         message: String,
     },
     /// A file or folder cannot be read or written.
     #[error("cannot {what} {path}: {source}")]
     File {
-        /// What was tried.
+        /// The operation that failed.
         what: &'static str,
         /// The file.
         path: PathBuf,
-        /// What the system says.
+        /// The I/O error.
         source: std::io::Error,
     },
-    /// The disk is full, or what its user may have of it is used up.
+    /// The disk is full, or the user's quota is exhausted.
     #[error("no space is left for {path}: {source}. Free some and try again")]
     NoSpace {
-        /// What could not be written.
+        /// The path that could not be written.
         path: PathBuf,
-        /// What the system says.
+        /// The I/O error.
         source: std::io::Error,
     },
 }

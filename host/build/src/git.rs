@@ -1,16 +1,16 @@
-//! What git knows of a module's sources.
+//! Reads the revision, origin and version of a module's sources from git.
 
 use std::path::Path;
 
 use crate::answer::answer;
 
-/// The revision of the sources, where git keeps them; with `-dirty` where anything in their repository is not as it is there.
+/// Returns the revision of the sources, if git tracks them. Appends `-dirty` if anything in the repository has uncommitted changes.
 ///
-/// A folder that only lies in a repository, and whose manifest is not kept there, has none.
+/// A folder inside a repository has no revision if git does not track its manifest.
 pub(crate) fn revision(folder: &Path, manifest: &str) -> Option<String> {
     answer("git", &["ls-files", "--error-unmatch", manifest], folder)?;
     let revision = answer("git", &["rev-parse", "HEAD"], folder)?;
-    // A module may be made of more than its folder.
+    // Check the whole repository, because a module may depend on files outside its folder.
     let changes = answer("git", &["status", "--porcelain"], folder)?;
     Some(match changes.is_empty() {
         true => revision,
@@ -18,7 +18,7 @@ pub(crate) fn revision(folder: &Path, manifest: &str) -> Option<String> {
     })
 }
 
-/// Where the sources come from, without what might be a password.
+/// Returns the URL of the remote `origin`, without credentials.
 pub(crate) fn source(folder: &Path) -> Option<String> {
     let url = answer("git", &["remote", "get-url", "origin"], folder)?;
     let (scheme, rest) = url.split_once("://")?;
@@ -26,7 +26,8 @@ pub(crate) fn source(folder: &Path) -> Option<String> {
     matches!(scheme, "http" | "https" | "ssh" | "git").then(|| format!("{scheme}://{rest}"))
 }
 
-/// The version of a revision, as Go has it, whose manifests have none: that of its tag, or else one made of its time and digest.
+/// Returns the version of the current revision by Go's convention, because Go manifests have no version. Uses the revision's tag, or else a
+/// version built from its time and digest.
 pub(crate) fn version(folder: &Path) -> Option<String> {
     let newest_first = [
         "tag",
@@ -84,7 +85,7 @@ mod tests {
         }
         assert_eq!(version(&folder).as_deref(), Some("0.10.0"));
 
-        // It may be made of what lies beside it.
+        // A module may depend on files next to its folder.
         fs::write(root.path().join("beside"), "changed").unwrap();
         let dirty = revision(&folder, "go.mod").unwrap();
         assert_eq!(dirty, format!("{clean}-dirty"));

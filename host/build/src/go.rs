@@ -17,7 +17,7 @@ use crate::preinitialise::preinitialise;
 use crate::{contract, sdk, tool};
 
 const INSTALL: &str = "see https://go.dev/doc/install, or, on Debian: sudo apt-get install golang";
-/// The main program, the glue between the bindings and the SDK, and what the bindings' generator expects of its own package.
+/// The main program, the glue between the bindings and the SDK, and the support package that the generated bindings expect.
 const FILES: [(&str, &str); 11] = [
     ("go.mod", include_str!("go/go.mod.in")),
     ("main.go", include_str!("go/main.go.in")),
@@ -56,17 +56,17 @@ const FILES: [(&str, &str); 11] = [
 /// The SDK's path.
 const SDK: &str = "configurator.dev/sdk";
 
-/// The oldest version of the language that what is written beside the module is in.
+/// The oldest Go version that the generated support code compiles with.
 const LANGUAGE: &str = "1.24";
 
-/// Makes a module ready for its memory to be kept, and says whether it may; in `go/pkg/ready.go.in`.
+/// The export that prepares a module for a memory snapshot, and returns whether a snapshot is safe. Defined in `go/pkg/ready.go.in`.
 const READY: &str = "configurator_ready";
 
-/// Where the generator takes what keeps memory from, and where it is here: in `go/pkg/memory.go.in`.
+/// The package that generated code imports to keep memory alive, and its replacement, which is in `go/pkg/memory.go.in`.
 const RUNTIME: &str = "\"runtime\"";
 const OWN_RUNTIME: &str = "runtime \"go.bytecodealliance.org/pkg/wit/runtime\"";
 
-/// What `go mod edit -json` says.
+/// The output of `go mod edit -json`.
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
 struct Manifest {
@@ -107,7 +107,7 @@ pub(crate) fn build(workshop: &mut Workshop<'_>) -> Result<Compiled, BuildError>
     let path = manifest.module.path;
     let name = name_of(&path).to_owned();
 
-    // What another version of this program has left would be compiled as well.
+    // Remove files from other versions of this program, which would otherwise be compiled too.
     let _ = fs::remove_dir_all(workshop.work.join("go"));
     let (mut resolve, world) = contract::resolve(&workshop.contract()?)?;
     let mut files = Files::default();
@@ -119,7 +119,7 @@ pub(crate) fn build(workshop: &mut Workshop<'_>) -> Result<Compiled, BuildError>
     .generate(&mut resolve, world, &mut files)
     .map_err(|error| workshop.refused("the contract", format!("{error:#}")))?;
     for (file, content) in files.iter() {
-        // The generator has a version of the language of its own in it, which may be newer than that of the module.
+        // The generated `go.mod` has its own Go version, which may be newer than the module's.
         if file != "go.mod" {
             let content = String::from_utf8_lossy(content).replace(RUNTIME, OWN_RUNTIME);
             workshop.write(&format!("go/{file}"), content.as_bytes())?;
@@ -133,7 +133,7 @@ pub(crate) fn build(workshop: &mut Workshop<'_>) -> Result<Compiled, BuildError>
         workshop.write(&format!("go/{file}"), content.as_bytes())?;
     }
     let quoted = serde_json::to_string(&folder).unwrap_or_default();
-    // The workspace has the replacements of the user's module, the SDK's among them.
+    // The workspace inherits the replacements of the user's module, including the one for the SDK.
     let work = format!(
         "go {language}\n\nuse .\n\nuse {quoted}\n\nreplace go.bytecodealliance.org/pkg => ./pkg\n"
     );
@@ -174,7 +174,7 @@ pub(crate) fn build(workshop: &mut Workshop<'_>) -> Result<Compiled, BuildError>
     })
 }
 
-/// The module with its runtime started, which takes most of the time of a call otherwise.
+/// Returns the module with its runtime already started. Otherwise the startup would take most of the time of each call.
 fn started(workshop: &mut Workshop<'_>, name: &str, core: Vec<u8>) -> Result<Vec<u8>, BuildError> {
     workshop.step("start of the runtime");
     let (started, written) =
@@ -190,7 +190,7 @@ fn started(workshop: &mut Workshop<'_>, name: &str, core: Vec<u8>) -> Result<Vec
     }))
 }
 
-/// The last part of a module's path, but for one that only says which major version it is: `greeter` of `example.com/greeter/v2`.
+/// Returns the last part of a module's path, ignoring a major version suffix: `greeter` for `example.com/greeter/v2`.
 fn name_of(path: &str) -> &str {
     let is_major = |part: &str| {
         let number = part.strip_prefix('v').unwrap_or_default();
@@ -204,11 +204,11 @@ fn name_of(path: &str) -> &str {
     }
 }
 
-/// The later of two versions of the language.
+/// Returns the later of two Go versions.
 fn later<'v>(one: &'v str, other: &'v str) -> &'v str {
     let numbers = |version: &str| -> Vec<u32> {
         let parts = version.split('.');
-        // As in `25rc1`.
+        // A part may have a suffix, as in `25rc1`.
         let digits = parts.map(|part| part.split(|c: char| !c.is_ascii_digit()).next());
         let number = |digits: Option<&str>| digits.and_then(|digits| digits.parse().ok());
         digits.map(|digits| number(digits).unwrap_or(0)).collect()

@@ -1,4 +1,4 @@
-//! Modules in JavaScript and TypeScript: a package of npm.
+//! Modules in JavaScript and TypeScript: an npm package.
 
 use std::collections::HashMap;
 use std::fs;
@@ -17,19 +17,19 @@ use crate::{sdk, tool};
 
 const INSTALL_NODE: &str =
     "see https://nodejs.org/en/download, or, on Debian: sudo apt-get install nodejs npm";
-/// The oldest major version that runs the packages.
+/// The oldest major version of Node.js that runs the packages.
 const OLDEST_NODE: u32 = 20;
 const INSTALL_PACKAGES: &str = "npm install --save-dev componentize-qjs@0.4 esbuild";
-/// Programs of npm that the script needs, as folders of `node_modules`.
+/// The npm packages that the script needs, as folders of `node_modules`.
 const PACKAGES: [&str; 2] = ["componentize-qjs", "esbuild"];
-/// Bundles the sources and makes the component.
+/// The script that bundles the sources and creates the component.
 const SCRIPT: &str = include_str!("javascript/componentize.mjs");
 
 #[derive(Deserialize)]
 struct Manifest {
     name: String,
     version: Option<String>,
-    /// The file whose default export are the handlers.
+    /// The file that has the handlers as its default export.
     main: Option<String>,
     #[serde(default)]
     dependencies: HashMap<String, String>,
@@ -92,7 +92,7 @@ pub(crate) fn build(workshop: &mut Workshop<'_>) -> Result<Compiled, BuildError>
     })
 }
 
-/// Whether a version such as `v18.20.4` is before this one; what is no version is not.
+/// Returns whether a version such as `v18.20.4` is older than this major version. Returns false if the version cannot be parsed.
 fn is_older(version: &str, oldest: u32) -> bool {
     let major = version.trim_start_matches('v').split('.').next();
     major
@@ -100,7 +100,8 @@ fn is_older(version: &str, oldest: u32) -> bool {
         .is_some_and(|major| major < oldest)
 }
 
-/// That of the package where the bundle takes it from: where Node.js finds it, or the folder that the manifest names.
+/// Returns the version of the SDK package that gets bundled: the one that Node.js resolves, or the one in the folder that the manifest
+/// names.
 fn sdk_version(
     folder: &Path,
     dependencies: &HashMap<String, String>,
@@ -115,7 +116,7 @@ fn sdk_version(
     sdk::of_packages(packages.map(|package| package.join("package.json")))
 }
 
-/// The folder that has the packages: the module's, one of a workspace above it, or the given one.
+/// Returns the `node_modules` folder that has the packages: the module's own, that of an enclosing workspace, or the given one.
 fn node_modules(folder: &Path, given: Option<&Path>) -> Result<PathBuf, BuildError> {
     let own = folder.ancestors().map(|folder| folder.join("node_modules"));
     let mut missing = PACKAGES[0];
@@ -134,7 +135,7 @@ fn node_modules(folder: &Path, given: Option<&Path>) -> Result<PathBuf, BuildErr
     })
 }
 
-/// Writes the script into the folder of the packages, because where a script lies is where its imports are looked for.
+/// Writes the script into `node_modules`, because Node.js resolves imports relative to the script's location.
 fn write_script(modules: &Path) -> Result<PathBuf, BuildError> {
     let folder = modules.join(".cache/configurator");
     fs::create_dir_all(&folder).map_err(BuildError::file("make", &folder))?;
@@ -145,7 +146,7 @@ fn write_script(modules: &Path) -> Result<PathBuf, BuildError> {
     Ok(path)
 }
 
-/// The file that `main` names, or the first of the usual ones.
+/// Returns the file that `main` names, or the first conventional entry file that exists.
 fn main_of(folder: &Path, main: Option<String>) -> Result<PathBuf, BuildError> {
     let usual = ["index.ts", "src/index.ts", "index.js", "src/index.js"];
     let candidates = match &main {
@@ -196,7 +197,7 @@ mod tests {
         assert_eq!(node_modules(&module, Some(&given)).unwrap(), given);
         with_packages(&above, &PACKAGES);
         assert_eq!(node_modules(&module, Some(&given)).unwrap(), above);
-        // One package of the two is none of them.
+        // Both packages are required.
         with_packages(&module.join("node_modules"), &PACKAGES[1..]);
         assert_eq!(node_modules(&module, Some(&given)).unwrap(), above);
     }

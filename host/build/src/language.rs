@@ -1,4 +1,4 @@
-//! The languages of modules, and how a folder says which it has.
+//! The languages of modules, and how to detect the language of a folder.
 
 use std::fmt;
 use std::path::Path;
@@ -13,7 +13,7 @@ pub enum Language {
     Rust,
     /// A Go module.
     Go,
-    /// A package of npm, in JavaScript or TypeScript.
+    /// An npm package, in JavaScript or TypeScript.
     JavaScript,
     /// A project with a `pyproject.toml`.
     Python,
@@ -22,7 +22,7 @@ pub enum Language {
 }
 
 impl Language {
-    /// All of them.
+    /// All supported languages.
     pub const ALL: [Self; 5] = [
         Self::Rust,
         Self::Go,
@@ -31,7 +31,7 @@ impl Language {
         Self::C,
     ];
 
-    /// The file that makes a folder a module in this language.
+    /// Returns the name of the manifest that marks a folder as a module in this language.
     #[must_use]
     pub fn manifest(self) -> &'static str {
         match self {
@@ -43,7 +43,7 @@ impl Language {
         }
     }
 
-    /// As users write it: `rust`, `go`, `javascript`, `python`, `c`.
+    /// Returns the name as users write it: `rust`, `go`, `javascript`, `python`, `c`.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -55,7 +55,7 @@ impl Language {
         }
     }
 
-    /// The command that installs, into a new module's folder, what builds it beside the language itself.
+    /// Returns the command that installs the additional build tools into a new module's folder, if the language needs any.
     #[cfg(feature = "languages")]
     #[must_use]
     pub fn preparation(self) -> Option<&'static str> {
@@ -67,10 +67,10 @@ impl Language {
         }
     }
 
-    /// That of the folder, by its manifest.
+    /// Detects the language of a folder from its manifest.
     ///
     /// # Errors
-    /// When it has none, or several.
+    /// Fails if the folder has no manifest, or manifests of several languages.
     pub fn of(folder: &Path) -> Result<Self, BuildError> {
         let has = |language: &Self| folder.join(language.manifest()).is_file();
         let found: Vec<Self> = Self::ALL.into_iter().filter(has).collect();
@@ -104,7 +104,7 @@ impl fmt::Display for Language {
     }
 }
 
-/// What is no language of modules.
+/// The error for an unsupported language.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0:?} is none of rust, go, javascript, typescript, python, c")]
 pub struct UnknownLanguage(String);

@@ -1,12 +1,12 @@
-//! Builds handler modules: the sources of any supported language to a component.
+//! Builds handler modules: compiles sources in any supported language to a component.
 //!
-//! A module's folder has the manifest of its language ([`Language::of`]). `Build::run` finds the programs that compile it, or says which
-//! command installs them, runs them, encodes what they make as a component, checks that it exports handlers and imports nothing that
-//! the host does not offer, and has it say who made it.
+//! A module's folder has the manifest of its language ([`Language::of`]). `Build::run` finds and runs the compilers, or reports the command
+//! that installs them. It encodes their output as a component, and checks that the component exports handlers and imports only what the host
+//! offers. Finally, it embeds provenance metadata.
 
 //!
-//! Without the feature `languages` there is only what building modules of this workspace needs: the toolchain of Rust, and the encoding of
-//! components.
+//! Without the feature `languages`, the crate has only what this workspace needs to build its own modules: the Rust toolchain and the
+//! encoding of components.
 
 pub mod component;
 pub mod error;

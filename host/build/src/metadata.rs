@@ -1,8 +1,8 @@
-//! What a module says of itself.
+//! Reads the metadata that is embedded in a module.
 
 use wasm_metadata::{Metadata as Known, Payload};
 
-/// What `configurator build` has embedded in a module; what another tool has made may lack all of it.
+/// The metadata that `configurator build` embeds in a module. A module from another tool may lack all of it.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Metadata {
     /// Its name.
@@ -11,11 +11,11 @@ pub struct Metadata {
     pub version: Option<String>,
     /// The revision of its sources.
     pub revision: Option<String>,
-    /// What it was made with, as in `configurator-sdk (Go) 0.1.0`.
+    /// The tools and SDKs that built the module, such as `configurator-sdk (Go) 0.1.0`.
     pub made_with: Vec<String>,
 }
 
-/// That of a component.
+/// Reads the metadata of a component.
 #[must_use]
 pub fn of(component: &[u8]) -> Metadata {
     let Ok(payload) = Payload::from_binary(component) else {

@@ -1,4 +1,4 @@
-//! From a folder to a component in a file.
+//! Builds a folder of sources into a component file.
 
 use std::fs::{self, File};
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -12,34 +12,34 @@ use crate::error::BuildError;
 use crate::language::Language;
 use crate::{c, component, contract, git, go, javascript, name, python, rust, tool};
 
-/// What to build, and where.
+/// The inputs and options of a build.
 #[derive(Debug, Clone)]
 pub struct Build {
     /// The folder of the sources.
     pub folder: PathBuf,
-    /// By default that of the folder's manifest.
+    /// The language. By default, it is detected from the folder's manifest.
     pub language: Option<Language>,
-    /// The file to write, or an existing folder for it. By default named after the module, in its folder.
+    /// The file to write, or an existing folder for it. By default, the file is named after the module and written to the module's folder.
     pub output: Option<PathBuf>,
-    /// Where what is made on the way is kept for the next time.
+    /// The folder in which intermediate files are kept for the next build.
     pub cache: PathBuf,
-    /// Whether the component says which revision of which repository it was made of. Then each revision has a digest of its own.
+    /// True to embed the repository and revision of the sources in the component. Each revision then has its own digest.
     pub with_revision: bool,
-    /// Where tools are that a module's folder does not have.
+    /// The fallback locations of tools that the module's folder lacks.
     pub tools: Tools,
 }
 
-/// Where tools are that a module's folder, and those above it, do not have.
+/// The fallback locations of tools that are missing from a module's folder and its ancestors.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Tools {
-    /// A folder of packages of npm.
+    /// A folder of npm packages.
     pub node_modules: Option<PathBuf>,
-    /// A virtual environment of Python.
+    /// A Python virtual environment.
     pub python_venv: Option<PathBuf>,
 }
 
 impl Tools {
-    /// As `CONFIGURATOR_NODE_MODULES` and `CONFIGURATOR_PYTHON_VENV` say.
+    /// Reads the locations from `CONFIGURATOR_NODE_MODULES` and `CONFIGURATOR_PYTHON_VENV`.
     #[must_use]
     pub fn from_env() -> Self {
         let folder = |name| std::env::var_os(name).filter(|path| !path.is_empty());
@@ -50,10 +50,10 @@ impl Tools {
     }
 }
 
-/// What goes on.
+/// A progress event of a build.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Progress<'p> {
-    /// Something begins.
+    /// A build step starts.
     Step(&'p str),
     /// A line that a compiler has written.
     Said(&'p str),
@@ -64,41 +64,41 @@ pub enum Progress<'p> {
 pub struct Built {
     /// The component.
     pub path: PathBuf,
-    /// In bytes.
+    /// The size of the component, in bytes.
     pub size: u64,
     /// Its language.
     pub language: Language,
-    /// What it says of itself.
+    /// The embedded metadata.
     pub metadata: Metadata,
 }
 
-/// What a language makes of its sources.
+/// The result of compiling the sources of one language.
 pub(crate) struct Compiled {
     pub(crate) component: Vec<u8>,
     pub(crate) name: String,
     pub(crate) version: Option<String>,
     /// The version of the compiler.
     pub(crate) compiler: String,
-    /// Name and version.
+    /// The name and version of the SDK.
     pub(crate) sdk: (String, String),
 }
 
-/// Where a language works.
+/// The folders, tools and progress callback of a running build.
 pub(crate) struct Workshop<'w> {
-    /// The sources. Absolute.
+    /// The absolute path of the sources.
     pub(crate) folder: &'w Path,
-    /// What is made on the way.
+    /// The folder for intermediate files.
     pub(crate) work: &'w Path,
     pub(crate) tools: &'w Tools,
     progress: &'w mut dyn FnMut(Progress<'_>),
 }
 
 impl Build {
-    /// Builds it. What has not changed may not be compiled again; a file that comes out the same is not written again, and one that is
-    /// written is never there in parts.
+    /// Builds the module. Unchanged sources may be skipped by the compiler. The output file is written atomically, and only if its content
+    /// changed.
     ///
     /// # Errors
-    /// When it is no module, a program is missing, or does not compile; each says what to do.
+    /// Fails if the folder is not a module, a tool is missing, or the sources do not compile. Each error explains how to fix it.
     pub fn run(&self, progress: &mut dyn FnMut(Progress<'_>)) -> Result<Built, BuildError> {
         let folder = self
             .folder
@@ -165,27 +165,27 @@ impl Workshop<'_> {
         (self.progress)(Progress::Said(line));
     }
 
-    /// Runs a program, and tells what it says.
+    /// Runs a program, and reports its messages as progress.
     pub(crate) fn run(&mut self, command: &mut Command) -> Result<String, BuildError> {
         let progress = &mut *self.progress;
         tool::run(command, &mut |line| progress(Progress::Said(line)))
     }
 
-    /// A manifest in TOML.
+    /// Reads a TOML manifest.
     pub(crate) fn manifest<T: DeserializeOwned>(&self, name: &str) -> Result<T, BuildError> {
         let path = self.folder.join(name);
         let text = fs::read_to_string(&path).map_err(BuildError::file("read", &path))?;
         toml::from_str(&text).map_err(|error| BuildError::manifest(&path, error))
     }
 
-    /// The contract's files, in a folder.
+    /// Writes the contract's files to a folder, and returns that folder.
     pub(crate) fn contract(&self) -> Result<PathBuf, BuildError> {
         let folder = self.work.join("wit");
         contract::write(&folder)?;
         Ok(folder)
     }
 
-    /// Writes a file of the work; one that is the same already is left, so that compilers that look at times do nothing.
+    /// Writes an intermediate file. An identical file is left untouched, so that compilers that compare timestamps do not rebuild.
     pub(crate) fn write(&self, name: &str, content: &[u8]) -> Result<PathBuf, BuildError> {
         let path = self.work.join(name);
         if let Some(parent) = path.parent() {
@@ -203,7 +203,7 @@ impl Workshop<'_> {
     }
 }
 
-/// Builds of one folder follow each other: each writes into the same place.
+/// Locks the work folder. Builds of the same source folder share it, so they must run one at a time.
 fn turn(work: &Path, progress: &mut dyn FnMut(Progress<'_>)) -> Result<File, BuildError> {
     let path = work.join(".lock");
     let lock = File::create(&path).map_err(BuildError::file("make", &path))?;
@@ -214,7 +214,7 @@ fn turn(work: &Path, progress: &mut dyn FnMut(Progress<'_>)) -> Result<File, Bui
     Ok(lock)
 }
 
-/// Folders of one name at different places work at different places.
+/// Returns the name of the work folder. Source folders with the same name but different paths get different work folders.
 fn work_name(folder: &Path) -> String {
     let mut hash = DefaultHasher::new();
     folder.hash(&mut hash);

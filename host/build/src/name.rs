@@ -1,20 +1,20 @@
-//! Names of new modules: those of Kubernetes, as far as the language can have them.
+//! Validates the names of new modules. A name must be valid both in Kubernetes and in the module's language.
 
 use crate::error::BuildError;
 use crate::language::Language;
 
-/// The longest; it becomes part of names of Kubernetes.
+/// The maximum length of a name, which becomes part of Kubernetes names.
 pub(crate) const MAX_NAME: usize = 50;
 
-/// What cargo takes for no crate: words of the language, crates that are always there, and what a new module depends on.
+/// Names that a crate cannot have: keywords, built-in crates, and the dependencies of a new module.
 const RUST: &str = "abstract alloc as async await become box break build const continue core crate deps do dyn else enum examples extern \
     false final fn for gen if impl in incremental let loop macro match mod move mut override priv proc_macro pub ref return self serde_json \
     static std struct super test trait true try type typeof union unsafe unsized use virtual where while yield";
 /// Folders that Go does not import from.
 const GO: &str = "internal testdata vendor";
-/// Packages that build a module, which npm does not install into one of the same name.
+/// The packages that build a module. npm does not install a package into one with the same name.
 const JAVASCRIPT: &str = "componentize_qjs esbuild";
-/// Words of the language, its library, which the module would hide from itself, and what builds it.
+/// Python's keywords, the standard library modules that a module would shadow, and the build tools.
 const PYTHON: &str = "abc aifc and antigravity argparse array as assert ast async asyncio asyncore atexit audioop await base64 bdb binascii \
     bisect break builtins bz2 calendar cgi cgitb chunk class cmath cmd code codecs codeop collections colorsys compileall componentize_py_types \
     compression concurrent configparser configurator_entry contextlib contextvars continue copy copyreg crypt csv ctypes curses dataclasses \
@@ -29,13 +29,13 @@ const PYTHON: &str = "abc aifc and antigravity argparse array as assert ast asyn
     telnetlib tempfile termios textwrap this threading time timeit tkinter token tokenize tomllib trace traceback tracemalloc try tty turtle \
     types typing unicodedata unittest urllib uu uuid venv warnings wave weakref webbrowser while winreg winsound wit_world with wsgiref xdrlib \
     xml xmlrpc yield zipapp zipfile zipimport zlib zoneinfo";
-/// The SDK, by its own name.
+/// The name of the SDK itself.
 const SDK: &str = "configurator_sdk";
 
-/// Whether a new module may be called so.
+/// Checks the name of a new module.
 ///
 /// # Errors
-/// When it is no name, or means something else in the language.
+/// Fails if the name is invalid, or reserved in the language.
 pub(crate) fn check(name: &str, language: Language) -> Result<(), BuildError> {
     let is_plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
     let is_name = name.starts_with(|c: char| c.is_ascii_lowercase())
@@ -55,7 +55,7 @@ pub(crate) fn check(name: &str, language: Language) -> Result<(), BuildError> {
         Language::Python => PYTHON,
         Language::C => "",
     };
-    // As the language's own names have it.
+    // Compare in the form of the language's identifiers, with underscores.
     let own = name.replace('-', "_");
     let mut reserved = reserved.split_whitespace().chain([SDK]);
     match reserved.any(|reserved| reserved == own) {
@@ -67,10 +67,10 @@ pub(crate) fn check(name: &str, language: Language) -> Result<(), BuildError> {
     }
 }
 
-/// What files are called after: the last part of the name of a module, as in `@team/greeter` or `example.com/greeter`.
+/// Returns the base name for a module's files: the last part of a module name such as `@team/greeter` or `example.com/greeter`.
 ///
 /// # Errors
-/// When nothing is left that a file can be called.
+/// Fails if the last part is not a valid file name.
 pub(crate) fn of_file(name: &str) -> Result<String, String> {
     let last = name.rsplit(['/', '\\']).next().unwrap_or_default();
     match last {

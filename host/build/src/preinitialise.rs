@@ -1,7 +1,7 @@
-//! A module whose runtime has started already: it is run at build time up to where the host's first call would come, and its memory is kept.
+//! Pre-initializes a module. The module runs at build time up to the point of the host's first call, and a snapshot of its memory is kept.
 //!
-//! What the runtime asks of the world while it starts is answered the same every time, so that the same sources make the same module: no
-//! arguments, no environment, no files, the start of the year 1970, and chance that is none.
+//! The runtime sees the same environment at every start, so that the same sources yield the same module. It gets no arguments, environment
+//! variables or files, a clock at the start of 1970, and deterministic random bytes.
 
 use std::pin::pin;
 use std::sync::mpsc;
@@ -17,35 +17,35 @@ use wasmtime_wizer::{InstanceState, SnapshotVal, Wizer};
 
 use crate::segments;
 
-/// Starts the runtime and declares the handlers.
+/// The export that starts the runtime and declares the handlers.
 const START: &str = "_initialize";
-/// How long that may take.
+/// The time limit for the initialization.
 const LIMIT: Duration = Duration::from_secs(60);
-/// Bytes of what it writes that are kept.
+/// The maximum number of output bytes that are kept.
 const MAX_OUTPUT: usize = 64 << 10;
-/// WASI's word for a file that is not open.
+/// The WASI error code for a bad file descriptor.
 const BAD_FILE: i32 = 8;
 
-/// What a module has while it starts.
+/// The host state of a module during its initialization.
 #[derive(Default)]
 struct World {
-    /// What it wrote.
+    /// The output that the module has written.
     output: Vec<u8>,
-    /// What its chance is made of.
+    /// The state of the deterministic random generator.
     chance: u64,
 }
 
-/// A core module that has been started, and what it wrote meanwhile. Nothing, where `asked` is not exported or does not answer with one:
-/// the module then says itself that its memory must not be kept.
+/// Starts a core module, and returns its snapshot and its output. The snapshot is `None` unless the export `asked` exists and returns 1, by
+/// which the module confirms that a snapshot is safe.
 ///
 /// # Errors
-/// When it fails at its start; with what it wrote.
+/// Fails if the initialization fails. The message includes the module's output.
 pub(crate) fn preinitialise(core: &[u8], asked: &str) -> Result<(Option<Vec<u8>>, String), String> {
     let mut wizer = Wizer::new();
     wizer.init_func(START);
     let (context, instrumented) = wizer.instrument(core).map_err(text)?;
     let mut config = Config::new();
-    // It runs once, for some milliseconds.
+    // Skip optimizations, because the code runs only once, for a few milliseconds.
     config
         .cranelift_opt_level(OptLevel::None)
         .epoch_interruption(true);
@@ -87,7 +87,7 @@ fn text(error: wasmtime::Error) -> String {
     format!("{error:#}")
 }
 
-/// Runs something that is interrupted when it takes too long.
+/// Runs a closure, and interrupts the guest if it exceeds the time limit.
 fn within_limit<T>(engine: &Engine, run: impl FnOnce() -> T) -> T {
     let (done, is_done) = mpsc::channel::<()>();
     let engine = engine.clone();
@@ -102,10 +102,10 @@ fn within_limit<T>(engine: &Engine, run: impl FnOnce() -> T) -> T {
     result
 }
 
-/// Answers everything that the module imports.
+/// Returns a linker with a stub for every import of the module.
 fn linker(module: &Module) -> wasmtime::Result<Linker<World>> {
     let mut linker = Linker::new(module.engine());
-    // Go imports a function as often as its types differ in Go.
+    // Go imports a function once for each of its distinct Go signatures.
     linker.allow_shadowing(true);
     for import in module.imports() {
         let ExternType::Func(kind) = import.ty() else {
@@ -139,7 +139,8 @@ fn fill(kind: &FuncType, errno: i32, out: &mut [Val]) {
     }
 }
 
-/// What WASI answers. Functions that need a file that is open find none; those of the contract, which are lines of log, do nothing.
+/// Implements the imported functions. WASI functions that need an open file return a bad descriptor error. The contract's logging functions
+/// do nothing.
 fn answer(name: &str, caller: &mut Caller<'_, World>, values: &[Val]) -> wasmtime::Result<i32> {
     let Some(Extern::Memory(memory)) = caller.get_export("memory") else {
         return Err(wasmtime::Error::msg("it has no memory"));
@@ -155,7 +156,7 @@ fn answer(name: &str, caller: &mut Caller<'_, World>, values: &[Val]) -> wasmtim
             memory.write(caller, at(1), &[0; 4])?;
         }
         "clock_time_get" => {
-            // The runtime takes a clock that stands at zero for a broken one.
+            // The runtime treats a clock that reads zero as broken.
             let time = u64::from(at(0) != 0);
             memory.write(caller, at(2), &time.to_le_bytes())?;
         }
@@ -163,7 +164,7 @@ fn answer(name: &str, caller: &mut Caller<'_, World>, values: &[Val]) -> wasmtim
             let bytes = chance(&mut caller.data_mut().chance, at(1));
             memory.write(caller, at(0), &bytes)?;
         }
-        // Of the standard streams: characters, in no mode.
+        // Report the standard streams with all fields zeroed, so no flags are set.
         "fd_fdstat_get" if at(0) <= 2 => memory.write(caller, at(1), &[0; 24])?,
         "fd_fdstat_set_flags" if at(0) <= 2 => {}
         "fd_write" if at(0) <= 2 => {
@@ -179,7 +180,7 @@ fn answer(name: &str, caller: &mut Caller<'_, World>, values: &[Val]) -> wasmtim
     Ok(0)
 }
 
-/// Keeps what is written; the number of its bytes.
+/// Captures the written bytes, and returns their number.
 fn write(
     caller: &mut Caller<'_, World>,
     memory: Memory,
@@ -206,7 +207,7 @@ fn write(
     Ok(total)
 }
 
-/// Bytes that look like chance, and are the same at each build.
+/// Returns pseudorandom bytes that are the same in every build.
 fn chance(state: &mut u64, count: usize) -> Vec<u8> {
     let mut bytes = Vec::new();
     while bytes.len() < count {
@@ -254,7 +255,7 @@ mod tests {
 
     use super::*;
 
-    /// A module with a memory, a number, and what is given.
+    /// Returns a test module with a memory, a global number, and the given items.
     fn core(items: &str) -> Vec<u8> {
         let text = format!(
             r#"(module
@@ -278,7 +279,7 @@ mod tests {
         preinitialise(&core, "ready").unwrap().0.unwrap()
     }
 
-    /// What `seen` returns in a new instance.
+    /// Returns the result of the export `seen` in a new instance.
     fn seen(core: &[u8]) -> i32 {
         let engine = Engine::default();
         let module = Module::new(&engine, core).unwrap();

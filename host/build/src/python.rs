@@ -16,12 +16,12 @@ use crate::language::Language;
 use crate::module::{Compiled, Workshop};
 use crate::{sdk, tool, venv};
 
-/// Installs what builds a module into its folder.
+/// The command that installs the build tool into a module's folder.
 pub(crate) const INSTALL: &str =
     "python3 -m venv .venv && .venv/bin/pip install componentize-py==0.25.1";
-/// The module that the component begins with.
+/// The name of the Python module that is the component's entry point.
 const ENTRY: &str = "configurator_entry";
-/// What that says. The import of the module declares its handlers.
+/// The source of the entry module. Importing the user's module declares its handlers.
 const ENTRY_SOURCE: &str = include_str!("python/entry.py.in");
 
 #[derive(Deserialize)]
@@ -49,7 +49,7 @@ struct Tools {
 struct Own {
     /// The Python module that declares the handlers. By default named after the project.
     module: Option<String>,
-    /// Where Python modules are, below the folder. By default the folder and its `sdk`.
+    /// The search paths for Python modules, relative to the folder. Default: the folder and its `sdk`.
     paths: Option<Vec<String>>,
 }
 
@@ -87,12 +87,12 @@ pub(crate) fn build(workshop: &mut Workshop<'_>) -> Result<Compiled, BuildError>
     for path in &paths {
         command.arg("--python-path").arg(path);
     }
-    // The order of sets is part of what is pre-initialised. Where Python fails, its own traceback says enough.
+    // Fix the hash seed, because the order of sets is part of the pre-initialized memory. If Python fails, its own traceback is sufficient.
     command
         .current_dir(&folder)
         .env("PYTHONHASHSEED", "0")
         .env("RUST_BACKTRACE", "0");
-    // Packages are those of the environment that the program is from, and not what this machine happens to have.
+    // Use the packages of the environment that provides the program, not those installed on this machine.
     if let Some(venv) = venvs.iter().find(|venv| program.starts_with(venv)) {
         command.env("VIRTUAL_ENV", venv);
     }
@@ -114,7 +114,7 @@ pub(crate) fn build(workshop: &mut Workshop<'_>) -> Result<Compiled, BuildError>
     })
 }
 
-/// That of the package where Python finds it: below one of the paths, or in an environment.
+/// Returns the version of the SDK package that Python would import: from one of the paths, or from an environment.
 fn sdk_version(paths: &[PathBuf], venvs: &[PathBuf]) -> String {
     let libraries = venvs.iter().map(|venv| venv.join("lib"));
     let versions = libraries.filter_map(|lib| lib.read_dir().ok()).flatten();
@@ -126,7 +126,7 @@ fn sdk_version(paths: &[PathBuf], venvs: &[PathBuf]) -> String {
     sdk::of_sources(files, "__version__ = ")
 }
 
-/// componentize-py: that of an environment, or the one on the PATH.
+/// Finds componentize-py in an environment, or on the PATH.
 fn program(venvs: &[PathBuf]) -> Result<PathBuf, BuildError> {
     let within = |venv: &PathBuf| {
         [

@@ -11,7 +11,7 @@ use crate::module::{Compiled, Workshop};
 use crate::rust_toolchain::Toolchain;
 use crate::sdk;
 
-/// What matters of a crate's manifest.
+/// The relevant fields of a crate's manifest.
 #[derive(Deserialize)]
 struct Manifest {
     package: Option<Package>,
@@ -26,7 +26,7 @@ struct Package {
 #[derive(Deserialize)]
 struct Message {
     reason: String,
-    /// As in `path+file:///modules/greeter#0.1.0`, or `…/greeter#other-name@0.1.0`.
+    /// The package ID, such as `path+file:///modules/greeter#0.1.0` or `…/greeter#other-name@0.1.0`.
     #[serde(default)]
     package_id: String,
     #[serde(default)]
@@ -83,7 +83,7 @@ pub(crate) fn build(workshop: &mut Workshop<'_>) -> Result<Compiled, BuildError>
     })
 }
 
-/// That of the package of this id, also where its manifest inherits it from a workspace.
+/// Returns the version in a package ID. This also works if the manifest inherits the version from a workspace.
 fn version_of(package_id: &str) -> Option<String> {
     let (_, named) = package_id.rsplit_once('#')?;
     let version = named.rsplit('@').next()?;

@@ -1,4 +1,4 @@
-//! The toolchain of Rust that can build modules.
+//! The Rust toolchain that builds modules.
 
 use std::env;
 use std::ffi::OsString;
@@ -11,15 +11,15 @@ use crate::language::Language;
 
 /// The target of all modules.
 pub const TARGET: &str = "wasm32-unknown-unknown";
-/// Bytes of the module's stack. Rust's default of 1 MiB is memory that every fresh instance would have for nothing.
+/// The size of the module's stack, in bytes. Rust's default of 1 MiB would waste memory in every fresh instance.
 const STACK: usize = 256 * 1024;
 
 const DEBIAN_CARGO: &str = "/usr/bin/cargo";
 const DEBIAN_RUSTC: &str = "/usr/bin/rustc";
 const DEBIAN_LINKER: &str = "/usr/bin/wasm-ld-19";
 
-/// A toolchain that can build modules: the ordinary one, with rustup's target; or, where that cannot be had, Debian's, which comes with
-/// the sources of the standard library and builds it for the target.
+/// A toolchain that can build modules. The default is the ordinary toolchain with rustup's target. The fallback is Debian's toolchain, which
+/// includes the sources of the standard library and builds it for the target.
 #[derive(Debug)]
 pub struct Toolchain {
     kind: Kind,
@@ -33,13 +33,13 @@ enum Kind {
 }
 
 impl Toolchain {
-    /// The Debian packages that are a toolchain together.
+    /// The Debian packages that form a complete toolchain.
     pub const DEBIAN_PACKAGES: [&str; 4] = ["rustc-web", "cargo-web", "rust-web-src", "lld-19"];
 
-    /// Finds the one for this folder, which may have a `rust-toolchain.toml`.
+    /// Finds the toolchain for this folder, which may have a `rust-toolchain.toml`.
     ///
     /// # Errors
-    /// When there is none that has the target; with the commands that install it.
+    /// Fails if no toolchain has the target. The error includes the commands that install it.
     pub fn find(folder: &Path) -> Result<Self, BuildError> {
         let found = match (has_target(folder), debian_misses().is_empty()) {
             (true, _) => Self::of(Kind::Ordinary, folder),
@@ -63,13 +63,13 @@ impl Toolchain {
         Some(Self { kind, version })
     }
 
-    /// Such as `1.95.0`.
+    /// Returns the version, such as `1.95.0`.
     #[must_use]
     pub fn version(&self) -> &str {
         &self.version
     }
 
-    /// `cargo build` for the target, in this folder; what to build is the caller's.
+    /// Returns a `cargo build` command for the target in this folder. The caller adds the arguments that select what to build.
     #[must_use]
     pub fn command(&self, folder: &Path) -> Command {
         let mut command = match self.kind {
@@ -97,7 +97,7 @@ impl Toolchain {
                 "CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_RUSTFLAGS",
                 format!("-Clink-arg=-zstack-size={STACK}"),
             )
-            // The flags of a native build mean nothing here, and would replace those above.
+            // The flags of a native build do not apply here, and would replace the flags above.
             .env_remove("RUSTFLAGS")
             .env_remove("CARGO_ENCODED_RUSTFLAGS");
         command
@@ -136,7 +136,7 @@ fn missing(rustc: &str, is_there: bool) -> BuildError {
     }
 }
 
-/// `rustc 1.95.0 (59807616e 2026-04-14)` to `1.95.0`.
+/// Extracts `1.95.0` from `rustc 1.95.0 (59807616e 2026-04-14)`.
 fn version_of(said: &str) -> Option<&str> {
     said.split_whitespace()
         .nth(1)
@@ -151,7 +151,7 @@ fn rustc() -> OsString {
     env::var_os("RUSTC").unwrap_or_else(|| "rustc".into())
 }
 
-/// Whether the ordinary toolchain of this folder has the standard library of the target.
+/// Returns whether the ordinary toolchain of this folder has the standard library for the target.
 fn has_target(folder: &Path) -> bool {
     let arguments = ["--print", "target-libdir", "--target", TARGET];
     let folder = answer(rustc(), &arguments, folder);
@@ -167,7 +167,7 @@ fn holds_std(folder: &Path) -> bool {
         .any(|file| file.file_name().to_string_lossy().starts_with("libstd-"))
 }
 
-/// What Debian's toolchain lacks.
+/// Returns the missing files of Debian's toolchain.
 #[must_use]
 pub fn debian_misses() -> Vec<PathBuf> {
     let mut needed: Vec<PathBuf> = [DEBIAN_CARGO, DEBIAN_RUSTC, DEBIAN_LINKER]

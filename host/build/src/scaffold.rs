@@ -1,6 +1,6 @@
-//! A new module: the example of its language under another name, with the SDK beside it.
+//! Creates a new module: a renamed copy of the example for its language, with a copy of the SDK.
 //!
-//! The SDKs are part of this crate, so a new module fits the host that made it, and nothing has to be published or fetched.
+//! The SDKs are embedded in this crate, so a new module matches the host that created it, and nothing has to be published or fetched.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -25,7 +25,7 @@ use crate::name;
 #[exclude = "*/package-lock.json"]
 struct Examples;
 
-/// What they are written with.
+/// The SDK of each language.
 #[derive(Embed)]
 #[folder = "../../guest-sdk"]
 #[exclude = "*/node_modules/*"]
@@ -38,22 +38,22 @@ struct Sdks;
 
 /// The manifest that crates of this workspace inherit from.
 const WORKSPACE: &str = include_str!("../../../Cargo.toml");
-/// Where the SDK is, below a new module.
+/// The folder of the SDK inside a new module.
 const SDK: &str = "sdk";
 
-/// A module to make.
+/// A module to create.
 #[derive(Debug, Clone)]
 pub struct Scaffold {
     /// Its language.
     pub language: Language,
-    /// Its name: lower-case letters, digits and hyphens, and a letter first.
+    /// The name: lower-case letters, digits and hyphens, starting with a letter.
     pub name: String,
-    /// The folder to make.
+    /// The folder to create.
     pub folder: PathBuf,
 }
 
 impl Scaffold {
-    /// A module in a folder of its name, in this one.
+    /// Describes a module in a subfolder of `folder` that is named after the module.
     #[must_use]
     pub fn within(folder: &Path, language: Language, name: &str) -> Self {
         Self {
@@ -63,11 +63,11 @@ impl Scaffold {
         }
     }
 
-    /// Makes it, and returns the files, in order, from the folder. A folder that has something in it is left alone; of a module that cannot be
-    /// made, nothing stays.
+    /// Creates the module, and returns the sorted paths of its files, relative to the folder. A non-empty folder is left untouched. After a
+    /// failure, no files remain.
     ///
     /// # Errors
-    /// When the name is none, the folder is not empty, or a file cannot be written.
+    /// Fails if the name is invalid, the folder is not empty, or a file cannot be written.
     pub fn make(&self) -> Result<Vec<PathBuf>, BuildError> {
         name::check(&self.name, self.language)?;
         let is_taken = fs::read_dir(&self.folder).is_ok_and(|mut entries| entries.next().is_some());
@@ -82,7 +82,7 @@ impl Scaffold {
         files.sort();
         let was_there = self.folder.exists();
         if let Err(error) = self.write(&files) {
-            // It would be in the way of the next attempt.
+            // Remove the partial module, which would block the next attempt.
             let _ = fs::remove_dir_all(&self.folder);
             if was_there {
                 let _ = fs::create_dir(&self.folder);
@@ -103,7 +103,7 @@ impl Scaffold {
         Ok(())
     }
 
-    /// What git leaves out: what builds write into its folder, and where the documentation has a host keep its files.
+    /// Returns the `.gitignore`. It lists build outputs, and the folder in which a host stores its files in the documentation's examples.
     fn ignored(&self) -> &'static str {
         match self.language {
             Language::Rust => "*.wasm\n/data/\n/target/\n",
@@ -159,7 +159,7 @@ impl Scaffold {
         files
     }
 
-    /// Of a crate, which is a workspace of its own, so that one around it does not matter.
+    /// Returns the manifest of a Rust module. The crate is its own workspace, so an enclosing workspace does not affect it.
     fn manifest(&self) -> String {
         let name = &self.name;
         let workspace: Table = WORKSPACE.parse().unwrap_or_default();
@@ -200,7 +200,7 @@ strip = true
     }
 }
 
-/// The manifest of a crate of this workspace without what it inherits, and without what only its own tests need.
+/// Returns the manifest of a crate of this workspace with inherited values resolved, and without lints and dev-dependencies.
 fn standalone(manifest: &[u8]) -> String {
     let text = String::from_utf8_lossy(manifest);
     let (Ok(mut table), Ok(workspace)) = (text.parse::<Table>(), WORKSPACE.parse::<Table>()) else {
@@ -226,7 +226,7 @@ fn standalone(manifest: &[u8]) -> String {
     table.to_string()
 }
 
-/// What a crate says beside `workspace = true` is added to what it inherits.
+/// Merges the keys that a crate sets next to `workspace = true` into the inherited value.
 fn merged(inherited: Value, own: &Value) -> Value {
     let Value::Table(own) = own else {
         return inherited;

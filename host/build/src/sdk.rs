@@ -1,28 +1,28 @@
-//! The version of the SDK that a module is written with, as the SDK says it; empty where it cannot be found.
+//! Finds the version of the SDK that a module uses. The version is empty if it cannot be found.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
 
-/// The SDK's name in a language that has a name for packages.
+/// The name of the SDK in languages that have named packages.
 pub(crate) const NAME: &str = "configurator-sdk";
 
-/// What matters of a lock file of cargo.
+/// The relevant fields of a `Cargo.lock`.
 #[derive(Deserialize)]
 struct Lock {
     #[serde(default)]
     package: Vec<Package>,
 }
 
-/// A package that is locked, or that describes itself.
+/// The name and version of a package, from a lock file or a manifest.
 #[derive(Deserialize)]
 struct Package {
     name: String,
     version: String,
 }
 
-/// As it is locked, in the folder of a crate or in that of the workspace above.
+/// Returns the SDK version from the lock file of a crate, or of its enclosing workspace.
 pub(crate) fn of_crate(folder: &Path) -> String {
     let mut locks = folder.ancestors().map(|folder| folder.join("Cargo.lock"));
     let lock = locks.find_map(|path| fs::read_to_string(path).ok());
@@ -34,7 +34,7 @@ pub(crate) fn of_crate(folder: &Path) -> String {
         .unwrap_or_default()
 }
 
-/// Of the package that is the first of these files to be there.
+/// Returns the version from the first of these manifests that exists and describes the SDK.
 pub(crate) fn of_packages(manifests: impl IntoIterator<Item = PathBuf>) -> String {
     let packages = manifests.into_iter().filter_map(|path| {
         let text = fs::read(path).ok()?;
@@ -46,7 +46,7 @@ pub(crate) fn of_packages(manifests: impl IntoIterator<Item = PathBuf>) -> Strin
         .unwrap_or_default()
 }
 
-/// As the first of these files that has a line with the mark says it, in quotes.
+/// Returns the quoted version from the first of these files that has a line starting with `mark`.
 pub(crate) fn of_sources(files: impl IntoIterator<Item = PathBuf>, mark: &str) -> String {
     let said = files.into_iter().find_map(|path| {
         let text = fs::read_to_string(path).ok()?;

@@ -1,33 +1,31 @@
-//! Data of a core module in few segments.
+//! Merges the data segments of a core module.
 //!
-//! An engine that makes an instance does something for each segment. The memory of a module that has started has thousands, one for every
-//! few bytes that are not zero.
+//! Instantiation has a cost per segment. The snapshot of a started module has thousands of segments, one for every few nonzero bytes.
 
 use wasm_encoder::{ConstExpr, DataCountSection, DataSection, Module, RawSection};
 use wasmparser::{DataKind, Operator, Parser, Payload};
 
-/// Zeros that are written out to save a segment, where an engine makes an instance segment by segment.
+/// The longest run of zeros that is written out to save a segment, for engines that initialize memory segment by segment.
 const GAP: usize = 4096;
 
-/// Bytes at a place of the memory.
+/// Bytes at an address in memory.
 pub(crate) struct Segment {
     pub(crate) start: usize,
     pub(crate) bytes: Vec<u8>,
 }
 
-/// The module with neighbouring segments made one. Segments that are not for the start of a memory are left out: code that uses them does
-/// not get through the checks of what this returns.
+/// Returns the module with adjacent segments merged. Passive segments are dropped, so code that uses them fails validation afterward.
 ///
 /// # Errors
-/// When it is no core module with one memory.
+/// Fails if the input is not a core module with one memory.
 pub(crate) fn merge(core: &[u8]) -> Result<Vec<u8>, String> {
     replace(core, &read(core, GAP)?)
 }
 
-/// The data that is there from the start, with segments made one that have no more than so many zeros between them.
+/// Returns the initial data of the memory. Merges segments that are at most `gap` bytes apart.
 ///
 /// # Errors
-/// When it is no core module with one memory.
+/// Fails if the input is not a core module with one memory.
 pub(crate) fn read(core: &[u8], gap: usize) -> Result<Vec<Segment>, String> {
     let mut segments: Vec<Segment> = Vec::new();
     for payload in Parser::new(0).parse_all(core) {
@@ -43,10 +41,10 @@ pub(crate) fn read(core: &[u8], gap: usize) -> Result<Vec<Segment>, String> {
     Ok(segments)
 }
 
-/// The module with these segments instead of its own.
+/// Returns the module with its data segments replaced by these.
 ///
 /// # Errors
-/// When it is no core module.
+/// Fails if the input is not a core module.
 pub(crate) fn replace(core: &[u8], segments: &[Segment]) -> Result<Vec<u8>, String> {
     let mut module = Module::new();
     for payload in Parser::new(0).parse_all(core) {
@@ -78,7 +76,7 @@ pub(crate) fn replace(core: &[u8], segments: &[Segment]) -> Result<Vec<u8>, Stri
     Ok(module.finish())
 }
 
-/// Adds bytes behind those that are there.
+/// Appends bytes after the existing segments.
 fn add(segments: &mut Vec<Segment>, gap: usize, start: usize, bytes: &[u8]) {
     if let Some(last) = segments.last_mut() {
         let end = last.start + last.bytes.len();
@@ -111,7 +109,7 @@ mod tests {
 
     use super::*;
 
-    /// Where segments begin, and what they have; with the lengths of runs of zeros.
+    /// Checks the start and content of each merged segment, including the number of zeros.
     fn check(segments: &str, expected: Expect) {
         let core = wat::parse_str(format!("(module (memory 1) {segments})")).unwrap();
         let merged = merge(&core).unwrap();

@@ -1,4 +1,4 @@
-//! Programs that compile: found, or asked for; run, and heard.
+//! Finds and runs compilers, and captures their output.
 
 use std::ffi::OsStr;
 use std::io::{BufRead, BufReader, Read};
@@ -10,21 +10,21 @@ use std::thread;
 use crate::error::BuildError;
 use crate::language::Language;
 
-/// Bytes of what a program says that are kept for the error.
+/// The maximum number of output bytes that are kept for the error.
 const MAX_OUTPUT: usize = 1 << 20;
 
-/// Told what goes on, line by line.
+/// A callback that receives progress line by line.
 pub(crate) type Say<'s> = dyn FnMut(&str) + 's;
 
-/// The first of these programs that is there; each is looked for as it is, and on the PATH.
+/// Returns the first of these programs that exists, either at the given path or on the PATH.
 pub(crate) fn find(candidates: &[PathBuf]) -> Option<PathBuf> {
     candidates.iter().find_map(|name| which::which(name).ok())
 }
 
-/// One of these programs.
+/// Returns the first of these programs that exists.
 ///
 /// # Errors
-/// When none is there; with the commands that install it.
+/// Fails if none exists. The error includes the commands that install the program.
 pub(crate) fn need(
     language: Language,
     what: &str,
@@ -48,10 +48,10 @@ pub(crate) fn need(
     })
 }
 
-/// Runs it to its end, and returns what it wrote to standard output. What it writes to standard error is told.
+/// Runs a command to completion, and returns its standard output. Passes each line of standard error to the callback.
 ///
 /// # Errors
-/// When it cannot be run or fails.
+/// Fails if the command cannot be run, or exits with an error.
 pub(crate) fn run(command: &mut Command, say: &mut Say<'_>) -> Result<String, BuildError> {
     let shown = shown(command);
     command
@@ -95,7 +95,7 @@ pub(crate) fn run(command: &mut Command, say: &mut Say<'_>) -> Result<String, Bu
     if status.success() {
         return Ok(said);
     }
-    // Some compilers complain on standard output.
+    // Some compilers report errors on standard output.
     if output.trim().is_empty() {
         said.lines().for_each(&mut *say);
         output.clone_from(&said);

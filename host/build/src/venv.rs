@@ -1,11 +1,11 @@
-//! Virtual environments of Python: programs that build modules are installed into them.
+//! Python virtual environments, which hold the programs that build modules.
 
 use std::path::{Path, PathBuf};
 
-/// Where [`of`] looks, for messages.
+/// A description of where [`of`] searches, for error messages.
 pub(crate) const PLACE: &str = "the `.venv` of the module's folder or one above";
 
-/// Those to look at: of the folder and the ones above it, then the given one.
+/// Returns the environments to search: those in the folder and its ancestors, then the given one.
 pub(crate) fn of(folder: &Path, given: Option<&Path>) -> Vec<PathBuf> {
     let own = folder.ancestors().map(|folder| folder.join(".venv"));
     own.filter(|venv| venv.is_dir())

@@ -1,34 +1,34 @@
-//! Objects of Python that live as long as the module.
+//! Marks the Python objects that live as long as the module as immortal.
 //!
-//! Python counts in each object how often it is in use, so that an instance changes nearly every page that it only looks at, and each changed
-//! page costs it a fault. Objects of which the count is very large are immortal, and are not counted any more
-//! (<https://peps.python.org/pep-0683/>). The SDK leaves a note of all objects that are there when the module is built.
+//! Python stores a reference count in each object. An instance therefore writes to nearly every page that it reads, and each written page
+//! costs a page fault. Objects with a very large count are immortal, and Python no longer updates their count
+//! (<https://peps.python.org/pep-0683/>). The SDK leaves a note in memory that lists all objects that exist when the module is built.
 
 use wasm_encoder::{Component, RawSection};
 use wasmparser::{Parser, Payload};
 
 use crate::segments::{self, Segment};
 
-/// Words are whole where segments are at least so far apart.
+/// The minimum gap between segments, which ensures that no word is split across two of them.
 const GAP: usize = 8;
-/// What stands before and after the numbers of a note.
+/// The marker before and after the numbers of a note.
 const FRAME: &[u8] = b"CONFIGURATOR: WHAT LASTS";
-/// How many objects there are, the address of the list that has them, and those of its first and last one.
+/// The count of numbers in a note: the number of objects, the address of their list, and the addresses of the first and last object.
 const NUMBERS: usize = 4;
-/// What Python itself gives to those that it makes immortal, where addresses have 32 bits: `_Py_IMMORTAL_INITIAL_REFCNT`.
+/// The reference count that Python gives immortal objects on 32-bit targets: `_Py_IMMORTAL_INITIAL_REFCNT`.
 const IMMORTAL: u32 = 5 << 28;
-/// From this count on an object is immortal there: `_Py_IMMORTAL_MINIMUM_REFCNT`.
+/// The lowest reference count of an immortal object on 32-bit targets: `_Py_IMMORTAL_MINIMUM_REFCNT`.
 const IS_IMMORTAL: u32 = 1 << 30;
-/// Where a list has its length, and where the address of its elements.
+/// The offsets of a list's length and of the pointer to its elements.
 const LENGTH: u32 = 8;
 const ELEMENTS: u32 = 12;
-/// What is said of another Python than the one whose layout these numbers are.
+/// The error message for a Python version with a different memory layout.
 const UNKNOWN: &str = "its objects lie in memory otherwise than those of Python 3.14, which componentize-py 0.25 brings: build it with that";
 
-/// The component with the objects of its note made immortal; as it is where there is no note.
+/// Returns the component with the objects in its note marked as immortal. A component without a note is returned unchanged.
 ///
 /// # Errors
-/// When it is no component, or the note is not true.
+/// Fails if the input is not a component, or the note does not match the memory.
 pub(super) fn immortalise(component: &[u8]) -> Result<Vec<u8>, String> {
     let mut made = Component::new();
     let mut depth = 0_u32;
@@ -56,9 +56,9 @@ pub(super) fn immortalise(component: &[u8]) -> Result<Vec<u8>, String> {
     Ok(made.finish())
 }
 
-/// The core module with the objects made immortal; `None` where it has no note.
+/// Returns the core module with the objects marked as immortal, or `None` if it has no note.
 fn in_module(core: &[u8]) -> Result<Option<Vec<u8>>, String> {
-    // Most have no memory, and that of none is searched for nothing.
+    // Most core modules have no memory, so skip those without the marker before parsing their data.
     if !contains(core, FRAME) {
         return Ok(None);
     }
@@ -96,11 +96,11 @@ fn contains(bytes: &[u8], what: &[u8]) -> bool {
     bytes.windows(what.len()).any(|window| window == what)
 }
 
-/// What a memory has from the start.
+/// The initial contents of a memory.
 struct Memory(Vec<Segment>);
 
 impl Memory {
-    /// That of a core module. Segments begin and end between words: zeros may be missing only where much is.
+    /// Reads the memory of a core module. Segments are padded to word boundaries, so only long runs of zeros are omitted.
     fn of(core: &[u8]) -> Result<Self, String> {
         let mut segments = segments::read(core, GAP)?;
         let apart = |before: &Segment, after: &Segment| {
@@ -118,7 +118,7 @@ impl Memory {
         Ok(Self(segments))
     }
 
-    /// The numbers between two frames. A copy of it that has no end any more is none.
+    /// Returns the numbers between two markers. Ignores a partial copy of the note that lacks its closing marker.
     fn note(&self) -> Option<[u32; NUMBERS]> {
         let length = NUMBERS * 4;
         for Segment { bytes, .. } in &self.0 {
@@ -147,7 +147,7 @@ impl Memory {
         segment.bytes.get_mut(offset..offset.checked_add(4)?)
     }
 
-    /// The number at an address; `None` where all around is zero.
+    /// Returns the number at an address, or `None` if the address is outside all segments, where memory is zero.
     fn number(&mut self, address: u32) -> Option<u32> {
         let bytes = self.word(address)?;
         Some(u32::from_le_bytes((*bytes).try_into().ok()?))
@@ -164,7 +164,7 @@ impl Memory {
 mod tests {
     use super::*;
 
-    /// Of a list at 256 whose two elements are at 512 and 768, of which the second is immortal already.
+    /// A memory with a list at address 256, whose two elements are at 512 and 768. The second element is already immortal.
     const MEMORY: &str = r#"
         (data (i32.const 256) "\01\00\00\00typ\00\02\00\00\00\00\04\00\00")
         (data (i32.const 512) "\07\00\00\00typ\00")
@@ -185,7 +185,7 @@ mod tests {
         wat::parse_str(text).unwrap()
     }
 
-    /// The words at these addresses of the second core module.
+    /// Returns the words at these addresses of the second core module.
     fn words(component: &[u8], addresses: [u32; 3]) -> [Option<u32>; 3] {
         let mut modules =
             Parser::new(0)
