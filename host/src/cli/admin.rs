@@ -1,6 +1,7 @@
 //! The admin socket, on which `configurator plan` and `configurator undo` reach a running host.
 //!
-//! A connection has one question and one answer, in length-prefixed frames. The module of a question has a frame of its own.
+//! Each connection carries one request and one response, in length-prefixed frames. A module that accompanies the request is sent in a
+//! separate frame.
 
 use std::fs::Permissions;
 use std::os::unix::fs::{FileTypeExt as _, PermissionsExt as _};
@@ -20,7 +21,7 @@ use super::settings::Settings;
 use crate::module_source::MAX_MODULE;
 use crate::preview::{Preview, PreviewRequest, Previewer};
 
-/// The time that a client allows for the transfer, beyond the deadline of its preview.
+/// The time that a client allows for the transfer, in addition to the deadline of its preview.
 const TRANSFER: Duration = Duration::from_secs(10);
 
 #[derive(Serialize, Deserialize)]
@@ -38,7 +39,7 @@ pub struct AdminSocket {
 
 impl Drop for AdminSocket {
     fn drop(&mut self) {
-        // The next host replaces a file that is left.
+        // The next host replaces a leftover file.
         let _ = std::fs::remove_file(&self.path);
     }
 }
@@ -50,7 +51,7 @@ fn path_of(settings: &Settings) -> Option<PathBuf> {
         .or_else(|| Some(settings.data_dir.as_ref()?.join("admin.sock")))
 }
 
-/// Serves the socket, if the settings have a place for it. A host works without it, so a failure is only logged.
+/// Serves the socket if the settings define a path for it. The host works without the socket, so a failure is only logged.
 pub async fn serve(settings: &Settings, previewer: Previewer) -> Option<AdminSocket> {
     let path = path_of(settings)?;
     let listener = bind(&path).await.inspect_err(|error| {
@@ -113,7 +114,7 @@ async fn answer(stream: UnixStream, previewer: &Previewer) -> Result<()> {
     };
     let preview = tokio::select! {
         preview = working => preview.map_err(|error| error.to_string()),
-        // The client has left.
+        // The client disconnected.
         _ = frames.next() => return Ok(()),
     };
     Ok(frames
@@ -121,10 +122,10 @@ async fn answer(stream: UnixStream, previewer: &Previewer) -> Result<()> {
         .await?)
 }
 
-/// Asks the host of these settings for a preview. With `executes`, the host also executes the undo.
+/// Requests a preview from the host that these settings describe. With `executes`, the host also executes the undo.
 ///
 /// # Errors
-/// When the host cannot be reached, or cannot make the preview.
+/// Fails if the host is unreachable or cannot compute the preview.
 pub async fn ask(
     settings: &Settings,
     mut request: PreviewRequest,

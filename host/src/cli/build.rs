@@ -22,12 +22,12 @@ pub struct BuildArgs {
     /// Language of the module, if the folder has manifests of several languages.
     #[arg(long)]
     language: Option<Language>,
-    /// Leave the git revision out of the component, so that the same sources always give the same digest.
+    /// Omit the git revision from the component, so that the same sources always produce the same digest.
     #[arg(long)]
     no_revision: bool,
 }
 
-/// Make a module.
+/// Create a module.
 #[derive(Args)]
 pub struct NewArgs {
     /// Language: rust, go, javascript, typescript, python or c.
@@ -39,10 +39,10 @@ pub struct NewArgs {
     folder: Option<PathBuf>,
 }
 
-/// Builds a module, and shows what its compiler says.
+/// Builds a module and prints the compiler output.
 ///
 /// # Errors
-/// When it cannot be built; the error says what to do.
+/// Fails if the module cannot be built. The error explains how to fix the problem.
 pub fn build(args: &BuildArgs) -> anyhow::Result<ExitCode> {
     let since = Instant::now();
     let build = Build {
@@ -58,7 +58,7 @@ pub fn build(args: &BuildArgs) -> anyhow::Result<ExitCode> {
             tell(&built, since);
             Ok(ExitCode::SUCCESS)
         }
-        // What the compiler has said stands above.
+        // The compiler output was already printed above.
         Err(error @ BuildError::Failed { .. }) => {
             anstream::eprintln!("{BAD}✗{BAD:#} {error}");
             Ok(ExitCode::FAILURE)
@@ -67,14 +67,14 @@ pub fn build(args: &BuildArgs) -> anyhow::Result<ExitCode> {
     }
 }
 
-/// Where builds keep what they make on the way.
+/// Returns the folder for intermediate build files.
 pub(super) fn work_folder() -> PathBuf {
     user_folder("XDG_CACHE_HOME", ".cache")
         .unwrap_or_else(std::env::temp_dir)
         .join("build")
 }
 
-/// A line of a build.
+/// Prints one line of build progress.
 pub(super) fn shown(progress: Progress<'_>) {
     match progress {
         Progress::Step(step) => anstream::eprintln!("{FAINT}…{FAINT:#} {step}"),
@@ -82,7 +82,7 @@ pub(super) fn shown(progress: Progress<'_>) {
     }
 }
 
-/// What was built.
+/// Prints a summary of the built module.
 pub(super) fn tell(built: &Built, since: Instant) {
     let Built {
         path,
@@ -100,10 +100,10 @@ pub(super) fn tell(built: &Built, since: Instant) {
     );
 }
 
-/// Makes a module, and says how to go on.
+/// Creates a module and prints the next steps.
 ///
 /// # Errors
-/// When there is something where it would be, or it cannot be written.
+/// Fails if the destination is already in use or cannot be written.
 pub fn new(args: &NewArgs) -> anyhow::Result<ExitCode> {
     let NewArgs {
         language,

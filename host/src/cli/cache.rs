@@ -1,4 +1,4 @@
-//! `configurator cache`: modules that were compiled, as their operator sees them.
+//! `configurator cache`: inspects and prunes the cache of compiled modules.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -12,15 +12,15 @@ use jiff::{SignedDuration, Timestamp};
 use super::settings::user_folder;
 use super::terminal::{BAD, FAINT, GOOD};
 
-/// Said of what this build of the host does not use.
+/// The note shown for cache entries that this build of the host does not use.
 const OTHER_BUILD: &str = "not for this host";
 
-/// What is done with the folder of modules that were compiled.
+/// Manage the cache of compiled modules.
 #[derive(Args)]
 pub struct CacheArgs {
     #[command(subcommand)]
     command: Command,
-    /// Folder of the cache. Default: that of the host of this user.
+    /// Cache folder. Default: the folder that a host run by the current user would use.
     #[arg(
         long,
         value_name = "DIR",
@@ -50,10 +50,10 @@ enum Command {
     },
 }
 
-/// Does it.
+/// Runs the `cache` subcommand.
 ///
 /// # Errors
-/// When the folder cannot be used, or something cannot be removed.
+/// Fails if the folder is unusable or a file cannot be removed.
 pub fn cache(args: &CacheArgs) -> anyhow::Result<ExitCode> {
     let folder = args.module_cache.clone();
     let folder = folder.or_else(|| Some(user_folder("XDG_CACHE_HOME", ".cache")?.join("modules")));

@@ -1,4 +1,4 @@
-//! `configurator dev`: a module while it is being written.
+//! `configurator dev`: rebuilds, tests and runs a module while you edit it.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -20,18 +20,18 @@ use super::run::{self, Renewed, RunArgs};
 use super::simulate::Player;
 use super::terminal::{BAD, FAINT, GOOD};
 
-/// How long nothing must be written before what was written is built: editors write in several steps.
+/// The time without writes before a build starts. Editors save a file in several steps.
 const QUIET: Duration = Duration::from_millis(50);
-/// How long is waited for that at most.
+/// The maximum time to wait for writes to stop.
 const MAX_QUIET: Duration = Duration::from_secs(2);
-/// How often the host looks whether the module is another.
+/// The interval at which the host polls the module for changes.
 const LOOK: Duration = Duration::from_millis(100);
-/// The Configurator of a module, in its folder.
+/// The name of the Configurator manifest in a module's folder.
 const DECLARATION: &str = "configurator.yaml";
-/// Folders in which nobody writes sources, beside hidden ones.
+/// Folders that never contain sources. Hidden folders are ignored as well.
 const NO_SOURCES: [&str; 3] = ["target", "node_modules", "__pycache__"];
 
-/// Work on a module.
+/// Develop a module.
 #[derive(Args)]
 pub struct DevArgs {
     /// Folder with the sources of the module, its `configurator.yaml` and its scenarios.
@@ -44,11 +44,11 @@ pub struct DevArgs {
     run: Box<RunArgs>,
 }
 
-/// Builds a module, plays its scenarios, and runs it in a host of its own; and all of that anew with each change of its sources. A change of its
-/// Configurator is applied as well.
+/// Builds a module, runs its scenarios, and runs it in a dedicated host. Repeats these steps whenever the sources change. Also applies
+/// changes to the module's Configurator.
 ///
 /// # Errors
-/// When something that builds it is missing, or the host cannot run.
+/// Fails if a build tool is missing or the host cannot run.
 pub fn dev(args: DevArgs) -> anyhow::Result<ExitCode> {
     let DevArgs {
         folder,
@@ -65,21 +65,21 @@ pub fn dev(args: DevArgs) -> anyhow::Result<ExitCode> {
         declaration.display()
     );
     check_source(&declaration)?;
-    // Listened to before the first build, so that what is written during it is seen.
+    // Start watching before the first build, so that writes during that build are detected.
     let (changes, changed) = mpsc::channel();
     let mut watcher = notify::recommended_watcher(move |event| {
-        // Nobody listens any more at the end.
+        // The receiver is dropped at shutdown.
         let _ = changes.send(event);
     })?;
     watcher
         .watch(&folder, RecursiveMode::Recursive)
         .with_context(|| format!("cannot watch {}", folder.display()))?;
-    // The scenarios and the host have it compiled once.
+    // The scenarios and the host share compiled code, so the module is compiled only once.
     let functions = CompiledFunctions::new();
     let (declared, renewals) = watch::channel(());
     let made = run.settings()?.own_folders()?;
     let mut workbench = Workbench::new(folder, language, made, functions.clone())?;
-    // Until it has been built once there is nothing to run.
+    // The host has nothing to run until the first build succeeds.
     while !workbench.work()? {
         anyhow::ensure!(workbench.wait(&changed), "its folder cannot be watched");
     }
@@ -107,7 +107,7 @@ pub fn dev(args: DevArgs) -> anyhow::Result<ExitCode> {
     ended
 }
 
-/// What is built is a file, and is another with each change.
+/// Checks that the module source is a file without a pinned digest, because each rebuild changes the digest.
 fn check_source(declaration: &Path) -> anyhow::Result<()> {
     let manifests = manifests::read(&[declaration.to_owned()])?;
     for manifest in manifests
@@ -124,7 +124,7 @@ fn check_source(declaration: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// What is done with each change.
+/// The state needed to rebuild and retest the module after each change.
 struct Workbench {
     build: Build,
     player: Player,
@@ -152,7 +152,7 @@ impl Workbench {
                 language,
                 output: None,
                 cache: work_folder(),
-                // What is not committed yet has no revision that means anything.
+                // A revision is meaningless for uncommitted changes.
                 with_revision: false,
                 tools: Tools::from_env(),
             },
@@ -161,10 +161,10 @@ impl Workbench {
         Ok(workbench)
     }
 
-    /// Builds, and plays the scenarios. The host takes over what was built by itself. Returns whether it compiles.
+    /// Builds the module and runs the scenarios. The host picks up the new build automatically. Returns whether the module compiles.
     ///
     /// # Errors
-    /// When what stands in the way is not in the sources.
+    /// Fails if the build fails for a reason other than an error in the sources.
     fn work(&mut self) -> Result<bool, BuildError> {
         let since = Instant::now();
         match self.build.run(&mut shown) {
@@ -186,7 +186,7 @@ impl Workbench {
         }
     }
 
-    /// Whether the Configurator is another than when this was asked last.
+    /// Returns whether the Configurator has changed since the last call.
     fn is_declared_anew(&mut self) -> bool {
         let now = fs::read(self.build.folder.join(DECLARATION)).unwrap_or_default();
         let is_other = now != self.declaration;
@@ -210,7 +210,7 @@ impl Workbench {
         }
     }
 
-    /// Returns when a source has changed and nothing follows for a moment; false when there is nothing more to come.
+    /// Waits until a source changes and writes have stopped briefly. Returns false if the watcher has stopped.
     fn wait(&self, changed: &mpsc::Receiver<notify::Result<notify::Event>>) -> bool {
         loop {
             match changed.recv() {
@@ -231,10 +231,10 @@ impl Workbench {
         true
     }
 
-    /// Whether something is written that the module or its scenarios are made of.
+    /// Returns whether the event is a write to a source file of the module or its scenarios.
     fn concerns(&self, event: &notify::Result<notify::Event>) -> bool {
         let Ok(event) = event else {
-            // Events were lost; better once too often.
+            // Events were lost, so rebuild to be safe.
             return true;
         };
         let is_written = !matches!(event.kind, EventKind::Access(_));

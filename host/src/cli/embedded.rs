@@ -1,4 +1,4 @@
-//! The embedded default: an API, a config store and a secret store that need no server.
+//! The embedded API, config store and secret store. They are the default and need no external server.
 
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
@@ -15,10 +15,10 @@ use crate::sinks::configstore::EmbeddedConfigStore;
 use crate::sinks::secretstore::{EmbeddedSecretStore, SealingKey};
 use crate::workloads;
 
-/// Opens the embedded config store: under the data folder, or in memory without one.
+/// Opens the embedded config store in the data folder, or in memory if no data folder is set.
 ///
 /// # Errors
-/// When its file is damaged, held by another process, or cannot be made.
+/// Fails if the file is damaged, is locked by another process, or cannot be created.
 pub fn open_config_store(settings: &Settings) -> anyhow::Result<EmbeddedConfigStore> {
     Ok(match &settings.data_dir {
         None => EmbeddedConfigStore::memory(),
@@ -29,10 +29,10 @@ pub fn open_config_store(settings: &Settings) -> anyhow::Result<EmbeddedConfigSt
     })
 }
 
-/// Opens the embedded secret store: under the data folder, or in memory without one.
+/// Opens the embedded secret store in the data folder, or in memory if no data folder is set.
 ///
 /// # Errors
-/// When its file is damaged, held by another process, sealed with another key, or cannot be made.
+/// Fails if the file is damaged, is locked by another process, is sealed with a different key, or cannot be created.
 pub async fn open_secret_store(settings: &Settings) -> anyhow::Result<EmbeddedSecretStore> {
     Ok(match &settings.data_dir {
         None => EmbeddedSecretStore::memory(&SealingKey::random()?),
@@ -45,10 +45,10 @@ pub async fn open_secret_store(settings: &Settings) -> anyhow::Result<EmbeddedSe
     })
 }
 
-/// Opens the embedded API: under the data folder, or in memory without one. It encodes large lists in this background.
+/// Opens the embedded API in the data folder, or in memory if no data folder is set. The API encodes large lists on `background`.
 ///
 /// # Errors
-/// When its file is damaged, held by another process, or cannot be made.
+/// Fails if the file is damaged, is locked by another process, or cannot be created.
 pub async fn open_api(settings: &Settings, background: Background) -> anyhow::Result<ApiServer> {
     let store = match &settings.data_dir {
         None => Store::memory(),
@@ -71,10 +71,10 @@ fn api_options(settings: &Settings, background: Background) -> ApiServerOptions 
     options
 }
 
-/// Checks that a module folder has the module of the workloads. Falls back to the folder that `cargo xtask guests` fills.
+/// Checks that one of the module folders contains the workloads module. Falls back to the output folder of `cargo xtask guests`.
 ///
 /// # Errors
-/// When no folder has the module.
+/// Fails if no folder contains the module.
 pub fn find_workloads(folders: &mut Vec<PathBuf>) -> anyhow::Result<()> {
     let has_module = |folder: &PathBuf| folder.join(workloads::MODULE).is_file();
     if folders.iter().any(has_module) {
@@ -89,23 +89,23 @@ pub fn find_workloads(folders: &mut Vec<PathBuf>) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Returns the folder that `cargo xtask guests` fills.
+/// Returns the output folder of `cargo xtask guests`.
 pub fn built_modules() -> Option<PathBuf> {
     user_folder("XDG_CACHE_HOME", ".cache").map(|cache| cache.join("guests"))
 }
 
-/// Creates a background as the settings say.
+/// Creates a `Background` from the settings.
 pub fn background(settings: &Settings) -> Background {
     let given = settings.background_work;
     given.map_or_else(Background::default, |work| Background::new(work.get()))
 }
 
-/// A client that speaks to the embedded API without a socket.
+/// Returns a client that calls the embedded API directly, without a socket.
 pub fn client(server: &ApiServer) -> Client {
     Client::new(server.clone(), "default")
 }
 
-/// Makes the data folder for its owner alone: the token and the key of the API lie in it.
+/// Creates the data folder with owner-only access, because it holds the token and the key of the API.
 fn make_folder(folder: &Path) -> anyhow::Result<()> {
     std::fs::DirBuilder::new()
         .recursive(true)
@@ -114,7 +114,7 @@ fn make_folder(folder: &Path) -> anyhow::Result<()> {
         .with_context(|| format!("cannot make the data folder {}", folder.display()))
 }
 
-/// The key of the store `sealed`. Without one, a new one is made, unless the store exists.
+/// Returns the key of the store at `sealed`. Generates a missing key, unless the store already exists.
 fn sealing_key(settings: &Settings, sealed: &Path) -> anyhow::Result<SealingKey> {
     if let Some(text) = &settings.secret_key {
         return Ok(SealingKey::from_text(text, "the setting secret_key")?);
@@ -135,10 +135,10 @@ fn sealing_key(settings: &Settings, sealed: &Path) -> anyhow::Result<SealingKey>
     Ok(SealingKey::from_file(&file)?)
 }
 
-/// Writes a file that only its owner may read, whole or not at all.
+/// Atomically writes a file that only its owner can read.
 ///
 /// # Errors
-/// When the operating system refuses.
+/// Fails if the file cannot be written.
 pub fn write_private(file: &Path, text: &str) -> anyhow::Result<()> {
     use std::io::Write as _;
     use std::os::unix::fs::OpenOptionsExt as _;

@@ -1,9 +1,9 @@
-//! Escapes text that handlers and servers have chosen.
+//! Escapes untrusted text from handlers and servers.
 
 use std::fmt;
 
-/// Shows a text on one line, so that its author cannot forge lines of the host. Escapes characters that end the line, move the
-/// cursor, change colours or reverse the direction of reading, as in `\n` and `\u{1b}`.
+/// A wrapper that displays text on one line, so that the text cannot forge log lines of the host. It escapes characters that end the line,
+/// move the cursor, change colors or reverse the text direction, for example as `\n` and `\u{1b}`.
 pub struct Escaped<T>(pub T);
 
 impl<T: fmt::Display> fmt::Display for Escaped<T> {
@@ -35,7 +35,7 @@ fn is_escaped(character: char) -> bool {
     character.is_control()
         || matches!(
             character,
-            // Separators of lines and paragraphs; marks, embeddings and isolates of directions.
+            // Line and paragraph separators, and bidirectional marks, embeddings and isolates.
             '\u{2028}' | '\u{2029}' | '\u{200e}' | '\u{200f}' | '\u{61c}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}'
         )
 }

@@ -11,10 +11,10 @@ use configurator_guest::runtime::GuestRuntime;
 
 use super::terminal::{FAINT, NAME};
 
-/// Prints what a module offers.
+/// Prints the metadata and the handlers of a module.
 ///
 /// # Errors
-/// When the file cannot be read or is no module.
+/// Fails if the file cannot be read or is not a valid module.
 pub fn inspect(file: &Path) -> anyhow::Result<ExitCode> {
     let bytes = std::fs::read(file).with_context(|| format!("cannot read {}", file.display()))?;
     let guest = GuestRuntime::new(GuestOptions {

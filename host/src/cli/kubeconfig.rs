@@ -7,10 +7,10 @@ use anyhow::Context as _;
 
 use super::embedded::write_private;
 
-/// Prints the kubeconfig of the host that runs, or ran last, on this data folder; or writes it to a file.
+/// Prints the kubeconfig of the current or most recent host on this data folder, or writes it to a file.
 ///
 /// # Errors
-/// When no host has served the API from this folder.
+/// Fails if no host has served the API from this folder.
 pub fn write(data_dir: &Path, output: Option<&Path>) -> anyhow::Result<ExitCode> {
     let file = data_dir.join("kubeconfig");
     anyhow::ensure!(

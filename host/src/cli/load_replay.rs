@@ -1,4 +1,4 @@
-//! `configurator load-replay`: the load that another module would have caused for recorded runs.
+//! `configurator load-replay`: estimates the load that a different module would have caused in recorded runs.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::PathBuf;
@@ -27,12 +27,12 @@ const PERCENTILES: [(&str, usize); 5] = [
 /// Compare the load of two modules.
 #[derive(Args)]
 pub struct LoadReplayArgs {
-    /// Folder of `run --record`.
+    /// Folder of recordings written by `run --record`.
     recordings: PathBuf,
     /// The new module.
     #[arg(long, value_name = "FILE")]
     module: PathBuf,
-    /// The Configurator: NAMESPACE/NAME, or NAME of a ClusterConfigurator. Needed if the folder has several.
+    /// Configurator: NAMESPACE/NAME, or NAME of a ClusterConfigurator. Required if the folder has recordings of several Configurators.
     #[arg(long, value_name = "NAME")]
     configurator: Option<String>,
     /// Write the comparison as JSON to this file.
@@ -46,7 +46,7 @@ struct Comparison {
     runs: usize,
     calls: usize,
     differing_calls: usize,
-    /// The calls that fail only with the new module.
+    /// The number of calls that fail only with the new module.
     new_errors: usize,
     recorded: Load,
     new: Load,
@@ -56,7 +56,7 @@ struct Comparison {
 #[derive(Default, Serialize)]
 #[serde(rename_all = "camelCase")]
 struct Load {
-    /// The numbers of requests, by class.
+    /// The number of requests in each class.
     requests: BTreeMap<String, u64>,
     /// The number of calls that failed.
     errors: usize,
@@ -66,7 +66,7 @@ struct Load {
     runs: Vec<Vec<Call>>,
 }
 
-/// The CPU time of a call, and the classes of its requests. Those of one stage are sent side by side.
+/// The CPU time of a call and the classes of its requests. Requests in the same stage are sent concurrently.
 struct Call {
     millis: f64,
     stages: Vec<Vec<String>>,
@@ -78,7 +78,7 @@ type Durations = HashMap<String, (f64, u32)>;
 /// Prints the comparison. Fails if a call fails only with the new module.
 ///
 /// # Errors
-/// When a recording or a module cannot be read, or the recordings are not of exactly one Configurator.
+/// Fails if a recording or a module cannot be read, or the recordings do not belong to exactly one Configurator.
 pub fn load_replay(args: &LoadReplayArgs) -> anyhow::Result<ExitCode> {
     let comparison = compare(args)?;
     if let Some(file) = &args.json {
@@ -193,7 +193,8 @@ impl Load {
         }
     }
 
-    /// Computes the percentiles. A request takes the mean time of its class or, if none was recorded, that of all requests.
+    /// Computes the percentiles. Assumes that a request takes the mean time of its class. If the class has no recorded requests, uses the
+    /// mean time of all requests.
     fn estimate(&mut self, durations: &Durations) {
         let all = durations
             .values()
@@ -288,7 +289,7 @@ fn class_of(request: &Request) -> String {
     format!("{} {details}", operation.sink())
 }
 
-/// Returns the percentiles by the nearest rank.
+/// Returns the percentiles, using the nearest-rank method.
 fn percentiles(mut values: Vec<f64>) -> BTreeMap<&'static str, f64> {
     values.sort_by(f64::total_cmp);
     let rank = |percent: usize| values.get((values.len() * percent).div_ceil(100).checked_sub(1)?);

@@ -17,12 +17,12 @@ use crate::objects::{self, ObjectError};
 use crate::resource;
 use crate::resource::flow;
 
-/// The field manager of what is applied from files.
+/// The field manager for objects that are applied from files.
 const MANAGER: &str = "configurator-run";
-/// Fewer files than this are not worth another thread.
+/// The minimum number of files that justifies an additional thread.
 const MIN_FILES_PER_THREAD: usize = 32;
 
-/// One object of a file.
+/// An object read from a manifest file.
 #[derive(Debug, Clone)]
 pub struct Manifest {
     /// The file.
@@ -32,34 +32,34 @@ pub struct Manifest {
 }
 
 impl Manifest {
-    /// The object's kind.
+    /// Returns the object's kind.
     pub fn kind(&self) -> &str {
         objects::text(&self.object, "/kind")
     }
 
-    /// The object's name.
+    /// Returns the object's name.
     pub fn name(&self) -> &str {
         objects::text(&self.object, "/metadata/name")
     }
 
-    /// Whether it is a Configurator or a ClusterConfigurator.
+    /// Returns whether the object is a Configurator or a ClusterConfigurator.
     pub fn is_configurator(&self) -> bool {
         resource::is_configurator(&self.object)
     }
 
-    /// The Configurator that it is.
+    /// Parses the object as a Configurator.
     ///
     /// # Errors
-    /// When it has another form.
+    /// Fails if the object does not have the structure of a Configurator.
     pub fn configurator(&self) -> Result<resource::Configurator, serde_json::Error> {
         resource::read(self.object.clone())
     }
 }
 
-/// Reads every object of these files; of a folder, of each YAML or JSON file in it.
+/// Reads all objects from these files. For a folder, reads each YAML or JSON file in it.
 ///
 /// # Errors
-/// When a file cannot be read, or holds something that is no object.
+/// Fails if a file cannot be read or contains a document that is not a Kubernetes object.
 pub fn read(paths: &[PathBuf]) -> anyhow::Result<Vec<Manifest>> {
     let files = paths.iter().map(|path| files_at(path));
     let files = files.collect::<anyhow::Result<Vec<_>>>()?.concat();
@@ -78,7 +78,7 @@ pub fn read(paths: &[PathBuf]) -> anyhow::Result<Vec<Manifest>> {
     })
 }
 
-/// Returns a file itself, or the YAML and JSON files of a folder in the order of their names.
+/// Returns the path itself for a file. For a folder, returns its YAML and JSON files, sorted by name.
 fn files_at(path: &Path) -> anyhow::Result<Vec<PathBuf>> {
     if !path.is_dir() {
         return Ok(vec![path.to_owned()]);
@@ -136,10 +136,10 @@ fn read_file(file: &Path, manifests: &mut Vec<Manifest>) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The flows among these manifests.
+/// Returns the flows among these manifests.
 ///
 /// # Errors
-/// When one cannot be read.
+/// Fails if a flow cannot be parsed.
 pub fn flows(manifests: &[Manifest]) -> anyhow::Result<FlowSet> {
     let is_flow = |manifest: &&Manifest| {
         matches!(manifest.kind(), "Flow" | "ClusterFlow")
@@ -152,10 +152,10 @@ pub fn flows(manifests: &[Manifest]) -> anyhow::Result<FlowSet> {
     flows.collect()
 }
 
-/// Applies the objects: what others need first, Configurators last.
+/// Applies the objects in this order: CustomResourceDefinitions, namespaces, other objects, Configurators.
 ///
 /// # Errors
-/// When the API refuses an object; the message names it and its file.
+/// Fails if the API rejects an object. The message names the object and its file.
 pub async fn apply(client: &Client, mut manifests: Vec<Manifest>) -> anyhow::Result<()> {
     manifests.sort_by_key(|manifest| match manifest.kind() {
         "CustomResourceDefinition" => 0,
@@ -186,11 +186,11 @@ async fn apply_one(client: &Client, manifest: &Manifest) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Applies the CustomResourceDefinitions of the kinds that a host knows, and returns when they are served. One that says the same
-/// is left as it is, and one that may not be changed is used as it is: in a cluster, definitions are not the host's to write.
+/// Applies the host's CustomResourceDefinitions and waits until they are served. Skips a definition that is already up to date. Uses an
+/// existing definition unchanged if the host is forbidden to update it, because in a cluster the host does not own the definitions.
 ///
 /// # Errors
-/// When there is none and the API refuses it.
+/// Fails if a definition is missing and the API refuses to create it.
 pub async fn apply_crds(client: &Client) -> anyhow::Result<()> {
     for definition in resource::definitions() {
         apply_crd(client, definition).await?;
@@ -202,7 +202,7 @@ async fn apply_crd(client: &Client, object: Value) -> anyhow::Result<()> {
     let api_version = objects::text(&object, "/apiVersion");
     let definitions =
         objects::api(client, api_version, objects::text(&object, "/kind"), "").await?;
-    // Whoever may not even look is told so by the server when it applies.
+    // Ignore read errors. If the host lacks read permission, the apply below reports it.
     let live = definitions
         .get_opt(objects::text(&object, "/metadata/name"))
         .await;
@@ -231,7 +231,7 @@ async fn apply_crd(client: &Client, object: Value) -> anyhow::Result<()> {
     }
 }
 
-/// Whether a live document says everything that is wanted; it may say more.
+/// Returns whether the live document contains every wanted value. Additional fields are allowed.
 fn holds(live: &Value, wanted: &Value) -> bool {
     match (live, wanted) {
         (Value::Object(live), Value::Object(wanted)) => wanted.iter().all(|(name, wanted)| {
@@ -245,13 +245,13 @@ fn holds(live: &Value, wanted: &Value) -> bool {
                     .zip(wanted)
                     .all(|(live, wanted)| holds(live, wanted))
         }
-        // A server writes a whole number without its fraction.
+        // The server serializes a whole number without a fractional part.
         (Value::Number(live), Value::Number(wanted)) => live.as_f64() == wanted.as_f64(),
         _ => live == wanted,
     }
 }
 
-/// Whether what went wrong with a cluster may end without a change here.
+/// Returns whether a cluster error is transient, that is, whether it may clear without a local change.
 pub fn may_pass(error: &anyhow::Error) -> bool {
     match error.downcast_ref::<ObjectError>() {
         Some(ObjectError::Client(_)) => true,
@@ -269,10 +269,10 @@ fn is_forbidden(error: &anyhow::Error) -> bool {
     )
 }
 
-/// The schema of the Configurator.
+/// Returns the schema of the Configurator resource.
 ///
 /// # Errors
-/// Never, as long as the schema of the program is sound.
+/// Fails only if the built-in schema is invalid.
 pub fn schema() -> anyhow::Result<Schema> {
     schema_of(
         &resource::definitions()
@@ -297,14 +297,14 @@ pub fn schema_of(definition: &Value) -> anyhow::Result<Schema> {
     })
 }
 
-/// Prints the CustomResourceDefinitions of the kinds that a host knows.
+/// Prints the host's CustomResourceDefinitions.
 pub fn print_crds() -> anyhow::Result<ExitCode> {
     let texts = resource::definitions()
         .iter()
         .map(serde_saphyr::to_string)
         .collect::<Result<Vec<String>, _>>()?;
     match std::io::stdout().write_all(texts.join("---\n").as_bytes()) {
-        // Whoever reads has seen enough.
+        // The reader closed the pipe early.
         Err(error) if error.kind() == ErrorKind::BrokenPipe => {}
         written => written?,
     }

@@ -1,4 +1,4 @@
-//! The program `configurator`.
+//! The `configurator` command line.
 
 mod admin;
 mod build;
@@ -54,15 +54,15 @@ enum Command {
     New(build::NewArgs),
     /// Compile a module's sources to a WebAssembly component.
     Build(build::BuildArgs),
-    /// Build, test and run a module, again on every change.
+    /// Build, test and run a module, and repeat on every change.
     Dev(dev::DevArgs),
     /// Run the host, on an embedded API and stores or on a cluster.
     Run(Box<run::RunArgs>),
-    /// Test modules without a cluster: play scenarios against scripted servers in virtual time.
+    /// Test modules without a cluster: run scenarios against scripted servers in virtual time.
     Simulate(simulate::SimulateArgs),
     /// Run IntegrationTests and LoadTests: in virtual time, on an embedded API, or on a cluster.
     Test(Box<test::TestArgs>),
-    /// Serve a cluster on loopback, and inject the faults of tests into the requests of a host.
+    /// Proxy a cluster on a loopback address, so that tests can inject faults into a host's requests.
     Proxy(proxy::ProxyArgs),
     /// Check Configurators, tests and settings without running anything.
     Validate(validate::ValidateArgs),
@@ -71,23 +71,23 @@ enum Command {
         /// The module: a component file.
         module: PathBuf,
     },
-    /// Push a module to an OCI registry, signed or not.
+    /// Push a module to an OCI registry, and optionally sign it.
     Push(registry::PushArgs),
     /// Pull a module from an OCI registry.
     Pull(registry::PullArgs),
     /// List recorded runs, and turn them into tests.
     Record(record::RecordArgs),
-    /// Repeat the handler calls of recorded runs, with the recorded module or with another one.
+    /// Replay the handler calls of recorded runs, with the recorded module or a different one.
     Replay(replay::ReplayArgs),
     /// Compare the requests, latency and errors of a new module with those of recorded runs.
     LoadReplay(load_replay::LoadReplayArgs),
     /// List, verify and prune the cache of compiled modules.
     Cache(cache::CacheArgs),
-    /// Pin a Configurator to the module it ran before.
+    /// Pin a Configurator to its previous module.
     Rollback(rollback::RollbackArgs),
     /// Inspect and control the machines of objects.
     Flow(flow::FlowArgs),
-    /// Approve what an object waits for: the same as `flow approve`.
+    /// Approve an object that waits for approval. Same as `flow approve`.
     Approve {
         /// Kubeconfig of the cluster. Default: the cluster of the Pod this runs in.
         #[arg(long, value_name = "FILE", env = "KUBECONFIG")]
@@ -97,7 +97,7 @@ enum Command {
         #[command(flatten)]
         giver: flow::Giver,
     },
-    /// Show the workflow of an object: the same as `flow show`.
+    /// Show the workflow of an object. Same as `flow show`.
     Show {
         /// Kubeconfig of the cluster. Default: the cluster of the Pod this runs in.
         #[arg(long, value_name = "FILE", env = "KUBECONFIG")]
@@ -111,10 +111,10 @@ enum Command {
     Plan(plan::PlanArgs),
     /// Restore an earlier revision of a set, and hold the set there.
     Undo(plan::UndoArgs),
-    /// Compile the module on standard input to machine code, as a host has it done. Not for people.
+    /// Compile the module on standard input to machine code. For internal use by the host.
     #[command(hide = true)]
     CompileModule {
-        /// The limits of the compiler, and the options of the host.
+        /// The compiler limits and the host options.
         numbers: Vec<u64>,
     },
     /// Print the CustomResourceDefinitions of the host.
@@ -132,7 +132,7 @@ enum Command {
     },
 }
 
-/// Reads the command line and does what it says.
+/// Parses the command line and runs the command.
 pub fn main() -> ExitCode {
     let cli = match Cli::try_parse() {
         Ok(cli) => cli,
@@ -193,7 +193,7 @@ pub fn main() -> ExitCode {
     }
 }
 
-/// The Configurator that a person writes as `NAMESPACE/NAME`, or the ClusterConfigurator that is written as `NAME`.
+/// Parses `NAMESPACE/NAME` as the key of a Configurator, or `NAME` as the key of a ClusterConfigurator.
 fn key_of(text: &str) -> anyhow::Result<ObjectRef> {
     let parts: Vec<&str> = text.split('/').collect();
     match parts[..] {
@@ -208,7 +208,7 @@ fn key_of(text: &str) -> anyhow::Result<ObjectRef> {
     }
 }
 
-/// The error with its causes. Many errors tell their cause themselves, so what has been said is not said again.
+/// Formats an error with its causes. Many errors already include their cause in the message, so duplicate text is skipped.
 fn explained(error: &anyhow::Error) -> String {
     let mut text = error.to_string();
     for cause in error.chain().skip(1).map(ToString::to_string) {
@@ -219,7 +219,8 @@ fn explained(error: &anyhow::Error) -> String {
     text
 }
 
-/// A damaged store file makes redb panic. The store catches that and says which file it is, so the panic is no news.
+/// Logs redb panics at debug level instead of printing them. A damaged store file makes redb panic, and the store already catches the panic
+/// and reports the file.
 fn silence_caught_panics() {
     let usual = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |panic| {

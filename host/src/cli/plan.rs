@@ -33,7 +33,7 @@ pub struct PlanArgs {
     /// Assume that the named objects are deleted.
     #[arg(long, requires = "owners")]
     delete: bool,
-    /// Largest number of objects to plan, if none are named.
+    /// Maximum number of objects to plan when no objects are named.
     #[arg(long, value_name = "NUMBER", default_value_t = DEFAULT_LIMIT)]
     limit: usize,
     #[command(flatten)]
@@ -50,10 +50,10 @@ pub struct UndoArgs {
     /// Revision to restore. Default: the newest earlier one that was ready.
     #[arg(long, value_name = "REVISION")]
     to: Option<u64>,
-    /// End the undo, so that the handlers decide again.
+    /// End the undo, so that the handlers control the set again.
     #[arg(long, conflicts_with = "to")]
     release: bool,
-    /// Execute the plan. Without this, only show it.
+    /// Execute the plan. Without this flag, the plan is only shown.
     #[arg(long)]
     yes: bool,
     #[command(flatten)]
@@ -67,13 +67,13 @@ struct CommonArgs {
     /// Settings file of the host.
     #[arg(long, value_name = "FILE", env = "CONFIGURATOR_CONFIG")]
     config: Option<PathBuf>,
-    /// Send Kubernetes requests as this user. The host needs the right to impersonate it.
+    /// Send Kubernetes requests as this user. The host needs permission to impersonate the user.
     #[arg(long = "as", value_name = "USER")]
     user: Option<String>,
-    /// Group of that user. Repeatable.
+    /// Group of the impersonated user. Repeatable.
     #[arg(long = "as-group", value_name = "GROUP", requires = "user")]
     groups: Vec<String>,
-    /// Deadline of the plan.
+    /// Time limit for computing the plan.
     #[arg(long, value_name = "SECONDS", default_value_t = DEFAULT_TIMEOUT_SECONDS)]
     timeout: u64,
     /// Output format.
@@ -95,18 +95,18 @@ struct HostArgs {
 
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Format {
-    /// The changes, with the fields of updates.
+    /// The changes, including the fields of updated objects.
     Text,
-    /// Also the fields of new objects.
+    /// Like text, but also includes the fields of new objects.
     Wide,
-    /// Everything, for programs.
+    /// The full plan, in machine-readable form.
     Json,
 }
 
 /// Prints the plan.
 ///
 /// # Errors
-/// When a file is invalid, or the host cannot make the plan.
+/// Fails if a file is invalid or the host cannot compute the plan.
 pub fn plan(args: PlanArgs) -> Result<ExitCode> {
     let (mut declarations, objects): (Vec<_>, Vec<_>) = manifests::read(&args.files)?
         .into_iter()
@@ -153,10 +153,10 @@ pub fn plan(args: PlanArgs) -> Result<ExitCode> {
     args.common.show(request, false)
 }
 
-/// Prints the plan of an undo, and has the host execute it with `--yes`.
+/// Prints the plan of an undo. With `--yes`, the host also executes the plan.
 ///
 /// # Errors
-/// When there is no such revision, or the host cannot make the plan.
+/// Fails if the revision does not exist or the host cannot compute the plan.
 pub fn undo(args: UndoArgs) -> Result<ExitCode> {
     let owner = owner_of(&args.owner);
     let subject = match args.release {

@@ -14,7 +14,7 @@ use crate::preview::{Change, ChangeAction, OwnerPreview, Preview};
 pub struct PlanText<'a> {
     /// The preview.
     pub preview: &'a Preview,
-    /// Also shows the fields of new objects.
+    /// True if the fields of new objects are shown as well.
     pub is_wide: bool,
 }
 

@@ -1,4 +1,4 @@
-//! The policy of a host's operator, from a file.
+//! Reads the host operator's policy from a file.
 
 use std::path::Path;
 
@@ -10,19 +10,20 @@ use super::manifests;
 use crate::declaration;
 use crate::module_source::ModulePolicy;
 
-/// What the operator allows.
+/// The limits that the operator sets for all Configurators.
 #[derive(Debug, Default)]
 pub struct Policy {
-    /// The ceiling of all capabilities; where it is not given, a Configurator's own decide.
+    /// The upper bound on all capabilities. If unset, only a Configurator's own capabilities apply.
     pub capabilities: Option<Capabilities>,
-    /// Which modules may be run.
+    /// The rules for which modules may run.
     pub modules: ModulePolicy,
 }
 
-/// Reads a policy: rules in the form of `spec.capabilities`, and `modules`. A file that has nothing but `modules` is no ceiling of capabilities.
+/// Reads a policy, which consists of rules in the format of `spec.capabilities` and a `modules` section. A file that contains only `modules`
+/// does not limit capabilities.
 ///
 /// # Errors
-/// When the file cannot be read, or has another form.
+/// Fails if the file cannot be read or has the wrong format.
 pub fn read(file: &Path) -> anyhow::Result<Policy> {
     let text = std::fs::read_to_string(file)
         .with_context(|| format!("cannot read the policy {}", file.display()))?;
@@ -46,7 +47,7 @@ pub fn read(file: &Path) -> anyhow::Result<Policy> {
             modules,
         });
     }
-    // A misspelt field would allow more than was meant.
+    // A misspelled field would allow more than intended.
     let mut manifest = json!({"spec": {"capabilities": value}});
     if let Some(path) = manifests::schema()?.prune(&mut manifest).first() {
         return Err(wrong(&format!("{path}: unknown field")));

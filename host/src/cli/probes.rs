@@ -13,7 +13,8 @@ use tokio_util::sync::CancellationToken;
 use crate::controller::report::HostReport;
 use crate::metrics::Metrics;
 
-/// Serves them at this address until `stop`. The second of what is watched is why the host has not started. Returns the address, with the port that was taken.
+/// Serves the endpoints at this address until `stop` is canceled. The `trouble` channel holds the reason why the host has not started.
+/// Returns the bound address, including the actual port.
 ///
 /// # Errors
 /// When the port is in use.

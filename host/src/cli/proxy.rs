@@ -20,7 +20,7 @@ use super::{embedded, servers};
 use crate::cluster;
 use crate::testplane::with_faults;
 
-/// The most bytes of the body of a request. The API server takes 3 MiB.
+/// The maximum size of a request body, in bytes. The API server accepts 3 MiB.
 const MAX_BODY: usize = 4 << 20;
 
 /// Run the proxy.
@@ -32,7 +32,7 @@ pub struct ProxyArgs {
     /// The loopback address to listen on. Port 0 picks a free port.
     #[arg(long, value_name = "ADDR", default_value = "127.0.0.1:0")]
     listen: SocketAddr,
-    /// The kubeconfig to write for the host. It holds the token of the proxy, and no credentials of the cluster.
+    /// Kubeconfig file to write for the host. It contains the proxy's token, but no cluster credentials.
     #[arg(short, long, value_name = "FILE")]
     output: PathBuf,
 }
@@ -40,7 +40,7 @@ pub struct ProxyArgs {
 /// Serves the proxy until a signal stops it.
 ///
 /// # Errors
-/// When the cluster is not verified by TLS, or the address or the file cannot be used.
+/// Fails if the cluster is not verified by TLS, or the address or the file is unusable.
 pub fn proxy(args: &ProxyArgs) -> anyhow::Result<ExitCode> {
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .enable_all()
@@ -79,11 +79,11 @@ async fn serve(args: &ProxyArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Sends a request on, with the credentials of the cluster in place of the token of the proxy.
+/// Forwards a request, replacing the proxy's token with the cluster credentials.
 async fn forward(api: Client, request: Request<Incoming>) -> Result<Response<Body>, BoxError> {
     let (head, body) = request.into_parts();
     let body = Limited::new(body, MAX_BODY).collect().await?.to_bytes();
-    // Only the path is kept, so that no request can name another server.
+    // Keep only the path, so that a request cannot target another server.
     let path = head.uri.path_and_query().map_or("/", |path| path.as_str());
     let mut request = Request::builder()
         .method(head.method)

@@ -1,6 +1,7 @@
-//! `configurator rbac`: the rights that the host and the ServiceAccounts of these Configurators need in a cluster, and no others.
+//! `configurator rbac`: prints the minimal permissions that the host and the ServiceAccounts of these Configurators need in a cluster.
 //!
-//! The module `rights` derives them; here they become roles. What RBAC cannot express is said in comments.
+//! The `rights` module derives the permissions, and this module converts them to roles. Anything that RBAC cannot express is printed as a
+//! comment.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -23,34 +24,34 @@ use super::{embedded, servers};
 use crate::rights::{self, On, Rights, Scope, Watched};
 use crate::{declaration, objects};
 
-/// The longest line of a comment.
+/// The maximum length of a comment line.
 const WIDTH: usize = 110;
 
-/// Print the rights that the host needs in a cluster, and those of the ServiceAccounts that Configurators act as.
+/// Print the permissions that the host needs in a cluster, and the permissions of the ServiceAccounts that Configurators act as.
 #[derive(Args)]
 pub struct RbacArgs {
     /// Files or folders with Configurators and with the CustomResourceDefinitions of the kinds they watch. Repeatable.
     #[arg(short = 'f', long = "filename", value_name = "FILE", required = true)]
     files: Vec<PathBuf>,
-    /// Name of the ServiceAccount of the host, and of every printed object with its rights. Those with the rights of another ServiceAccount are
-    /// named NAME-ACCOUNT.
+    /// Name of the host's ServiceAccount and of the roles and bindings for it. Roles and bindings for other ServiceAccounts are named
+    /// NAME-ACCOUNT.
     #[arg(long, default_value = "configurator")]
     name: String,
     /// Namespace of the ServiceAccount.
     #[arg(long, default_value = "configurator")]
     namespace: String,
-    /// Leave out the right to write statuses of watched objects. Use it if no handler returns `statuses`.
+    /// Omit the permission to write the status of watched objects. Use this if no handler returns `statuses`.
     #[arg(long)]
     no_statuses: bool,
     /// Look up the watched kinds in this cluster, instead of among the built-in kinds and those in the files.
     #[arg(long, value_name = "FILE")]
     kubeconfig: Option<PathBuf>,
-    /// What to print.
+    /// Output format.
     #[arg(short, long, value_enum, default_value_t = Form::Manifests)]
     output: Form,
 }
 
-/// What to print.
+/// The output format of `configurator rbac`.
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Form {
     /// Roles and their bindings, for kubectl.
@@ -59,10 +60,10 @@ enum Form {
     Values,
 }
 
-/// Prints the rights.
+/// Prints the permissions.
 ///
 /// # Errors
-/// When a file cannot be read, a Configurator is wrong, a watched kind is not known, or a capability would need a wildcard.
+/// Fails if a file cannot be read, a Configurator is invalid, a watched kind is unknown, or a capability would need a wildcard.
 pub fn rbac(args: &RbacArgs) -> anyhow::Result<ExitCode> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
@@ -116,7 +117,8 @@ async fn rights(args: &RbacArgs) -> anyhow::Result<AllRights> {
     Ok(all)
 }
 
-/// Who knows how kinds are served: the cluster that was named, or an embedded API with the definitions of the files.
+/// Returns a client for API discovery. It uses the cluster of the kubeconfig, or else an embedded API loaded with the definitions from the
+/// files.
 async fn kinds(kubeconfig: Option<&Path>, manifests: Vec<Manifest>) -> anyhow::Result<Client> {
     if kubeconfig.is_some() {
         return servers::cluster_client(kubeconfig).await;
@@ -131,7 +133,7 @@ async fn kinds(kubeconfig: Option<&Path>, manifests: Vec<Manifest>) -> anyhow::R
     Ok(client)
 }
 
-/// How the watched kind is served.
+/// Looks up the API resource of the watched kind.
 async fn watched(client: &Client, watch: &Watch) -> anyhow::Result<Watched> {
     let kind = GroupVersionKind::gvk(&watch.group, &watch.version, &watch.kind);
     let (resource, capabilities) = match discovery::pinned_kind(client, &kind).await {
@@ -145,7 +147,7 @@ async fn watched(client: &Client, watch: &Watch) -> anyhow::Result<Watched> {
     Ok(Watched::of(&resource, &capabilities))
 }
 
-/// The rights of the host, and of each ServiceAccount that it acts as.
+/// The permissions of the host and of each ServiceAccount that it acts as.
 #[derive(Default)]
 struct AllRights {
     host: Rights,
@@ -153,8 +155,8 @@ struct AllRights {
 }
 
 impl Rights {
-    /// The rules of one scope: resources with the same names and verbs share one, and so do names with the same
-    /// resources and verbs.
+    /// Returns the rules of one scope. Resources with the same names and verbs are merged into one rule. Names with the same resources and
+    /// verbs are merged as well.
     fn rules(granted: &BTreeMap<On, BTreeSet<&'static str>>) -> Vec<Rule> {
         let mut rules: Vec<Rule> = Vec::new();
         for (on, verbs) in granted {
@@ -195,7 +197,7 @@ impl Rights {
         merged
     }
 
-    /// Roles for the ServiceAccount of a namespace, and their bindings.
+    /// Renders the roles and bindings for a ServiceAccount.
     fn manifests(&self, name: &str, account: &ServiceAccount) -> anyhow::Result<Vec<String>> {
         let mut documents = Vec::new();
         for (scope, granted) in &self.granted {
@@ -244,7 +246,7 @@ impl Rights {
 }
 
 impl AllRights {
-    /// Roles and their bindings. `name` and `namespace` are those of the host's ServiceAccount.
+    /// Renders all roles and bindings. `name` and `namespace` identify the host's ServiceAccount.
     fn manifests(&self, name: &str, namespace: &str) -> anyhow::Result<String> {
         let host = ServiceAccount {
             namespace: namespace.to_owned(),
@@ -258,7 +260,7 @@ impl AllRights {
         Ok(format!("{}{}", self.comments(), documents.join("---\n")))
     }
 
-    /// The same as values of the Helm chart.
+    /// Renders the permissions as values for the Helm chart.
     fn values(&self) -> anyhow::Result<String> {
         let mut rbac = Values::default();
         for (scope, granted) in &self.host.granted {
@@ -272,7 +274,7 @@ impl AllRights {
         }
         for (account, rights) in &self.accounts {
             let accounts = rbac.service_accounts.entry(account.namespace.clone());
-            // A Configurator has no rights outside its namespace.
+            // A Configurator has no permissions outside its namespace.
             let granted = rights.granted.values();
             let rules = granted.flat_map(Rights::rules).collect();
             accounts.or_default().insert(account.name.clone(), rules);
@@ -334,7 +336,7 @@ struct Metadata {
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 struct Rule {
-    /// One: a resource belongs to one group.
+    /// Exactly one group, because a resource belongs to one group.
     api_groups: [String; 1],
     resources: Vec<String>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -372,7 +374,7 @@ struct Subject {
 struct Values {
     cluster: Vec<Rule>,
     namespaces: BTreeMap<String, Vec<Rule>>,
-    /// By namespace, then by name.
+    /// The rules of each ServiceAccount, by namespace and then by name.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     service_accounts: BTreeMap<String, BTreeMap<String, Vec<Rule>>>,
 }

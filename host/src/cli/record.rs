@@ -22,15 +22,15 @@ pub struct RecordArgs {
 enum Command {
     /// List the recordings of a folder from its index, oldest first.
     List {
-        /// The folder of `run --record`.
+        /// Folder of recordings written by `run --record`.
         folder: PathBuf,
         /// Only recordings whose Configurator, object, uid, digest, outcome or targets contain this text. Repeatable.
         #[arg(long, value_name = "TEXT")]
         filter: Vec<String>,
     },
-    /// Turn a recorded run into a scenario: a test in which the same happens.
+    /// Convert a recorded run into a scenario: a test that reproduces the run.
     ToScenario {
-        /// The recording: a file in the folder of `run --record`.
+        /// Recording file, from the folder written by `run --record`.
         recording: PathBuf,
         /// File to write. Default: standard output.
         #[arg(short, long, value_name = "FILE")]

@@ -1,4 +1,4 @@
-//! `configurator push` and `pull`: modules in registries of OCI artifacts.
+//! `configurator push` and `pull`: transfer modules to and from OCI registries.
 
 use std::fs;
 use std::io::Read as _;
@@ -20,7 +20,7 @@ use crate::module_source::oci::{
 };
 use crate::network::Reach;
 
-/// How a registry is reached, and who asks.
+/// Connection and login options for a registry.
 #[derive(Args)]
 pub struct Access {
     /// Also trust this certificate, a PEM file. Repeatable.
@@ -29,26 +29,26 @@ pub struct Access {
     /// Use plain HTTP, without TLS.
     #[arg(long)]
     plain_http: bool,
-    /// Log in as this user, with the password from standard input. Default: the login of `docker login` or `podman login`.
+    /// Log in as this user, with the password from standard input. Default: the credentials stored by `docker login` or `podman login`.
     #[arg(long, value_name = "NAME")]
     username: Option<String>,
 }
 
-/// What is pushed, and where.
+/// Push a module to an OCI registry.
 #[derive(Args)]
 pub struct PushArgs {
     /// The module: a component file.
     module: PathBuf,
     /// Reference in the registry, such as ghcr.io/team/greeter:1.2.
     reference: Reference,
-    /// Sign with this private key of `cosign generate-key-pair`. The password is read from COSIGN_PASSWORD.
+    /// Sign with this private key, created by `cosign generate-key-pair`. The password is read from COSIGN_PASSWORD.
     #[arg(long, value_name = "FILE")]
     sign_key: Option<PathBuf>,
     #[command(flatten)]
     access: Access,
 }
 
-/// What is pulled, and where to.
+/// Pull a module from an OCI registry.
 #[derive(Args)]
 pub struct PullArgs {
     /// Reference in the registry, such as ghcr.io/team/greeter:1.2.
@@ -56,17 +56,17 @@ pub struct PullArgs {
     /// File to write. Default: in the current folder, named after the repository.
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
-    /// Require a signature by this public key. Repeatable: one of the keys is enough.
+    /// Require a signature by this public key. Repeatable: a signature by any one of the keys is sufficient.
     #[arg(long, value_name = "FILE")]
     verify_key: Vec<PathBuf>,
     #[command(flatten)]
     access: Access,
 }
 
-/// Puts a module into a registry.
+/// Pushes a module to a registry.
 ///
 /// # Errors
-/// When the file is no module, or the registry does not take it.
+/// Fails if the file is not a valid module or the registry rejects it.
 pub fn push(args: &PushArgs) -> anyhow::Result<ExitCode> {
     let module = &args.module;
     let bytes = fs::read(module).with_context(|| {
@@ -111,10 +111,10 @@ pub fn push(args: &PushArgs) -> anyhow::Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Gets a module from a registry.
+/// Pulls a module from a registry.
 ///
 /// # Errors
-/// When the registry does not give it, it is not signed by who has to sign, or the file cannot be written.
+/// Fails if the registry does not return the module, a required signature is missing, or the file cannot be written.
 pub fn pull(args: &PullArgs) -> anyhow::Result<ExitCode> {
     let signers: Vec<Signer> = args
         .verify_key
@@ -163,7 +163,7 @@ async fn verify(
     }
 }
 
-/// What a person who looks at the registry is told. What is no module is not pushed.
+/// Returns the metadata that the registry displays for the module. Fails for an invalid module, which prevents the push.
 fn about(bytes: &[u8], file: &Path) -> anyhow::Result<About> {
     let guest = GuestRuntime::new(GuestOptions {
         parallel_calls: 1,
@@ -191,7 +191,7 @@ fn registry(reference: &Reference, access: &Access) -> anyhow::Result<Registry> 
     });
     let options = RegistryOptions {
         ca: ca.collect::<anyhow::Result<_>>()?,
-        // The person who runs this command names the registry, and can connect to any address anyway.
+        // The user of this command chooses the registry and can already connect to any address.
         reach: Reach::Anywhere,
         plain_http: match access.plain_http {
             true => vec![reference.resolve_registry().to_owned()],
@@ -209,7 +209,7 @@ fn registry(reference: &Reference, access: &Access) -> anyhow::Result<Registry> 
     Ok(Registry::new(reference.clone(), login, &options)?)
 }
 
-/// What `docker login` or `podman login` left; the first file that has a login for the registry counts.
+/// Returns the credentials stored by `docker login` or `podman login`. The first file with credentials for the registry wins.
 fn stored_login(reference: &Reference) -> anyhow::Result<Option<Login>> {
     let folder = |variable: &str| std::env::var_os(variable).map(PathBuf::from);
     let docker = folder("DOCKER_CONFIG").or_else(|| Some(folder("HOME")?.join(".docker")));
@@ -274,7 +274,7 @@ fn block_on<T>(
     Ok(runtime.block_on(asked))
 }
 
-/// The error says which name it is about, and what to do: where a login is missing or is not enough, or else this.
+/// Adds the reference and a hint to a registry error. For missing or insufficient credentials, a login hint replaces `hint`.
 fn named(error: &RegistryError, registry: &Registry, hint: &str) -> anyhow::Error {
     let reference = registry.reference();
     let log_in = format!(

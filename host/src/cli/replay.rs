@@ -1,4 +1,4 @@
-//! `configurator replay`: the calls of runs that were recorded, made again.
+//! `configurator replay`: repeats the handler calls of recorded runs.
 
 use std::collections::HashMap;
 use std::fs;
@@ -18,20 +18,20 @@ use super::terminal::{BAD, FAINT, GOOD, WAITING};
 use crate::recording::{Difference, Exactness, Recording, Replayed, module_path};
 use crate::resource::segment_of;
 
-/// What is made again, and with which module.
+/// Replay recorded runs.
 #[derive(Args)]
 pub struct ReplayArgs {
-    /// Folder of `run --record`, or one file in it.
+    /// Folder of recordings written by `run --record`, or one file in it.
     recordings: PathBuf,
     /// Use this module instead of the recorded ones, and show how its requests differ.
     #[arg(long, value_name = "FILE")]
     module: Option<PathBuf>,
 }
 
-/// Makes them again. Fails where one gives something else, or cannot be made.
+/// Replays the recorded calls. Returns a failure exit code if a call produces different output or cannot be replayed.
 ///
 /// # Errors
-/// When the folder, or the module that is named, cannot be read.
+/// Fails if the folder or the specified module cannot be read.
 pub fn replay(args: &ReplayArgs) -> anyhow::Result<ExitCode> {
     let found = find(&args.recordings)?;
     let guest = runtime()?;
@@ -84,7 +84,7 @@ pub fn replay(args: &ReplayArgs) -> anyhow::Result<ExitCode> {
     })
 }
 
-/// Returns the files of the recordings in a folder. There is at least one.
+/// Returns the recording files in a folder. Fails if the folder has no recordings.
 pub(super) fn find(folder: &Path) -> anyhow::Result<Vec<PathBuf>> {
     let found = Recording::find(folder)?;
     anyhow::ensure!(
@@ -95,7 +95,7 @@ pub(super) fn find(folder: &Path) -> anyhow::Result<Vec<PathBuf>> {
     Ok(found)
 }
 
-/// Starts an engine for calls, one at a time.
+/// Creates a runtime that executes one call at a time.
 pub(super) fn runtime() -> anyhow::Result<GuestRuntime> {
     Ok(GuestRuntime::new(GuestOptions {
         parallel_calls: 1,
@@ -126,14 +126,14 @@ fn replay_run(
     Ok(all)
 }
 
-/// What has come of it so far.
+/// The running totals of a replay.
 #[derive(Default)]
 struct Made {
     runs: usize,
     calls: usize,
     differing: usize,
     not_compared: usize,
-    /// Runs that cannot be made again.
+    /// The number of runs that cannot be replayed.
     unread: usize,
 }
 
@@ -169,7 +169,7 @@ impl Made {
     }
 }
 
-/// The module that was recorded, if it is still there and still that.
+/// Loads the recorded module. Fails if the file is missing or its digest has changed.
 pub(super) fn recorded(
     guest: &GuestRuntime,
     file: &Path,
@@ -186,7 +186,7 @@ pub(super) fn recorded(
     }
 }
 
-/// Recordings of a Configurator are in a folder of its name, beside that of the modules.
+/// Returns the root folder of a recording. Each Configurator's recordings are in a subfolder named after it, next to the modules folder.
 pub(super) fn folder_of(path: &Path, recording: &Recording) -> PathBuf {
     let own = path.parent().unwrap_or(Path::new("."));
     let segment = segment_of(&recording.configurator);

@@ -17,12 +17,12 @@ use crate::controller::canary::ROLLBACK_ANNOTATION;
 use crate::objects;
 use crate::resource;
 
-/// Which Configurator goes back, and to what.
+/// Pin a Configurator to its previous module.
 #[derive(Args)]
 pub struct RollbackArgs {
     /// Configurator: NAMESPACE/NAME, or NAME of a ClusterConfigurator.
     configurator: String,
-    /// Digest of the module to pin. Default: the module that ran before; during a canary, the module that most objects use.
+    /// Digest of the module to pin. Default: the previous module or, during a canary, the module that most objects use.
     #[arg(long, value_name = "DIGEST")]
     to: Option<String>,
     /// Kubeconfig of the cluster. Default: the cluster of the Pod this runs in.
@@ -30,10 +30,10 @@ pub struct RollbackArgs {
     kubeconfig: Option<PathBuf>,
 }
 
-/// Pins the Configurator to a module that it ran before. It takes over at once, and stays when the source has another.
+/// Pins the Configurator to a module that it ran earlier. The module takes effect immediately and stays in use even if the source changes.
 ///
 /// # Errors
-/// When there is none, or the cluster does not take it.
+/// Fails if no earlier module is known or the cluster rejects the change.
 pub fn rollback(args: &RollbackArgs) -> anyhow::Result<ExitCode> {
     let runtime = tokio::runtime::Builder::new_current_thread();
     { runtime }.enable_all().build()?.block_on(go_back(args))
@@ -59,8 +59,8 @@ async fn go_back(args: &RollbackArgs) -> anyhow::Result<ExitCode> {
             "no other module of {name} is known: none has run before; name one by --to, as `configurator inspect` prints its digest"
         );
     };
-    // A pinned module may still be a canary, or refused because no module is known for the other objects. A rollback to it makes it the module
-    // of all objects.
+    // A pinned module may still be a canary, or may have been rejected because no module is known for the other objects. A rollback to that
+    // module applies it to all objects.
     let has_asked = found.annotations().get(ROLLBACK_ANNOTATION) == Some(&back);
     if has_asked && found.spec.module.digest.as_ref() == Some(&back) {
         bail!("{name} is pinned to {back} already");

@@ -39,11 +39,11 @@ use crate::sinks::secretstore::vault::{VaultOptions, VaultSecretStore};
 use crate::testplane::{FaultMode, TestSupport};
 use crate::{objects, workloads};
 
-/// The first wait before a cluster that cannot be used is tried again; it doubles.
+/// The initial backoff before retrying an unusable cluster. It doubles after each attempt.
 const FIRST_WAIT: Duration = Duration::from_millis(250);
-/// The longest.
+/// The maximum backoff before retrying an unusable cluster.
 const MAX_WAIT: Duration = Duration::from_secs(5);
-/// How long nothing must happen until everything counts as settled.
+/// The time without activity after which the host counts as settled.
 const STAYS_SETTLED: Duration = Duration::from_millis(500);
 
 /// Run the host.
@@ -93,7 +93,7 @@ pub struct RunArgs {
     #[arg(long, value_name = "FILE")]
     #[serde(skip_serializing_if = "Option::is_none")]
     kubeconfig: Option<PathBuf>,
-    /// Use the cluster of the Pod this runs in, by its service account, instead of the embedded API.
+    /// Use the cluster of the Pod this runs in, with the Pod's service account, instead of the embedded API.
     #[arg(long, conflicts_with = "kubeconfig")]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     in_cluster: bool,
@@ -103,11 +103,12 @@ pub struct RunArgs {
     #[command(flatten)]
     #[serde(skip_serializing_if = "ShardingArgs::is_empty")]
     sharding: ShardingArgs,
-    /// Run only Configurators in these namespaces, separated by commas. Needs --shards and a `sharding.name`.
+    /// Run only Configurators in these namespaces, separated by commas. Requires --shards and a `sharding.name`.
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     namespaces: Vec<String>,
-    /// Run only Configurators in namespaces with these labels, and ClusterConfigurators with these labels. Needs --shards and a `sharding.name`.
+    /// Run only Configurators in namespaces with these labels, and ClusterConfigurators with these labels. Requires --shards and a
+    /// `sharding.name`.
     #[arg(long, value_name = "LABELS")]
     #[serde(skip_serializing_if = "Option::is_none")]
     selector: Option<String>,
@@ -123,11 +124,11 @@ pub struct RunArgs {
     #[arg(long)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     allow_faults: bool,
-    /// Let tests count the requests of Configurators, and measure loads.
+    /// Let tests count the requests of Configurators and measure load.
     #[arg(long)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     allow_measurements: bool,
-    /// Policy: a file in the form of `spec.capabilities` that limits what any Configurator may do.
+    /// Policy file, in the format of `spec.capabilities`, that limits what any Configurator may do.
     #[arg(long, value_name = "FILE")]
     #[serde(skip_serializing_if = "Option::is_none")]
     policy: Option<PathBuf>,
@@ -139,35 +140,36 @@ pub struct RunArgs {
     #[arg(long, value_name = "FILTER")]
     #[serde(skip_serializing_if = "Option::is_none")]
     log: Option<String>,
-    /// How often modules are looked at whether they are others.
+    /// The interval at which modules are polled for changes.
     #[arg(skip)]
     #[serde(skip)]
     look: Option<Duration>,
-    /// Functions of modules that need not be compiled again.
+    /// Already compiled module functions that the host can reuse.
     #[arg(skip)]
     #[serde(skip)]
     functions: Option<CompiledFunctions>,
-    /// A manifest that is applied again.
+    /// A manifest to reapply whenever it changes.
     #[arg(skip)]
     #[serde(skip)]
     renewed: Option<Renewed>,
-    /// Send traces to this URL, by OTLP over HTTP.
+    /// Send traces to this URL, using OTLP over HTTP.
     #[arg(long, value_name = "URL")]
     #[serde(skip_serializing_if = "Option::is_none")]
     otlp_endpoint: Option<String>,
 }
 
-/// A manifest that is applied again each time that it is said to have changed.
+/// A manifest that is reapplied on each change notification.
 #[derive(Clone)]
 pub struct Renewed {
     /// The file.
     pub file: PathBuf,
-    /// Says so.
+    /// The channel that signals changes to the file.
     pub changed: watch::Receiver<()>,
 }
 
 impl RunArgs {
-    /// As with `-f` for this file too, whose module is being written: it is looked at so often, and takes these functions.
+    /// Adds the manifest of a module under development, like `-f`. The host polls the module at the interval `look` and reuses the compiled
+    /// `functions`.
     pub fn with_module(
         &mut self,
         declaration: Renewed,
@@ -180,17 +182,17 @@ impl RunArgs {
         self.functions = Some(functions);
     }
 
-    /// What is set by these arguments and elsewhere.
+    /// Returns the settings, merged from these arguments, the environment and the settings file.
     ///
     /// # Errors
-    /// When a setting has no sense.
+    /// Fails if a setting is invalid.
     pub fn settings(&self) -> anyhow::Result<Settings> {
         Settings::read(self.config.as_deref(), self)
     }
 }
 
 impl Renewed {
-    /// Applies it each time, and tells what comes of it.
+    /// Reapplies the manifest after each change and prints the result.
     async fn keep(mut self, client: &Client) {
         while self.changed.changed().await.is_ok() {
             let applied = match manifests::read(std::slice::from_ref(&self.file)) {
@@ -206,7 +208,7 @@ impl Renewed {
     }
 }
 
-/// The settings of etcd that flags can give.
+/// The etcd settings that are available as flags.
 #[derive(Args, Serialize)]
 struct EtcdArgs {
     /// Use this etcd member as the config store, such as https://10.0.0.1:2379. Repeatable.
@@ -225,10 +227,11 @@ impl EtcdArgs {
     }
 }
 
-/// The settings of sharding that flags can give.
+/// The sharding settings that are available as flags.
 #[derive(Args, Serialize)]
 struct ShardingArgs {
-    /// Number of shards to split objects into, shared with other hosts that use the same number. 1 means leader election. Needs etcd and Vault.
+    /// Number of shards to split objects into, shared with other hosts that use the same number. 1 means leader election. Requires etcd and
+    /// Vault.
     #[arg(long, value_name = "NUMBER")]
     #[serde(skip_serializing_if = "Option::is_none")]
     shards: Option<u16>,
@@ -240,10 +243,10 @@ impl ShardingArgs {
     }
 }
 
-/// Runs the host until it is told to stop.
+/// Runs the host until it receives a stop signal or, with `--until-settled`, until all objects have settled.
 ///
 /// # Errors
-/// When a setting has no sense, a store cannot be opened, a port is in use, or a manifest is refused.
+/// Fails if a setting is invalid, a store cannot be opened, a port is in use, or a manifest is rejected.
 pub fn run(args: RunArgs) -> anyhow::Result<ExitCode> {
     let settings = args.settings()?;
     let telemetry = telemetry::start(&settings)?;
@@ -280,7 +283,7 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
     let background = embedded::background(settings);
     let (cluster, listener) = if is_cluster {
         let config = servers::cluster_config(settings.kubeconfig.as_deref()).await?;
-        // Who wants it settled wants an answer.
+        // With `--until-settled`, fail at once instead of waiting for the cluster.
         awaited = (!args.until_settled).then(|| config.cluster_url.to_string());
         (cluster::connect(&config)?, None)
     } else {
@@ -329,7 +332,7 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
     let modules = module_sources(settings, modules, policy.modules, &client)?;
     let unselected = match is_cluster {
         true => Unselected::Denied,
-        // It has no RBAC, and whoever reaches it may do everything.
+        // The embedded API has no RBAC, so any client that reaches it has full access.
         false => Unselected::Allowed,
     };
     let host = builder(settings, cluster, args.functions.clone(), is_person)?
@@ -381,7 +384,7 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
     if settings.workloads {
         declared.extend(workloads::install(&client).await?);
     }
-    // The first client must already find the definitions and the Nodes.
+    // Serve only now, so that even the first client finds the definitions and the Nodes.
     let mut serving = None;
     if let Some((served, accepting)) = listener {
         announce(&served, settings, is_person)?;
@@ -406,7 +409,7 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
         if !args.until_settled {
             std::future::pending::<()>().await;
         }
-        // What was applied last may not have been seen yet, so it must stay settled for a while.
+        // The host may not have observed the last applied objects yet, so it must stay settled for a while.
         loop {
             // The sender lives as long as the host.
             let _ = report
@@ -460,8 +463,8 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
     Ok(ExitCode::SUCCESS)
 }
 
-/// Applies the definition of the Configurator. At the URL `awaited`, what may end by itself is waited for: a cluster that
-/// cannot be reached or trusted, does not know this host, or does not let it yet.
+/// Applies the CustomResourceDefinitions. If `awaited` holds the cluster URL, retries errors that may be transient: the cluster is
+/// unreachable or untrusted, or does not yet authenticate or authorize this host.
 async fn define(
     client: &Client,
     awaited: Option<&str>,
@@ -486,7 +489,7 @@ async fn define(
     }
 }
 
-/// The file of this program. On Linux it is found even after another version has taken its place.
+/// Returns the path of this executable. On Linux, the path stays valid even after another version replaces the file.
 fn own_program() -> std::io::Result<PathBuf> {
     match cfg!(target_os = "linux") {
         true => Ok("/proc/self/exe".into()),
@@ -494,7 +497,7 @@ fn own_program() -> std::io::Result<PathBuf> {
     }
 }
 
-/// A builder with what the settings say.
+/// Returns a host builder configured from the settings.
 fn builder(
     settings: &Settings,
     cluster: Cluster,
@@ -559,7 +562,7 @@ fn builder(
     })
 }
 
-/// Returns the recorder: for all Configurators, or for those that ask for it.
+/// Returns the recorder, which covers either all Configurators or only those that request recording.
 fn recorder(settings: &Settings) -> anyhow::Result<Option<Recorder>> {
     let max_age = Duration::from_secs(settings.max_recording_age_seconds);
     let open = |folder: PathBuf| {
@@ -574,7 +577,7 @@ fn recorder(settings: &Settings) -> anyhow::Result<Option<Recorder>> {
     settings.data_dir.as_ref().map(own).transpose()
 }
 
-/// Returns the faults and measurements for tests, if the settings allow any.
+/// Returns the fault injection and measurement support for tests, if the settings allow either.
 fn test_support(settings: &Settings, client: &Client) -> Option<TestSupport> {
     let mode = match (settings.allow_faults, settings.is_cluster()) {
         (true, true) => FaultMode::Proxy,
@@ -589,7 +592,7 @@ fn test_support(settings: &Settings, client: &Client) -> Option<TestSupport> {
     ))
 }
 
-/// Where modules come from: these files, ConfigMaps and registries.
+/// Returns the module sources: `files`, ConfigMaps and registries.
 fn module_sources(
     settings: &Settings,
     files: ModuleDirectory,

@@ -1,4 +1,4 @@
-//! The servers that the settings name.
+//! Clients for the servers configured in the settings.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -17,73 +17,72 @@ use crate::scope::HostScope;
 use crate::shards::Sharding;
 use crate::sinks::configstore::etcd::{EtcdConfigStore, EtcdOptions};
 
-/// etcd, as the settings name it: the table `[etcd]` of the file, `CONFIGURATOR_ETCD__…` of the environment.
+/// The etcd settings: the table `[etcd]` in the file, or `CONFIGURATOR_ETCD__…` in the environment.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct EtcdSettings {
-    /// The members; when there are any, they are the config store.
+    /// The etcd members. If the list is not empty, etcd is the config store.
     #[serde(default, deserialize_with = "super::settings::list")]
     pub endpoints: Vec<String>,
-    /// What every key begins with; `configurator/` unless it is given.
+    /// The prefix of every key. Defaults to `configurator/`.
     pub prefix: Option<String>,
-    /// The authority of the servers' certificates, in PEM; the system's unless it is given.
+    /// The CA for the server certificates, in PEM. Defaults to the system CAs.
     pub ca: Option<PathBuf>,
-    /// The certificate of this client, in PEM.
+    /// The client certificate, in PEM.
     pub cert: Option<PathBuf>,
-    /// The key of that certificate.
+    /// The private key of the client certificate.
     pub key: Option<PathBuf>,
-    /// A user of etcd.
+    /// The etcd user name.
     pub user: Option<String>,
-    /// The file with that user's password.
+    /// The file that contains the user's password.
     pub password_file: Option<PathBuf>,
-    /// The password itself. Wins over the file.
+    /// The password. Takes precedence over `password_file`.
     pub password: Option<String>,
-    /// Seconds that one request may take.
+    /// The timeout of one request, in seconds.
     pub timeout_seconds: Option<u64>,
 }
 
-/// Registries of modules, as the settings name them: the table `[registries]` of the file, `CONFIGURATOR_REGISTRIES__…` of the environment.
+/// The module registry settings: the table `[registries]` in the file, or `CONFIGURATOR_REGISTRIES__…` in the environment.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct RegistrySettings {
-    /// Files with certificates in PEM that are trusted beside those of the system.
+    /// PEM certificate files to trust in addition to the system CAs.
     #[serde(default, deserialize_with = "super::settings::folders")]
     pub ca: Vec<PathBuf>,
-    /// Servers that are reached without TLS, such as `127.0.0.1:5000`: registries, and servers that these name.
+    /// Servers to contact without TLS, such as `127.0.0.1:5000`. Applies to registries and to the servers that they refer to.
     #[serde(default, deserialize_with = "super::settings::list")]
     pub plain_http: Vec<String>,
-    /// Registries, and servers that these name, that may have addresses that are not public.
+    /// Servers that may have non-public addresses. Applies to registries and to the servers that they refer to.
     #[serde(default, deserialize_with = "super::settings::inner_hosts")]
     pub inner_hosts: Vec<InnerHost>,
 }
 
-/// Hosts that share the objects, as the settings name them: the table `[sharding]` of the file,
-/// `CONFIGURATOR_SHARDING__…` of the environment.
+/// The sharding settings: the table `[sharding]` in the file, or `CONFIGURATOR_SHARDING__…` in the environment.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ShardingSettings {
-    /// Into how many parts the objects fall; without it this host has every object.
+    /// The number of shards to split objects into. If unset, this host handles all objects.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shards: Option<u16>,
-    /// The name of the group of hosts, with which the names of its Leases begin; `configurator` unless it is given.
+    /// The name of the group of hosts, used as the prefix of its Lease names. Defaults to `configurator`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
-    /// The namespace of the Leases; that of the Pod or the kubeconfig unless it is given.
+    /// The namespace of the Leases. Defaults to the namespace of the Pod or the kubeconfig.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub namespace: Option<String>,
-    /// What this host is called; as its machine or Pod unless it is given.
+    /// The name of this host. Defaults to the name of its machine or Pod.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub host: Option<String>,
-    /// Seconds that a Lease lasts after each renewal.
+    /// The duration of a Lease after each renewal, in seconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lease_seconds: Option<u64>,
 }
 
-/// Checks that the settings fit together.
+/// Checks that the settings are consistent.
 ///
 /// # Errors
-/// When a setting of the embedded API is given for a cluster, when hosts that share objects would not have all servers in common, or when a limited
-/// scope is not that of a group of hosts.
+/// Fails if an embedded API setting is used with a cluster, if sharded hosts would not share all their servers, or if a limited scope is set
+/// without a group of hosts.
 pub fn check(settings: &Settings) -> anyhow::Result<()> {
     anyhow::ensure!(
         settings.listen.is_none() || !settings.is_cluster(),
@@ -138,7 +137,7 @@ pub fn scope(settings: &Settings) -> anyhow::Result<HostScope> {
         .selector(selector))
 }
 
-/// How the objects are shared, when the settings say that they are.
+/// Returns the sharding configuration, if the settings enable sharding.
 pub fn sharding(settings: &Settings, client: &Client) -> Option<Sharding> {
     let given = &settings.sharding;
     let shards = given.shards?;
@@ -155,7 +154,7 @@ pub fn sharding(settings: &Settings, client: &Client) -> Option<Sharding> {
     Some(sharding)
 }
 
-/// The name of the machine or Pod, as Kubernetes would have it.
+/// Returns the name of the machine or Pod, converted to a valid Kubernetes name.
 fn machine() -> String {
     let name = std::env::var("HOSTNAME")
         .or_else(|_| std::fs::read_to_string("/etc/hostname"))
@@ -164,7 +163,7 @@ fn machine() -> String {
         letter @ ('a'..='z' | '0'..='9') => letter,
         _ => '-',
     };
-    // The random ending needs some room in the name of a Lease.
+    // Leave room for the random suffix in the Lease name.
     let name: String = name.trim().chars().map(plain).take(48).collect();
     match name.trim_matches('-') {
         "" => "host".to_owned(),
@@ -172,7 +171,7 @@ fn machine() -> String {
     }
 }
 
-/// A client of the cluster: that of a kubeconfig, or the one whose Pod this is.
+/// Returns a client for the cluster of the kubeconfig, or else for the cluster that this Pod runs in.
 ///
 /// # Errors
 /// When the kubeconfig or the service account cannot be read.
@@ -180,7 +179,7 @@ pub async fn cluster_client(kubeconfig: Option<&Path>) -> anyhow::Result<Client>
     Ok(cluster::connect(&cluster_config(kubeconfig).await?)?.client)
 }
 
-/// Where the cluster is, and who asks: as a kubeconfig says, or the Pod that this is.
+/// Returns the cluster address and credentials, from the kubeconfig or else from the Pod's service account.
 ///
 /// # Errors
 /// When the kubeconfig or the service account cannot be read.
@@ -198,10 +197,10 @@ pub async fn cluster_config(kubeconfig: Option<&Path>) -> anyhow::Result<kube::C
     })
 }
 
-/// The config store on etcd, when the settings name members.
+/// Returns the etcd config store, if the settings list any members.
 ///
 /// # Errors
-/// When a setting has no sense, or the password cannot be read.
+/// Fails if a setting is invalid or the password cannot be read.
 pub fn etcd(settings: &EtcdSettings) -> anyhow::Result<Option<EtcdConfigStore>> {
     if settings.endpoints.is_empty() {
         return Ok(None);
@@ -235,7 +234,7 @@ pub fn etcd(settings: &EtcdSettings) -> anyhow::Result<Option<EtcdConfigStore>> 
     })))
 }
 
-/// A secret that was given as such, or in a file.
+/// Returns a secret that is given directly or in a file.
 fn secret(text: Option<&str>, file: Option<&Path>) -> anyhow::Result<Option<String>> {
     match (text, file) {
         (Some(text), _) => Ok(Some(text.to_owned())),

@@ -1,4 +1,4 @@
-//! Settings of `configurator run`: from defaults, a file, the environment and flags, each over the ones before.
+//! The settings of `configurator run`. In order of increasing precedence, they come from defaults, a file, the environment and flags.
 
 mod names;
 
@@ -25,127 +25,128 @@ use crate::network::{DEFAULT_IDLE_CONNECTIONS, DEFAULT_IDLE_TIMEOUT, DEFAULT_SER
 use crate::recording::{DEFAULT_RECORDING_AGE, DEFAULT_RECORDINGS};
 use crate::sinks::secretstore::vault::VaultOptions;
 
-/// Everything that can be set. In a file as `data_dir = "…"`, in the environment as `CONFIGURATOR_DATA_DIR`; what lies
-/// in a table `[etcd]` of the file, in the environment as `CONFIGURATOR_ETCD__PREFIX`.
+/// All settings of the host. A setting such as `data_dir = "…"` in the file is `CONFIGURATOR_DATA_DIR` in the environment. A setting in a
+/// table, such as `prefix` in `[etcd]`, is `CONFIGURATOR_ETCD__PREFIX`.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Settings {
-    /// Where the embedded API and stores keep their files; without it they are kept in memory.
+    /// The folder for the files of the embedded API and stores. If unset, their data is kept in memory.
     pub data_dir: Option<PathBuf>,
-    /// Where the embedded API is served for kubectl; a loopback address.
+    /// The loopback address on which the embedded API is served for kubectl.
     pub listen: Option<SocketAddr>,
     /// Create the ServiceAccount `default` and the ConfigMap `kube-root-ca.crt` in each namespace of the embedded API.
     pub namespace_defaults: bool,
     /// Simulate Nodes and workloads on the embedded API. Implies `namespace_defaults`.
     pub workloads: bool,
-    /// Where metrics and health are served.
+    /// The address of the metrics and health endpoints.
     pub metrics_listen: Option<SocketAddr>,
     /// The Unix socket for `configurator plan` and `configurator undo`. Defaults to `admin.sock` in the data folder.
     pub admin_socket: Option<PathBuf>,
-    /// Folders with modules: a list, or one text in which colons part them.
+    /// The module folders, as a list or a colon-separated string.
     #[serde(deserialize_with = "folders")]
     pub modules: Vec<PathBuf>,
     /// Use the cluster of this kubeconfig instead of the embedded API.
     pub kubeconfig: Option<PathBuf>,
-    /// Use the cluster whose Pod this is instead of the embedded API.
+    /// Use the cluster that this Pod runs in instead of the embedded API.
     pub in_cluster: bool,
-    /// etcd as the config store.
+    /// The settings for using etcd as the config store.
     pub etcd: EtcdSettings,
-    /// Other hosts with which the objects are shared.
+    /// The settings for sharing objects with other hosts.
     pub sharding: ShardingSettings,
     /// Namespaces whose Configurators this host runs. Default: all.
     #[serde(deserialize_with = "list")]
     pub namespaces: Vec<String>,
-    /// Label selector of the namespaces whose Configurators this host runs, and of the ClusterConfigurators that it runs, as in
+    /// The label selector for the namespaces whose Configurators this host runs, and for the ClusterConfigurators that it runs, for example
     /// `tier=gold,stage in (test,live)`. Default: all.
     pub selector: Option<String>,
-    /// Vault as the secret store.
+    /// The settings for using Vault as the secret store.
     #[serde(default, skip_serializing)]
     pub vault: Option<VaultOptions>,
-    /// The file with the key of the embedded secret store; made where there is none.
+    /// The key file of the embedded secret store. Created if it does not exist.
     pub secret_key_file: Option<PathBuf>,
-    /// The key itself, in Base64. Wins over the file.
+    /// The key of the embedded secret store, in Base64. Takes precedence over `secret_key_file`.
     pub secret_key: Option<String>,
     /// Registries that modules are pulled from.
     pub registries: RegistrySettings,
-    /// Where copies of modules are kept for when their source is away; by default under the user's cache folder.
+    /// The folder for module copies, which the host uses when a source is unavailable. Defaults to a folder in the user's cache folder.
     pub module_copies: Option<PathBuf>,
-    /// Where every run is kept, so that its calls can be made again; without it, only Configurators that ask for it are recorded, in the data folder.
+    /// The folder in which every run is recorded for replay. If unset, only Configurators that request recording are recorded, in the data
+    /// folder.
     pub record: Option<PathBuf>,
-    /// The size of the folder of recordings. New ones displace the oldest.
+    /// The maximum size of the recordings folder. New recordings evict the oldest.
     pub max_recordings_size: ByteSize,
-    /// Seconds after which a recording is removed, when the next one is written.
+    /// The maximum age of a recording, in seconds. Expired recordings are removed when the next recording is written.
     pub max_recording_age_seconds: u64,
     /// Let tests inject faults into the requests of Configurators. Implies `allow_measurements`.
     pub allow_faults: bool,
-    /// Let tests count the requests of Configurators, and measure loads.
+    /// Let tests count the requests of Configurators and measure load.
     pub allow_measurements: bool,
-    /// The file with the ceiling of all capabilities, in the form of `spec.capabilities`, and with what is allowed of modules; without it, a
-    /// Configurator's own capabilities decide.
+    /// The policy file. It sets the upper bound on all capabilities, in the format of `spec.capabilities`, and the rules for modules. If
+    /// unset, only a Configurator's own capabilities apply.
     pub policy: Option<PathBuf>,
-    /// Hosts that HTTP requests may reach at addresses that are not public.
+    /// Hosts that HTTP requests may reach at non-public addresses.
     #[serde(deserialize_with = "inner_hosts")]
     pub http_inner_hosts: Vec<InnerHost>,
     /// Number of HTTP servers that a Configurator keeps connections to.
     pub http_servers: usize,
     /// Idle connections that a Configurator keeps to one HTTP server.
     pub http_idle_connections: usize,
-    /// Seconds that an idle connection to an HTTP server is kept.
+    /// The timeout for idle HTTP connections, in seconds.
     pub http_idle_seconds: u64,
-    /// The longest time in seconds for which a server is left alone when it asks for it (`Retry-After`).
+    /// The longest `Retry-After` delay that the host honors, in seconds.
     pub max_retry_after_seconds: u64,
-    /// The largest status that handlers may give an object.
+    /// The maximum size of a status that handlers may set on an object.
     pub max_status_size: ByteSize,
-    /// Commands of one Configurator that may wait for objects which it does not select.
+    /// The maximum number of Commands per Configurator that may wait for objects that the Configurator does not select.
     pub max_pending_commands: usize,
-    /// Seconds after which finished Commands are deleted, and waiting ones refused; 0: never.
+    /// The number of seconds after which finished Commands are deleted and waiting Commands are rejected. 0 means never.
     pub command_ttl_seconds: u64,
-    /// Seconds for which states of machines are kept after their Configurator was deleted; 0: not at all.
+    /// The number of seconds to retain machine states after their Configurator is deleted. 0 disables retention.
     pub state_retention_seconds: u64,
-    /// How lines are logged.
+    /// The log format.
     pub log_format: LogFormat,
-    /// What is logged, as in `info,configurator=debug`; by default `warn` for people, who see a line for each run
-    /// anyway, and `info` for machines.
+    /// The log filter, for example `info,configurator=debug`. Defaults to `warn` for the text format, which already prints a line for each
+    /// run, and to `info` for JSON.
     pub log: Option<String>,
-    /// Where traces are sent, as in `http://127.0.0.1:4318`.
+    /// The endpoint that receives traces, for example `http://127.0.0.1:4318`.
     pub otlp_endpoint: Option<String>,
-    /// Calls of handlers that run at a time; by default one for each core.
+    /// The maximum number of concurrent handler calls. Defaults to one per core.
     pub parallel_calls: Option<u32>,
-    /// Calls of more than 10 ms that run at a time beside those, at a low priority; by default one less than there are processors.
+    /// The maximum number of additional concurrent calls that take more than 10 ms. They run at low priority. Defaults to the number of
+    /// processors minus one.
     pub parallel_long_calls: Option<u32>,
-    /// Large answers, and large lists of the embedded API, that are processed at a time, at a low priority; by default one less than there
-    /// are processors.
+    /// The maximum number of large responses and large embedded API lists that are processed concurrently, at low priority. Defaults to the
+    /// number of processors minus one.
     pub background_work: Option<NonZeroU32>,
-    /// Memory of modules in the whole process: of the calls that run and of the instances that are kept. By default a quarter of
-    /// the memory that the process may have.
+    /// The process-wide memory limit for modules, covering running calls and retained instances. Defaults to a quarter of the memory
+    /// available to the process.
     pub guest_memory: Option<ByteSize>,
-    /// Memory of the answers that servers have given to runs under way. By default an eighth of the memory that the process may
-    /// have.
+    /// The memory limit for server responses held by runs in progress. Defaults to an eighth of the memory available to the process.
     pub answer_memory: Option<ByteSize>,
-    /// Modules that are compiled at a time, each in a process of its own.
+    /// The maximum number of modules that are compiled concurrently, each in its own process.
     pub parallel_compilations: u32,
-    /// Memory of a process that compiles a module.
+    /// The memory limit of a compiler process.
     pub compile_memory: ByteSize,
-    /// CPU time in seconds of a process that compiles a module.
+    /// The CPU time limit of a compiler process, in seconds.
     pub compile_seconds: u64,
-    /// The largest module.
+    /// The maximum size of a module.
     pub max_module_size: ByteSize,
-    /// Code of all functions of a module together.
+    /// The maximum total code size of all functions in a module.
     pub max_code_size: ByteSize,
-    /// Code of one function of a module.
+    /// The maximum code size of one function in a module.
     pub max_function_size: ByteSize,
-    /// Functions of a module.
+    /// The maximum number of functions in a module.
     pub max_functions: u64,
-    /// Where precompiled modules are kept; by default under the user's cache folder.
+    /// The folder for precompiled modules. Defaults to a folder in the user's cache folder.
     pub module_cache: Option<PathBuf>,
-    /// Seconds that runs may take to end when the host stops.
+    /// The time that runs have to finish when the host stops, in seconds.
     pub grace_seconds: u64,
-    /// Messages about variables that were ignored.
+    /// Warnings about ignored environment variables.
     #[serde(skip)]
     pub warnings: Vec<String>,
 }
 
-/// A number of bytes: a number, or a text with a unit as in `512Mi`.
+/// A size in bytes, written as a number or as a string with a unit, such as `512Mi`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "ByteSizeText", into = "String")]
 pub struct ByteSize(pub u64);
@@ -175,13 +176,13 @@ impl From<ByteSize> for String {
     }
 }
 
-/// How lines are logged.
+/// The log format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
 #[serde(rename_all = "lowercase")]
 pub enum LogFormat {
-    /// For people: one line for each run.
+    /// Human-readable, with one line per run.
     Text,
-    /// For machines: one JSON object for each line.
+    /// Machine-readable, with one JSON object per line.
     Json,
 }
 
@@ -244,10 +245,10 @@ impl Default for Settings {
 }
 
 impl Settings {
-    /// The folders in which the host keeps its files, as far as they are not those of the user.
+    /// Returns the explicitly configured folders in which the host keeps its files. Excludes the default per-user folders.
     ///
     /// # Errors
-    /// When there is no current folder.
+    /// Fails if the current directory does not exist.
     pub fn own_folders(&self) -> std::io::Result<Vec<PathBuf>> {
         let folders = [
             &self.data_dir,
@@ -266,11 +267,11 @@ impl Settings {
             .collect()
     }
 
-    /// Reads the settings. `flags` holds only what was given on the command line. A variable that is not a setting is
-    /// ignored with one of the [`warnings`](Self::warnings), unless it is a near miss of a setting that guards something.
+    /// Reads the settings. `flags` holds only the values given on the command line. An unknown variable is ignored and reported in
+    /// [`warnings`](Self::warnings), unless it looks like a typo of a safety-relevant setting.
     ///
     /// # Errors
-    /// When the file cannot be read, or something in it or in the environment is wrong; the message names it.
+    /// Fails if the file cannot be read, or a value in the file or the environment is invalid. The message names the setting.
     pub fn read(file: Option<&Path>, flags: &impl Serialize) -> anyhow::Result<Self> {
         let mut figment = Figment::from(Serialized::defaults(Self::default()));
         if let Some(file) = file {
@@ -302,7 +303,7 @@ impl Settings {
         })
     }
 
-    /// What is logged.
+    /// Returns the log filter.
     pub fn log_filter(&self) -> &str {
         match (&self.log, self.log_format) {
             (Some(filter), _) => filter,
@@ -311,17 +312,17 @@ impl Settings {
         }
     }
 
-    /// Whether a cluster is used instead of the embedded API.
+    /// Returns whether the host uses a cluster instead of the embedded API.
     pub fn is_cluster(&self) -> bool {
         self.in_cluster || self.kubeconfig.is_some()
     }
 
-    /// How long runs may take to end when the host stops.
+    /// Returns the time that runs have to finish when the host stops.
     pub fn grace(&self) -> Duration {
         Duration::from_secs(self.grace_seconds)
     }
 
-    /// Limits of the Commands of each Configurator.
+    /// Returns the Command limits for each Configurator.
     #[must_use]
     pub fn command_limits(&self) -> CommandLimits {
         CommandLimits {
@@ -330,20 +331,20 @@ impl Settings {
         }
     }
 
-    /// How long states outlive their Configurator.
+    /// Returns how long machine states are retained after their Configurator is deleted.
     #[must_use]
     pub fn state_retention(&self) -> Duration {
         Duration::from_secs(self.state_retention_seconds)
     }
 
-    /// The longest `Retry-After` that is honored.
+    /// Returns the longest `Retry-After` that the host honors.
     #[must_use]
     pub fn max_retry_after(&self) -> Duration {
         Duration::from_secs(self.max_retry_after_seconds)
     }
 }
 
-/// Names the place of the mistake as its author knows it.
+/// Rewrites a settings error to name the file key or the environment variable that the user wrote.
 fn explained(error: figment::Error) -> anyhow::Error {
     let what = match &error.kind {
         Kind::UnknownField(name, known) => {
@@ -372,7 +373,7 @@ fn explained(error: figment::Error) -> anyhow::Error {
     }
 }
 
-/// As [`list`], of folders or files; colons part them.
+/// Deserializes paths like [`list`], but with colons as separators.
 pub fn folders<'de, D: serde::Deserializer<'de>>(
     deserializer: D,
 ) -> Result<Vec<PathBuf>, D::Error> {
@@ -388,7 +389,7 @@ pub fn folders<'de, D: serde::Deserializer<'de>>(
     })
 }
 
-/// A list, or one text in which commas part its entries.
+/// Deserializes a list or a comma-separated string.
 pub fn list<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::Error> {
     #[derive(Deserialize)]
     #[serde(untagged)]
@@ -406,7 +407,7 @@ pub fn list<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Vec<Str
     })
 }
 
-/// As [`list`], of hosts that may have addresses that are not public.
+/// Deserializes, like [`list`], the hosts that may have non-public addresses.
 pub fn inner_hosts<'de, D: serde::Deserializer<'de>>(
     deserializer: D,
 ) -> Result<Vec<InnerHost>, D::Error> {
@@ -415,7 +416,7 @@ pub fn inner_hosts<'de, D: serde::Deserializer<'de>>(
     hosts.collect::<Result<_, _>>().map_err(D::Error::custom)
 }
 
-/// A folder of the user's, as the XDG conventions name it.
+/// Returns a per-user folder, following the XDG conventions.
 pub fn user_folder(variable: &str, below_home: &str) -> Option<PathBuf> {
     let from_variable = std::env::var_os(variable)
         .map(PathBuf::from)

@@ -11,10 +11,10 @@ pub struct StopSignals {
 }
 
 impl StopSignals {
-    /// Starts to listen.
+    /// Starts listening.
     ///
     /// # Errors
-    /// When the operating system refuses a handler.
+    /// Fails if a signal handler cannot be installed.
     pub fn listen() -> io::Result<Self> {
         Ok(Self {
             interrupt: signal(SignalKind::interrupt())?,

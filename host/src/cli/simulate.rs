@@ -16,7 +16,7 @@ use crate::simulator::explore::{Exploration, Explored};
 use crate::simulator::scenario::Scenario;
 use crate::simulator::{Simulator, SimulatorError};
 
-/// Play scenarios.
+/// Run scenarios.
 #[derive(Args)]
 pub struct SimulateArgs {
     /// Scenario files, or folders with scenarios.
@@ -28,7 +28,8 @@ pub struct SimulateArgs {
     /// Only scenarios whose name contains this text.
     #[arg(long, value_name = "TEXT")]
     filter: Option<String>,
-    /// Folders with modules, in addition to those that the scenarios name. Repeatable; the variable separates them with colons.
+    /// Folders with modules, in addition to those that the scenarios name. Repeatable. In the environment variable, separate folders with
+    /// colons.
     #[arg(
         long,
         value_name = "DIR",
@@ -39,7 +40,7 @@ pub struct SimulateArgs {
     /// Write a JUnit report to this file.
     #[arg(long, value_name = "FILE")]
     junit: Option<PathBuf>,
-    /// Explore each passing scenario: play it again with every fault at every request, and with pairs of faults.
+    /// Explore each passing scenario: rerun it with every fault at every request, and with pairs of faults.
     #[arg(long)]
     explore: bool,
     /// Maximum number of handler calls for each scenario.
@@ -58,10 +59,10 @@ struct Played {
     explored: Option<Explored>,
 }
 
-/// Plays the scenarios and prints what is not as it should be. One that cannot be read or played fails, and the others are played.
+/// Runs the scenarios and prints the failures. A scenario that cannot be read or run counts as failed and does not stop the others.
 ///
 /// # Errors
-/// When there is no scenario.
+/// Fails if no scenario is found.
 pub fn simulate(args: &SimulateArgs) -> anyhow::Result<ExitCode> {
     let mut files = Vec::new();
     for path in &args.paths {
@@ -120,17 +121,17 @@ pub fn simulate(args: &SimulateArgs) -> anyhow::Result<ExitCode> {
     })
 }
 
-/// Few digits, so that they are easy to repeat.
+/// Returns a random seed with few digits, so that it is easy to retype.
 pub(super) fn seed() -> anyhow::Result<u64> {
     let mut seed = [0; 4];
     getrandom::fill(&mut seed).context("the system has no random numbers")?;
     Ok(u32::from_le_bytes(seed).into())
 }
 
-/// Plays scenarios one after another.
+/// A runner that executes scenarios sequentially.
 pub(super) struct Player {
     simulator: Simulator,
-    /// Folders with modules, beside those that the scenarios name.
+    /// Module folders in addition to those that the scenarios name.
     modules: Vec<PathBuf>,
 }
 
@@ -151,7 +152,7 @@ impl Player {
         })
     }
 
-    /// Plays those of a folder, and prints what fails. Returns how many pass, and how many do not.
+    /// Runs the scenarios of a folder and prints the failures. Returns the numbers of passed and failed scenarios.
     pub(super) fn play_all(&self, folder: &Path) -> anyhow::Result<(usize, usize)> {
         let (mut passed, mut failed) = (0, 0);
         let folder = folder.join("scenarios");
@@ -170,8 +171,8 @@ impl Player {
         Ok((passed, failed))
     }
 
-    /// Plays one, explores it where it passes, and returns whether what was recorded of it was changed. That it cannot be read or played is its
-    /// mistake.
+    /// Runs one scenario and explores it if it passes. Also returns whether its golden file was updated. An error while reading or running
+    /// the scenario counts as a scenario failure.
     fn play(&self, file: &Path, update: bool, exploration: Option<&Exploration>) -> (Played, bool) {
         let since = Instant::now();
         let mut played = Played {

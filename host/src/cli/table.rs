@@ -1,6 +1,6 @@
 //! A table as text.
 
-/// Returns the rows with aligned columns, a line each. Lines have no spaces at their ends.
+/// Formats the rows with aligned columns, one line per row and without trailing spaces.
 pub(super) fn table<const N: usize>(rows: &[[String; N]]) -> String {
     let width = |column: usize| {
         let cells = rows.iter().filter_map(|row| row.get(column));

@@ -23,16 +23,16 @@ use tracing_subscriber::{EnvFilter, Layer as _};
 use super::escape::Escaped;
 use super::settings::{LogFormat, Settings};
 
-/// Spans of these targets, and of those that begin so, are exported: a run, its calls, its requests.
+/// The target prefix of the exported spans, which cover runs, their calls and their requests.
 const TRACED: &str = "configurator";
 
-/// Logs and traces under way.
+/// A handle to the active logging and tracing.
 pub struct Telemetry {
     tracers: Option<SdkTracerProvider>,
 }
 
 impl Telemetry {
-    /// Sends what has not been sent. Must not be called on a thread of an asynchronous runtime.
+    /// Flushes pending traces and shuts down the exporter. Must not be called on an async runtime thread.
     pub fn end(self) {
         if let Some(tracers) = self.tracers
             && let Err(error) = tracers.shutdown()
@@ -42,10 +42,10 @@ impl Telemetry {
     }
 }
 
-/// Starts logging as the settings say. Must not be called on a thread of an asynchronous runtime.
+/// Starts logging and tracing according to the settings. Must not be called on an async runtime thread.
 ///
 /// # Errors
-/// When the filter or the address of the collector has no sense.
+/// Fails if the log filter or the collector address is invalid.
 pub fn start(settings: &Settings) -> anyhow::Result<Telemetry> {
     let filter = settings.log_filter();
     let filter = EnvFilter::try_new(filter).with_context(|| {
@@ -55,7 +55,7 @@ pub fn start(settings: &Settings) -> anyhow::Result<Telemetry> {
         LogFormat::Json => tracing_subscriber::fmt::layer()
             .json()
             .flatten_event(true)
-            // Every line has the fields of its run itself.
+            // Each log line already includes the fields of its run.
             .with_current_span(false)
             .with_span_list(false)
             .boxed(),
@@ -84,7 +84,7 @@ pub fn start(settings: &Settings) -> anyhow::Result<Telemetry> {
     Ok(Telemetry { tracers })
 }
 
-/// Writes messages and fields on one line. Handlers and servers choose their text, and must not forge lines of the host.
+/// A formatter that keeps messages and fields on one line, so that text from handlers and servers cannot forge log lines.
 struct OneLine;
 
 impl<'a> FormatFields<'a> for OneLine {
@@ -95,7 +95,7 @@ impl<'a> FormatFields<'a> for OneLine {
     }
 }
 
-/// Sends spans in batches, from a thread of its own, by OTLP over HTTP. What cannot be sent is dropped.
+/// Creates an exporter that sends spans in batches from its own thread, using OTLP over HTTP. Spans that cannot be sent are dropped.
 fn exporter(endpoint: &str) -> anyhow::Result<SdkTracerProvider> {
     let refusal =
         || format!("{endpoint:?} is no address of a collector; try http://127.0.0.1:4318");
@@ -103,7 +103,7 @@ fn exporter(endpoint: &str) -> anyhow::Result<SdkTracerProvider> {
         endpoint.starts_with("http://") || endpoint.starts_with("https://"),
         refusal()
     );
-    // The exporter's client panics where the process has chosen no TLS.
+    // The exporter's client panics if the process has not installed a TLS provider.
     let _ = rustls::crypto::ring::default_provider().install_default();
     let exporter = opentelemetry_otlp::SpanExporter::builder()
         .with_http()
@@ -124,7 +124,7 @@ fn exporter(endpoint: &str) -> anyhow::Result<SdkTracerProvider> {
         .build())
 }
 
-/// A collector; says once when it takes no spans, and once when it takes them again.
+/// A span exporter that logs once when the collector becomes unavailable and once when it recovers.
 #[derive(Debug)]
 struct Collector {
     exporter: opentelemetry_otlp::SpanExporter,

@@ -1,4 +1,4 @@
-//! What a person at a terminal sees: one line for each run.
+//! Human-readable terminal output, with one line per run.
 
 use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
@@ -14,18 +14,18 @@ use configurator_core::run::{Call, Finish, Pause, Run};
 use super::escape::Escaped;
 use crate::observer::{Notice, RunEnd, RunObserver};
 
-/// For what went well.
+/// The style for success.
 pub const GOOD: Style = AnsiColor::Green.on_default();
-/// For what went wrong.
+/// The style for failure.
 pub const BAD: Style = AnsiColor::Red.on_default();
-/// For what waits.
+/// The style for waiting states.
 pub const WAITING: Style = AnsiColor::Yellow.on_default();
-/// For what matters less.
+/// The style for secondary information.
 pub const FAINT: Style = AnsiColor::BrightBlack.on_default();
-/// For names.
+/// The style for names.
 pub const NAME: Style = AnsiColor::Cyan.on_default();
 
-/// Runs whose phases are remembered; more are printed without them.
+/// The maximum number of runs whose phases are tracked. Additional runs are printed without their phases.
 const MAX_REMEMBERED: usize = 10_000;
 
 /// Prints one line for each run, with its phases and requests. Shows names only, never contents.
@@ -98,13 +98,13 @@ impl RunObserver for Terminal {
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
             .remove(run.id());
-        // Thousands of Pods would bury the runs of the user's Configurators. Failures still reach the log and Events.
+        // Thousands of simulated Pods would bury the runs of the user's Configurators. Failures still reach the log and Events.
         if crate::workloads::is_controller(&run.configurator().key) {
             return;
         }
         let (phases, took) = match seen {
             Some(seen) => (
-                // A run that goes on after a rest may call no handler.
+                // A run that resumes after a pause might not call any handler.
                 format!(" {}", seen.phases.join(" → "))
                     .trim_end()
                     .to_owned(),

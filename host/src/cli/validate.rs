@@ -34,12 +34,12 @@ pub struct ValidateArgs {
         value_delimiter = ':'
     )]
     modules: Vec<PathBuf>,
-    /// A settings file of `run`, in TOML. The environment counts as it does for `run`.
+    /// Settings file for `run`, in TOML. Environment variables apply as they do for `run`.
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
 }
 
-/// Checks settings and Configurators as `run`, the API and the host would, and prints what is wrong.
+/// Checks settings and Configurators as `run`, the API and the host would, and prints the errors.
 ///
 /// # Errors
 /// When a file cannot be read.
@@ -72,7 +72,7 @@ pub fn validate(args: &ValidateArgs) -> anyhow::Result<ExitCode> {
     })
 }
 
-/// Prints what was checked, and its mistakes.
+/// Prints the name of the checked item and its errors.
 fn show(named: &str, note: &str, mistakes: &[String]) {
     if mistakes.is_empty() {
         anstream::println!("{GOOD}✓{GOOD:#} {named}{FAINT}{note}{FAINT:#}");
@@ -84,8 +84,8 @@ fn show(named: &str, note: &str, mistakes: &[String]) {
     }
 }
 
-/// Checks the Configurators and the tests in these files, and returns how many have mistakes. They are held to the setting `guest_memory` of a host
-/// where it is known.
+/// Checks the Configurators and the tests in these files, and returns how many are invalid. Enforces the host's `guest_memory` setting if it
+/// is known.
 fn validate_manifests(
     files: &[PathBuf],
     modules: &[PathBuf],
@@ -189,7 +189,7 @@ async fn mistakes(
 /// Checks the manifest of a Configurator as an API server would.
 ///
 /// # Errors
-/// Names every unknown or invalid field.
+/// Fails with a message that lists every unknown or invalid field.
 pub fn check_schema(manifest: &Manifest) -> anyhow::Result<()> {
     let mistakes = schema_mistakes(&manifests::schema()?, &mut manifest.object.clone());
     anyhow::ensure!(

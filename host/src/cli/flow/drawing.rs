@@ -1,4 +1,4 @@
-//! The tree of an object's machine, for a person.
+//! Renders an object's machine as a human-readable tree.
 
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -10,10 +10,10 @@ use configurator_core::time::Timestamp;
 
 use crate::cli::terminal::{BAD, FAINT, GOOD, NAME, WAITING};
 
-/// Characters of a progress bar.
+/// The width of a progress bar, in characters.
 const BAR: u8 = 20;
 
-/// Everything that is known of the machine, a node a line.
+/// Renders the full state of the machine, one node per line.
 pub(super) fn draw(machine: &Machine, state: &State, now: Timestamp) -> String {
     let mut text = String::new();
     for phase in &machine.phases {
@@ -76,7 +76,7 @@ fn draw_phase(machine: &Machine, phase: &Phase, state: &State, now: Timestamp, t
     }
 }
 
-/// What is known of a tree that is not declared any more: the nodes that have begun, in the order in which they did.
+/// Reconstructs a tree that is no longer declared from its state. Includes the nodes that have started, ordered by start time.
 fn outline(name: &str, state: &NodeState) -> Node {
     let mut begun: Vec<(&String, &NodeState)> = state.children.iter().collect();
     if begun.is_empty() {
@@ -135,7 +135,7 @@ fn mark_of(state: Option<&NodeState>) -> (anstyle::Style, &'static str) {
     }
 }
 
-/// Times, attempts, and what it waits for.
+/// Returns the duration and the attempts of a node, and the events that it waits for.
 fn facts(node: &Node, state: &NodeState, now: Timestamp) -> Vec<String> {
     let mut facts = Vec::new();
     if let Some(start) = state.start_time {
@@ -174,7 +174,7 @@ fn facts(node: &Node, state: &NodeState, now: Timestamp) -> Vec<String> {
     facts
 }
 
-/// Lines of its own: progress, the error, guidance, details.
+/// Writes the extra lines below a leaf: progress, errors, guidance and details.
 fn below(machine: &Machine, node: &Node, state: &NodeState, indent: &str, text: &mut String) {
     if !node.is_leaf() {
         return;
@@ -234,7 +234,7 @@ fn draw_execution(execution: &Execution, text: &mut String) {
     }
 }
 
-/// A span of time in its two largest units.
+/// Formats a duration in its two largest units.
 fn span(span: Duration) -> String {
     let seconds = span.as_secs();
     match seconds {

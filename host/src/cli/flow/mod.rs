@@ -1,4 +1,4 @@
-//! `configurator flow`: what machines are doing, and orders for them.
+//! `configurator flow`: inspects machines and sends Commands to them.
 
 mod drawing;
 mod target;
@@ -29,7 +29,7 @@ use crate::controller::commands::namespace_beside;
 use crate::resource::command::{Command, CommandPhase, CommandSpec};
 use crate::resource::kind_of;
 
-/// How long the host may take to answer a Command.
+/// The time to wait for the host to respond to a Command.
 const ANSWERED_WITHIN: Duration = Duration::from_secs(30);
 
 /// Inspect and control the machines of objects.
@@ -51,14 +51,14 @@ pub struct Object {
     object: String,
 }
 
-/// Who gives an order, and whether its answer is awaited.
+/// Options that set the requester of a Command and whether to wait for its result.
 #[derive(Args)]
 pub struct Giver {
-    /// User who makes the request. Default: the user that the API server knows, or else the user of this shell. The admission policy for Commands
-    /// accepts only the user that the API server knows.
+    /// User to record as the requester. Default: the user that the API server authenticates, or else the current shell user. The admission
+    /// policy for Commands accepts only the authenticated user.
     #[arg(long, value_name = "USER")]
     requested_by: Option<String>,
-    /// Do not wait for the answer of the host.
+    /// Do not wait for the host to respond.
     #[arg(long)]
     no_wait: bool,
 }
@@ -69,7 +69,7 @@ enum Order {
     List {
         /// Only objects of this Configurator.
         configurator: Option<String>,
-        /// Only objects with unfinished work: running, cancelled or failed.
+        /// Only objects with unfinished work: running, canceled or failed.
         #[arg(long)]
         unfinished: bool,
     },
@@ -77,7 +77,7 @@ enum Order {
     Show(Object),
     /// Show the steps again on every change, until the object reaches a terminal phase.
     Watch(Object),
-    /// Approve what an object waits for: send the signal `approved` to its steps.
+    /// Approve an object that waits for approval: send the signal `approved` to its steps.
     Approve {
         #[command(flatten)]
         object: Object,
@@ -91,11 +91,11 @@ enum Order {
         #[command(flatten)]
         giver: Giver,
     },
-    /// Resume work that was cancelled or has failed.
+    /// Resume canceled or failed work.
     Resume {
         #[command(flatten)]
         object: Object,
-        /// Where to resume a flow. Default: as the flow declares.
+        /// Where to resume a flow. Default: the resume point that the flow declares.
         #[arg(long, value_enum)]
         from: Option<From>,
         #[command(flatten)]
@@ -124,9 +124,9 @@ enum Order {
     Skip {
         #[command(flatten)]
         object: Object,
-        /// Path of the step, beginning with its phase: InFlight/attach/bind-eips.
+        /// Path of the step, starting with its phase, for example InFlight/attach/bind-eips.
         node: String,
-        /// Reason, kept with the step.
+        /// Reason for skipping, stored with the step.
         #[arg(long)]
         reason: String,
         #[command(flatten)]
@@ -134,7 +134,7 @@ enum Order {
     },
 }
 
-/// Where a flow goes on.
+/// The step at which a flow resumes.
 #[derive(Clone, Copy, ValueEnum)]
 enum From {
     /// At the step that failed.
@@ -143,10 +143,10 @@ enum From {
     FirstStep,
 }
 
-/// Does what the command line says.
+/// Runs the `flow` subcommand.
 ///
 /// # Errors
-/// When the cluster cannot be asked, there is no such object, or an order is refused.
+/// Fails if the cluster is unreachable, the object does not exist, or a Command is rejected.
 pub fn flow(args: &FlowArgs) -> anyhow::Result<ExitCode> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
@@ -157,10 +157,10 @@ pub fn flow(args: &FlowArgs) -> anyhow::Result<ExitCode> {
     })
 }
 
-/// `configurator approve`.
+/// Runs `configurator approve`.
 ///
 /// # Errors
-/// As [`flow`].
+/// Fails in the same cases as [`flow`].
 pub fn approve(
     kubeconfig: Option<PathBuf>,
     object: Object,
@@ -172,10 +172,10 @@ pub fn approve(
     })
 }
 
-/// `configurator show`.
+/// Runs `configurator show`.
 ///
 /// # Errors
-/// As [`flow`].
+/// Fails in the same cases as [`flow`].
 pub fn show(kubeconfig: Option<PathBuf>, object: Object) -> anyhow::Result<ExitCode> {
     flow(&FlowArgs {
         kubeconfig,
@@ -243,7 +243,7 @@ async fn follow(client: &Client, order: &Order) -> anyhow::Result<ExitCode> {
     command(client, object, giver, more).await
 }
 
-/// Makes a Command, and says what became of it.
+/// Creates a Command and prints its result.
 async fn command(
     client: &Client,
     object: &Object,
@@ -279,7 +279,7 @@ async fn command(
     let mut order = Command::new("", spec);
     order.metadata.name = None;
     order.metadata.generate_name = Some(format!("{verb:?}-").to_lowercase());
-    // It goes with the object.
+    // The Command is deleted together with the object.
     order.metadata.owner_references = Some(vec![
         k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference {
             api_version: target.resource.api_version.clone(),
@@ -321,7 +321,7 @@ async fn command(
     Ok(ExitCode::FAILURE)
 }
 
-/// Who the API says that this is.
+/// Returns the user that the API server authenticates, or else the shell user.
 async fn user(client: &Client) -> String {
     let api: Api<SelfSubjectReview> = Api::all(client.clone());
     let review = api
@@ -354,14 +354,14 @@ async fn list(client: &Client, name: Option<&str>, unfinished: bool) -> anyhow::
     Ok(())
 }
 
-/// Whether something is under way, was broken off, or has failed.
+/// Returns whether work is in progress, was interrupted, or has failed.
 fn is_unfinished(target: &Target, state: &State) -> bool {
     let phase = target.mode.machine.phase(&state.phase);
     let is_active = phase.is_none_or(|phase| matches!(phase.kind, PhaseKind::Active { .. }));
     is_active || state.unfinished.is_some()
 }
 
-/// The first leaf that is not done, and what it is up to.
+/// Returns the path and the status of the first unfinished leaf.
 fn place_of(state: &State) -> String {
     fn find(node: &NodeState, path: &str) -> Option<String> {
         if node.is_well() {

@@ -1,4 +1,4 @@
-//! The object that a person speaks of, its machine, and what is stored of it.
+//! Resolves an object named on the command line, its machine, and its stored state.
 
 use std::fmt::Debug;
 
@@ -19,7 +19,7 @@ use crate::declaration::{self, FlowSet};
 use crate::resource;
 use crate::resource::flow::{ClusterFlow, Flow};
 
-/// A Configurator with a machine, and how its objects are served.
+/// A Configurator that has a machine, with the API resource of its objects.
 pub(super) struct Target {
     pub(super) configurator: Configurator,
     pub(super) mode: MachineMode,
@@ -29,7 +29,7 @@ pub(super) struct Target {
 }
 
 impl Target {
-    /// Every Configurator with a machine, or the one of this name.
+    /// Returns all Configurators that have a machine, or only the named one.
     pub(super) async fn all(client: &Client, name: Option<&str>) -> anyhow::Result<Vec<Self>> {
         let found = match name {
             Some(name) => {
@@ -80,7 +80,7 @@ impl Target {
         Ok(targets)
     }
 
-    /// The Configurator of this name.
+    /// Returns the Configurator with this name.
     pub(super) async fn named(client: &Client, name: &str) -> anyhow::Result<Self> {
         let all = Self::all(client, Some(name)).await?;
         all.into_iter()
@@ -88,7 +88,7 @@ impl Target {
             .with_context(|| format!("there is no Configurator {name:?}"))
     }
 
-    /// What a person writes as `NAMESPACE/NAME`, or as `NAME`.
+    /// Parses an object reference of the form `NAMESPACE/NAME` or `NAME`.
     pub(super) fn key(&self, text: &str) -> anyhow::Result<ObjectRef> {
         let (namespace, name) = match text.split_once('/') {
             Some(parts) => parts,
@@ -116,7 +116,7 @@ impl Target {
         found.with_context(|| format!("there is no {} {key}", self.resource.kind))
     }
 
-    /// Every object, of all namespaces.
+    /// Lists the objects in all namespaces.
     pub(super) async fn list(&self) -> anyhow::Result<Vec<DynamicObject>> {
         let params = ListParams::default();
         let list = self.api("").list(&params).await;
@@ -125,7 +125,7 @@ impl Target {
             .items)
     }
 
-    /// What is stored of an object. It is shown whoever wrote it: only the host can tell.
+    /// Reads the stored state of an object. Does not verify who wrote the state, because only the host can check the seal.
     pub(super) async fn state(&self, object: &DynamicObject) -> anyhow::Result<State> {
         let carrier = match self.mode.place {
             StatePlace::Status { .. } => serde_json::to_value(object)?,
@@ -159,7 +159,7 @@ async fn flows(client: &Client) -> anyhow::Result<FlowSet> {
     Ok(cluster.chain(namespaced).collect())
 }
 
-/// Flows of one kind. A cluster without the kind has none.
+/// Lists the flows of one kind. Returns an empty list if the cluster does not serve the kind.
 async fn listed<K>(client: &Client) -> anyhow::Result<Vec<K>>
 where
     K: Resource<DynamicType = ()> + Clone + Debug + DeserializeOwned,

@@ -1,4 +1,4 @@
-//! A set as text: a tree of its members, and what they wait for.
+//! Renders a set as text: a tree of its members and what they wait for.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -11,7 +11,7 @@ use crate::cli::terminal::{BAD, FAINT, GOOD, NAME, WAITING};
 use crate::resource::object_set::{MemberSpec, MemberStatus, ObjectSet, ObjectSetStatus};
 use crate::sets::MAX_LISTED;
 
-/// Draws the members in the order in which they are created, a line each, with the state of each.
+/// Renders the members in creation order, one line each, with their states.
 pub(super) fn tree(set: &ObjectSet) -> String {
     let status = set.status.clone().unwrap_or_default();
     let mut text = head(&status);
@@ -19,10 +19,10 @@ pub(super) fn tree(set: &ObjectSet) -> String {
     for member in &status.members {
         unready.insert(&member.object, member);
     }
-    // A status that is full does not say which others are ready.
+    // A full status list may be truncated, so unlisted members are not necessarily ready.
     let is_full = status.members.len() >= MAX_LISTED;
     let mut members: Vec<&MemberSpec> = set.spec.members.iter().collect();
-    // Members are deleted in the reverse order of their creation, and those without a wave last.
+    // Members are deleted in reverse creation order. Members without a wave are deleted last.
     members.sort_by_key(|member| {
         let wave = member.wave.unwrap_or(u32::MAX);
         (std::cmp::Reverse(wave), member.entry.as_str())
@@ -36,7 +36,7 @@ pub(super) fn tree(set: &ObjectSet) -> String {
         };
         line.draw(0, &mut text);
     }
-    // Entries that the inventory does not have yet.
+    // Entries that are not in the inventory yet.
     for member in status.members.iter() {
         if unready.contains_key(member.object.as_str()) {
             Line::unready(member).draw(0, &mut text);
@@ -45,7 +45,8 @@ pub(super) fn tree(set: &ObjectSet) -> String {
     text
 }
 
-/// Draws the members that hold up others, each with its reason and those that wait for it. With an entry, only what this entry waits for.
+/// Renders the members that block others, each with its reason and the members that wait for it. If `entry` is given, renders only what that
+/// entry waits for.
 ///
 /// # Errors
 /// When the set has no such entry.
@@ -86,7 +87,7 @@ fn draw_waiting<'a>(
         return;
     }
     let line = Line::unready(member);
-    // Below the member that holds it up, the reason says nothing more.
+    // A member drawn below its blocker needs no separate reason.
     let line = if depth == 0 {
         line
     } else {
@@ -159,7 +160,7 @@ fn style_of(state: &str) -> Style {
     }
 }
 
-/// One member.
+/// The output line for one member.
 #[derive(Clone, Copy)]
 struct Line<'a> {
     object: &'a str,

@@ -39,11 +39,11 @@ enum View {
     },
     /// Show the members of a set in the order in which they are created, with the state of each.
     Tree(Owner),
-    /// Show what a set waits for: each member that holds up others, with the reason.
+    /// Show what a set waits for: each member that blocks others, with the reason.
     Why {
         #[command(flatten)]
         owner: Owner,
-        /// Only what this entry waits for.
+        /// Show only what this entry waits for.
         entry: Option<String>,
     },
 }
@@ -51,17 +51,18 @@ enum View {
 /// The owner of a set.
 #[derive(Args)]
 struct Owner {
-    /// Owner of the set: NAMESPACE/NAME, or NAME in the namespace `default` or of a cluster-scoped object. The name of the ObjectSet is accepted too.
+    /// Owner of the set: NAMESPACE/NAME, or NAME for an object that is cluster-scoped or in the namespace `default`. The name of the
+    /// ObjectSet is also accepted.
     owner: String,
-    /// Kind of the owner, where owners of several kinds have the same name.
+    /// Kind of the owner, if owners of several kinds have the same name.
     #[arg(long, value_name = "KIND")]
     kind: Option<String>,
 }
 
-/// Does what the command line says.
+/// Runs the `sets` subcommand.
 ///
 /// # Errors
-/// When the cluster cannot be asked, or there is no such set or entry.
+/// Fails if the cluster is unreachable, or the set or entry does not exist.
 pub fn sets(args: &SetsArgs) -> anyhow::Result<ExitCode> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
@@ -87,7 +88,7 @@ pub fn sets(args: &SetsArgs) -> anyhow::Result<ExitCode> {
     })
 }
 
-/// All sets, each with the members of all pages of its inventory.
+/// Returns all sets, each with the members from all pages of its inventory.
 async fn all(client: &Client, namespace: Option<&str>) -> anyhow::Result<Vec<ObjectSet>> {
     let api: Api<ObjectSet> = match namespace {
         None => Api::all(client.clone()),
@@ -142,7 +143,7 @@ async fn list(client: &Client, namespace: Option<&str>, unready: bool) -> anyhow
 }
 
 impl Owner {
-    /// Returns the sets of the owner. An owner has one for each Configurator that keeps a set for it.
+    /// Returns the owner's sets, one for each Configurator that manages a set for it.
     async fn sets(&self, client: &Client) -> anyhow::Result<Vec<ObjectSet>> {
         let (namespace, name) = match self.owner.split_once('/') {
             None => ("default", self.owner.as_str()),

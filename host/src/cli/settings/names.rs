@@ -1,4 +1,4 @@
-//! Names of settings, and near misses of them.
+//! The names of settings, and the detection of typos (near misses) in them.
 
 use figment::Figment;
 use figment::error::Kind;
@@ -7,14 +7,14 @@ use serde::de::DeserializeOwned;
 
 use super::Settings;
 
-/// Prefix of the variables of settings.
+/// The prefix of the environment variables for settings.
 pub const PREFIX: &str = "CONFIGURATOR_";
 /// Variables of the program that are not settings: the path of the settings file, and the tools of `configurator build`.
 const OTHERS: [&str; 3] = ["config", "node_modules", "python_venv"];
-/// In a cluster, a Service named `configurator` gives variables that begin with these to its neighbours.
+/// Prefixes of the variables that Kubernetes injects into Pods if their namespace has a Service named `configurator`.
 const FROM_SERVICES: [&str; 2] = ["service_", "port"];
-/// Settings that guard nothing: without them the program is as safe, and keeps as much. Every other one does guard
-/// something, so a variable that was probably meant to be one is never ignored.
+/// Settings that affect neither safety nor data retention. All other settings are safety-relevant, so a likely typo of one of them is never
+/// ignored.
 const HARMLESS: [&str; 11] = [
     "background_work",
     "grace_seconds",
@@ -28,16 +28,16 @@ const HARMLESS: [&str; 11] = [
     "parallel_long_calls",
     "record",
 ];
-/// Flags that are not named as their setting.
+/// Flags whose names differ from their settings.
 const FLAGS: [(&str, &str); 2] = [
     ("etcd_endpoint", "etcd.endpoints"),
     ("shards", "sharding.shards"),
 ];
-/// A name that is more similar than this to that of a setting is a near miss, where 1 is the same.
+/// The similarity above which a name is a near miss of a setting. 1 means identical.
 const NEAR: f64 = 0.6;
-/// Added for a name that holds all words of a setting, or begins with the table that the setting is in.
+/// The similarity bonus for a name that contains all words of a setting or starts with the setting's table.
 const SHARED_WORDS: f64 = 0.5;
-/// No setting has this name.
+/// A name that no setting has.
 const PROBE: &str = "?";
 
 /// Returns whether [`Settings`] reads the variable with this name, which is in lower case and without the prefix.
@@ -45,12 +45,12 @@ pub fn is_for_settings(name: &str) -> bool {
     !OTHERS.contains(&name) && !FROM_SERVICES.iter().any(|start| name.starts_with(start))
 }
 
-/// The environment variable of a setting.
+/// Returns the environment variable of a setting.
 pub fn variable(setting: &str) -> String {
     format!("{PREFIX}{}", setting.replace('.', "__").to_uppercase())
 }
 
-/// The names of all settings, with their tables, as in `etcd.prefix`.
+/// Returns the names of all settings, including their tables, as in `etcd.prefix`.
 pub fn all() -> Vec<String> {
     let defaults = Figment::from(Serialized::defaults(Settings::default()));
     let mut names = Vec::new();
@@ -58,7 +58,7 @@ pub fn all() -> Vec<String> {
     names
 }
 
-/// Adds the names in this table to `names`. A deserializer names all fields of a table when it refuses one.
+/// Adds the names in this table to `names`. Relies on the deserializer listing all fields of a table when it rejects an unknown field.
 fn collect<T: DeserializeOwned>(values: &Figment, table: &str, names: &mut Vec<String>) -> bool {
     let probe = format!("{table}{PROBE}");
     let Err(refusal) = values
@@ -80,7 +80,8 @@ fn collect<T: DeserializeOwned>(values: &Figment, table: &str, names: &mut Vec<S
     true
 }
 
-/// The setting in `known` that is most similar to `name`, and how similar it is; 1 or more is the same or contains it.
+/// Returns the setting in `known` that is most similar to `name`, and its similarity. A value of 1 or more means that `name` equals or
+/// contains the setting.
 pub fn nearest<'a>(name: &str, known: impl IntoIterator<Item = &'a str>) -> Option<(&'a str, f64)> {
     let flat = |name: &str| name.replace("__", "_").replace('.', "_");
     let name = flat(name);
@@ -98,26 +99,26 @@ pub fn nearest<'a>(name: &str, known: impl IntoIterator<Item = &'a str>) -> Opti
     rated.max_by(|one, other| one.1.total_cmp(&other.1))
 }
 
-/// The setting in `known` that `name` is a near miss of.
+/// Returns the setting in `known` that `name` is probably a typo of.
 pub fn near_miss<'a>(name: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     nearest(name, known)
         .filter(|(_, similarity)| *similarity > NEAR)
         .map(|(setting, _)| setting)
 }
 
-/// Environment variables that have the prefix of settings and are not settings.
+/// Environment variables that have the settings prefix but are not settings.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Unknown {
-    /// Their names in lower case, without the prefix.
+    /// The variable names in lower case, without the prefix.
     pub names: Vec<String>,
-    /// A message for each.
+    /// One warning per variable.
     pub warnings: Vec<String>,
 }
 
 /// Finds the variables that are not settings among `variables`.
 ///
 /// # Errors
-/// When one was probably meant to be a setting that guards something.
+/// Fails if a variable is probably a typo of a safety-relevant setting.
 pub fn unknown(variables: impl IntoIterator<Item = String>) -> anyhow::Result<Unknown> {
     let mut unknown = Unknown::default();
     let mut known = Vec::new();
@@ -135,7 +136,7 @@ pub fn unknown(variables: impl IntoIterator<Item = String>) -> anyhow::Result<Un
         }
         let mut parts = name.split("__");
         let first = parts.next().unwrap_or_default();
-        // What is in a table is refused when the table is read.
+        // Unknown keys inside a table are rejected later, when the table is read.
         let is_setting = known
             .iter()
             .any(|setting| setting.split('.').next() == Some(first));

@@ -18,21 +18,21 @@ use crate::cli::manifests::Manifest;
 use crate::objects::{self, ObjectError, items, text};
 use crate::testplane::{API_VERSION, TestKind};
 
-/// The time for a host to take up a new test.
+/// The time to wait for a host to start a new test.
 const START_PATIENCE: Duration = Duration::from_secs(60);
-/// The time for a cancelled test to tear down, and for a deleted one to go.
+/// The time to wait for a canceled test to tear down, and for a deleted test to disappear.
 const END_PATIENCE: Duration = Duration::from_secs(600);
 
-/// A test of a file.
+/// A test read from a file.
 #[derive(Clone)]
 pub struct Case {
     pub kind: TestKind,
     pub manifest: Manifest,
-    /// Its Namespace, if its file has that and no other test needs it.
+    /// The test's Namespace, if its file defines it and no other test needs it.
     pub own_namespace: Option<Manifest>,
 }
 
-/// The reasons to cancel a test, and the line that shows its progress.
+/// The timeout, the cancellation token and the progress bar of a test.
 #[derive(Clone)]
 pub struct Control {
     pub timeout: Duration,
@@ -58,7 +58,7 @@ impl Case {
         self.until_end(&api, &name, control).await
     }
 
-    /// Runs the test under a generated name, and returns its last status. Deletes it with its objects, unless it is to be kept.
+    /// Runs the test under a generated name and returns its last status. Deletes the test and its objects afterward, unless `keep` is set.
     pub async fn run_on_cluster(
         &self,
         client: &Client,
@@ -146,7 +146,7 @@ fn phase(test: &Value) -> &str {
     text(test, "/status/phase")
 }
 
-/// Returns the step under way with the reason why it waits, or else the phase.
+/// Returns the step in progress and the reason it is waiting, or else the phase.
 fn activity(test: &Value) -> String {
     let mut steps = ["/status/steps", "/status/catch", "/status/finally"]
         .into_iter()
@@ -158,10 +158,10 @@ fn activity(test: &Value) -> String {
     line.replace(char::is_control, " ")
 }
 
-/// Follows one test. It outlasts an outage of the API.
+/// A watch on one test. It survives API outages.
 struct TestWatch {
     events: BoxStream<'static, watcher::Result<watcher::Event<DynamicObject>>>,
-    /// `None` stands for a deleted test.
+    /// The latest state of the test, or `None` if it is deleted.
     test: Option<Value>,
     /// False until a listing is complete.
     is_known: bool,

@@ -24,9 +24,9 @@ use crate::cli::explained;
 use crate::cli::terminal::FAINT;
 use crate::objects::text;
 
-/// The deepest folder that is searched. It ends a circle of links.
+/// The maximum folder depth to search. The limit also breaks symlink cycles.
 const MAX_DEPTH: usize = 16;
-/// The most characters of the name of a test. Its namespace and its name on a cluster are longer.
+/// The maximum length of a test name. It leaves room for the longer names derived from it: the namespace and the name on a cluster.
 const MAX_NAME: usize = 48;
 
 /// Convert tests.
@@ -35,13 +35,13 @@ pub struct ConvertArgs {
     /// Folders with chainsaw-test.yaml files or kuttl steps, at any depth.
     #[arg(required = true, value_name = "DIR")]
     sources: Vec<PathBuf>,
-    /// The folder for the IntegrationTests. Files of the same names are replaced.
+    /// Output folder for the IntegrationTests. Existing files with the same names are replaced.
     #[arg(short, long, value_name = "DIR")]
     output: PathBuf,
-    /// The configuration file of chainsaw, for its namespace template and its timeouts.
+    /// Chainsaw configuration file, used for its namespace template and timeouts.
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
-    /// The file with the binding $values.
+    /// File with the contents of the $values binding.
     #[arg(long, value_name = "FILE")]
     values: Option<PathBuf>,
     /// Also run the converted tests.
@@ -54,14 +54,14 @@ pub struct ConvertArgs {
     options: Options,
 }
 
-/// A test in the form of chainsaw, or the reason why it cannot be read.
+/// A test in chainsaw format, or the reason why it cannot be read.
 struct Source {
     folder: PathBuf,
     name: String,
     test: anyhow::Result<Value>,
 }
 
-/// Converts the tests, and returns the exit code. A refused test is no failure.
+/// Converts the tests and returns the exit code. A test that is rejected as unconvertible does not count as a failure.
 pub async fn convert(args: &ConvertArgs) -> Result<u8, Exit> {
     let (found, files) = write_all(args).map_err(Exit::usage)?;
     let counts = format!(
@@ -86,7 +86,7 @@ pub async fn convert(args: &ConvertArgs) -> Result<u8, Exit> {
     Ok(report::finish(&outcomes, options)?)
 }
 
-/// Returns the number of tests that were found, and the files of those that were converted.
+/// Writes the converted tests. Returns the number of tests found and the files written.
 fn write_all(args: &ConvertArgs) -> anyhow::Result<(usize, Vec<PathBuf>)> {
     let first = |file: &Option<PathBuf>| match file {
         Some(file) => anyhow::Ok(documents(file)?.into_iter().next().unwrap_or_default()),
@@ -132,7 +132,7 @@ fn write_all(args: &ConvertArgs) -> anyhow::Result<(usize, Vec<PathBuf>)> {
     Ok((found, files))
 }
 
-/// Adds the tests of a folder and of the folders below it, in the order of their paths.
+/// Adds the tests in a folder and its subfolders, sorted by path.
 fn find(root: &Path, folder: &Path, sources: &mut Vec<Source>) -> anyhow::Result<()> {
     let entries = std::fs::read_dir(folder)
         .with_context(|| format!("cannot read the folder {}", folder.display()))?;

@@ -1,6 +1,6 @@
 //! Searches for faults that break a test.
 //!
-//! Each try is the test itself with fault steps before its own. So the file that the search writes is exactly the test that has failed.
+//! Each attempt is the original test with fault steps prepended. The file that the search writes is therefore exactly the test that failed.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -23,9 +23,9 @@ use crate::testplane::{INTEGRATION_TEST, RequestClass};
 
 /// The number of runs that must fail before faults are reported.
 const REPLAYS: usize = 3;
-/// The most faults of one try.
+/// The maximum number of faults in one attempt.
 const MAX_FAULTS: usize = 6;
-/// The most requests of one class that are each tried alone.
+/// The maximum number of requests per class that are tried individually.
 const MAX_OCCURRENCES: u64 = 20;
 
 /// One effect on one request.
@@ -36,7 +36,7 @@ struct Fault {
     verb: String,
     resource: String,
     effect: &'static str,
-    /// The number of such requests before it.
+    /// The number of matching requests before the affected one.
     after: u64,
 }
 
@@ -128,7 +128,7 @@ impl Search<'_> {
         Ok(Verdict::Passed)
     }
 
-    /// Returns the test with the steps of these faults before its own.
+    /// Returns the test with the steps for these faults prepended.
     fn with(&self, faults: &[Fault]) -> Case {
         let mut case = self.case.clone();
         let own = items(&self.case.manifest.object, "/spec/steps")
@@ -150,7 +150,7 @@ impl Search<'_> {
             .await
     }
 
-    /// Removes faults until the test passes without any one of the rest.
+    /// Removes faults until each remaining fault is needed to make the test fail.
     async fn minimize(&self, mut faults: Vec<Fault>) -> Vec<Fault> {
         let mut index = 0;
         while index < faults.len() {
@@ -164,7 +164,7 @@ impl Search<'_> {
         faults
     }
 
-    /// Returns the faults with the last outcome, if each replay fails.
+    /// Returns the faults and the last outcome if every replay fails.
     async fn confirm(&self, faults: Vec<Fault>) -> Option<(Vec<Fault>, Outcome)> {
         let mut outcomes = future::join_all([(); REPLAYS].map(|()| self.run(&faults))).await;
         let is_confirmed = outcomes
@@ -217,7 +217,7 @@ impl Search<'_> {
     }
 }
 
-/// Returns every effect on every request. The first requests of each class come first.
+/// Returns every combination of effect and request, starting with the earliest requests of each class.
 fn candidates(requests: &Requests) -> Vec<Fault> {
     let mut counts = BTreeMap::new();
     for (
@@ -265,7 +265,7 @@ fn candidates(requests: &Requests) -> Vec<Fault> {
         for after in 0..MAX_OCCURRENCES.min(*count) {
             faults.extend(effects.iter().map(|effect| fault(effect, after)));
         }
-        // The watches of a Configurator are open before the test begins.
+        // The watches of a Configurator are already open before the test starts.
         let cut = Fault {
             target: SinkName::Kubernetes,
             verb: "watch".to_owned(),

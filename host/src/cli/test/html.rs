@@ -1,4 +1,4 @@
-//! The outcomes of tests as one HTML file, without scripts or links to other files.
+//! Renders test outcomes as one HTML file, without scripts or links to other files.
 
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use plotters::prelude::*;
@@ -205,7 +205,7 @@ fn plot(points: &[(f64, f64)]) -> anyhow::Result<String> {
     Ok(svg)
 }
 
-/// Shows some fields of each row. Nothing without rows.
+/// Renders the given fields of each row as a table. Renders nothing if `rows` is empty.
 fn table(title: &str, rows: &[Value], fields: &[&str]) -> Markup {
     html! {
         @if !rows.is_empty() {

@@ -25,7 +25,7 @@ use self::suite::Suite;
 use super::explained;
 use super::terminal::BAD;
 
-/// The exit code for wrong arguments and unreadable files.
+/// The exit code for invalid arguments and unreadable files.
 const USAGE: u8 = 2;
 
 /// Run tests.
@@ -46,16 +46,16 @@ pub struct TestArgs {
     /// Search for faults that break each IntegrationTest, and write a test that reproduces them.
     #[arg(long, group = "search")]
     explore: bool,
-    /// With --explore: the most lists of faults to try for each test.
+    /// With --explore: maximum number of fault combinations to try for each test.
     #[arg(long, value_name = "N", default_value_t = 200, requires = "explore")]
     tries: usize,
-    /// With --explore: the folder for the tests that reproduce a failure.
+    /// With --explore: output folder for the tests that reproduce a failure.
     #[arg(long, value_name = "DIR", default_value = ".", requires = "explore")]
     output: PathBuf,
-    /// Change this many requests of the Configurators under test, one at a time, and list the changes that no test notices.
+    /// Mutate this many requests of the Configurators under test, one at a time, and list the mutations that no test detects.
     #[arg(long, value_name = "N", group = "search")]
     mutate: Option<usize>,
-    /// With --mutate: the percentage of changes that the tests must notice.
+    /// With --mutate: minimum percentage of mutations that the tests must detect.
     #[arg(
         long,
         value_name = "PERCENT",

@@ -1,4 +1,4 @@
-//! Measures how many changes of requests the tests notice.
+//! Measures how many request mutations the tests detect.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! A change of one request of a handler, as a bug in the handler would make it.
+//! Mutations, each of which changes one request of a handler to imitate a bug in the handler.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -16,10 +16,11 @@ use serde_json::{Value, json};
 use crate::mutex::lock;
 use crate::objects::text;
 
-/// A mutated run is in a loop if it makes this many times more calls at one instant than the whole run without the mutation.
+/// The loop detection factor. A mutated run counts as looping if its calls at one instant exceed this multiple of all calls in the unmutated
+/// run.
 const LOOP_FACTOR: usize = 3;
 
-/// A request, a read or an entry of a set. Byte-identical ones of one handler are the same site.
+/// A mutation site: a request, a read or an entry of a set. Byte-identical items from one handler are the same site.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Site {
     configurator: String,
@@ -30,24 +31,24 @@ pub struct Site {
 #[derive(Clone)]
 pub struct Mutation {
     pub site: Site,
-    /// The items in place of the site, as JSON.
+    /// The items that replace the site, as JSON.
     replacements: Vec<String>,
     description: String,
 }
 
-/// Notes the sites of one run, and applies a mutation each time its site is returned.
+/// An observer that records the sites of one run, and applies a mutation each time a handler returns its site.
 #[derive(Default)]
 pub struct Mutator {
     configurators: Vec<String>,
     mutation: Option<Mutation>,
     sites: Mutex<BTreeSet<Site>>,
     calls: AtomicUsize,
-    /// The calls of the run without the mutation.
+    /// The number of calls in the unmutated run.
     normal_calls: Option<usize>,
 }
 
 impl Mutation {
-    /// Drops the site, doubles it, or alters one of its fields, each with the same chance.
+    /// Drops the site, duplicates it, or alters one of its fields, each with equal probability.
     pub fn draw(site: &Site, seed: u64) -> Self {
         let item: Value = serde_json::from_str(&site.json).unwrap_or_default();
         let mut altered = alterations(&item);
@@ -95,7 +96,7 @@ impl Mutator {
         })
     }
 
-    /// Returns a mutator for another run of the test that this one has observed.
+    /// Returns a mutator that applies `mutation` in a new run of the observed test.
     pub fn with(&self, mutation: Mutation) -> Arc<Self> {
         Arc::new(Self {
             configurators: self.configurators.clone(),
@@ -105,12 +106,13 @@ impl Mutator {
         })
     }
 
-    /// Returns the most calls at one instant of a mutated run. A handler that asks again for a dropped request would never stop.
+    /// Returns the maximum number of calls at one instant in a mutated run. Without this limit, a handler that keeps repeating a dropped
+    /// request would never stop.
     pub fn max_calls_per_instant(&self) -> Option<usize> {
         self.normal_calls.map(|calls| calls * LOOP_FACTOR)
     }
 
-    /// Returns the sites so far.
+    /// Returns the sites recorded so far.
     pub fn sites(&self) -> BTreeSet<Site> {
         lock(&self.sites).clone()
     }
@@ -195,7 +197,7 @@ fn alterations(item: &Value) -> Vec<(String, String)> {
     altered
 }
 
-/// Returns the JSON of an item with another value at a pointer.
+/// Returns the JSON of an item with the value at `pointer` replaced.
 fn with(item: &Value, pointer: &str, value: Value) -> String {
     let mut item = item.clone();
     if let Some(old) = item.pointer_mut(pointer) {

@@ -1,4 +1,4 @@
-//! The options of a run of tests.
+//! The options of a test run.
 
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
@@ -8,7 +8,7 @@ use clap::{Args, ValueEnum};
 
 use crate::network::InnerHost;
 
-/// The number of Nodes that the simulated workloads come with.
+/// The default number of simulated Nodes.
 pub const DEFAULT_NODES: u16 = 3;
 
 #[derive(Args)]
@@ -22,19 +22,19 @@ pub struct Options {
     /// Only tests with this label. Repeatable.
     #[arg(long, short = 'l', value_name = "KEY=VALUE", value_parser = pair)]
     pub selector: Vec<(String, String)>,
-    /// Number of tests that run at one time. Default: one per core, and one on a cluster.
+    /// Number of tests to run concurrently. Default: one per core, or one in total on a cluster.
     #[arg(long, value_name = "N")]
     pub parallel: Option<NonZeroUsize>,
-    /// Run each test this often. Default: once, and without a limit with --until-failure.
+    /// Run each test this many times. Default: once, or without limit with --until-failure.
     #[arg(long, value_name = "N")]
     pub repeat: Option<NonZeroUsize>,
-    /// Repeat the tests, and start no more after one has not passed.
+    /// Repeat the tests, and start no new test after one does not pass.
     #[arg(long)]
     pub until_failure: bool,
-    /// Start no more tests after one has not passed.
+    /// Start no new test after one does not pass.
     #[arg(long)]
     pub fail_fast: bool,
-    /// Cancel a test after this many seconds, which are virtual in virtual time.
+    /// Cancel a test after this many seconds. With --on virtual, these are virtual seconds.
     #[arg(long, value_name = "SECONDS", default_value_t = 3600)]
     pub timeout: u32,
     /// Write a JUnit report to this file.
@@ -46,13 +46,14 @@ pub struct Options {
     /// Write one self-contained HTML report, with timelines, differences, artifacts and plots, to this file.
     #[arg(long, value_name = "FILE")]
     pub html: Option<PathBuf>,
-    /// Record each test in a folder below this one, for `configurator replay`. Default: only tests that do not pass, in the cache folder.
+    /// Record each test in a subfolder of this folder, for `configurator replay`. Default: record only tests that do not pass, in the cache
+    /// folder.
     #[arg(long, value_name = "DIR")]
     pub record: Option<PathBuf>,
     /// Let steps inject faults.
     #[arg(long)]
     pub allow_faults: bool,
-    /// Folders with modules, in addition to those of the files. Repeatable; the variable separates them with colons.
+    /// Folders with modules, in addition to the folders of the files. Repeatable. In the environment variable, separate folders with colons.
     #[arg(
         long,
         value_name = "DIR",
@@ -77,10 +78,10 @@ pub struct Options {
     /// Seed for uids and the order of simultaneous requests in virtual time. Default: random, and printed with each failure.
     #[arg(long, value_name = "N")]
     pub seed: Option<u64>,
-    /// A host without a public address that tests may reach, such as 127.0.0.1:9090. Repeatable.
+    /// Host with a non-public address that tests may reach, such as 127.0.0.1:9090. Repeatable.
     #[arg(long, value_name = "HOST")]
     pub inner_host: Vec<InnerHost>,
-    /// With --on cluster: its kubeconfig. Default: the cluster of the Pod this runs in.
+    /// With --on cluster: kubeconfig of the cluster. Default: the cluster of the Pod this runs in.
     #[arg(long, value_name = "FILE", env = "KUBECONFIG")]
     pub kubeconfig: Option<PathBuf>,
     /// With --on cluster: do not delete the tests and the objects that they own.
@@ -99,7 +100,7 @@ pub enum Place {
 }
 
 impl Options {
-    /// Returns the arguments that set up the same sandbox in another command. Each begins with a space.
+    /// Returns the arguments that set up the same sandbox in another command. Each argument starts with a space.
     pub fn sandbox_arguments(&self) -> String {
         let workloads = self.no_workloads.then(|| " --no-workloads".to_owned());
         let nodes = (self.nodes != DEFAULT_NODES).then(|| format!(" --nodes {}", self.nodes));
@@ -114,7 +115,7 @@ impl Options {
         )
     }
 
-    /// Refuses options that need a host of this command, if the tests run on a cluster.
+    /// Rejects options that need a local host if the tests run on a cluster.
     pub fn check(&self) -> anyhow::Result<()> {
         ensure!(
             self.on != Place::Cluster || (self.record.is_none() && self.secret.is_empty()),

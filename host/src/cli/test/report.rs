@@ -1,4 +1,4 @@
-//! The outcomes of tests, for a terminal, as JUnit and as JSON.
+//! Reports test outcomes on the terminal, as JUnit and as JSON.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -17,7 +17,7 @@ use crate::cli::explained;
 use crate::cli::terminal::{BAD, FAINT, GOOD, WAITING};
 use crate::objects::text;
 
-/// The judgment of a test. Of several, the last one decides the exit code.
+/// The verdict of a test, in order of increasing severity. The most severe verdict determines the exit code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Verdict {
     Passed,
@@ -46,13 +46,13 @@ pub struct Outcome {
     pub file: PathBuf,
     pub verdict: Verdict,
     pub message: String,
-    /// The real time that it took.
+    /// The wall-clock duration of the test.
     pub seconds: f64,
-    /// The seed of virtual time.
+    /// The seed, if the test ran in virtual time.
     pub seed: Option<u64>,
     /// The folder of its recordings.
     pub recording: Option<PathBuf>,
-    /// Null if the test could not be run.
+    /// The last status of the test, or null if the test could not be run.
     pub status: Value,
     #[serde(skip)]
     pub requests: Requests,
@@ -113,7 +113,7 @@ impl Outcome {
         }
     }
 
-    /// Returns the verdict that decides the exit code. A threshold has the code of an inconclusive test.
+    /// Returns the verdict that determines the exit code. An exceeded threshold counts as inconclusive.
     fn severity(&self) -> Verdict {
         match text(&self.status, "/reason") {
             "ThresholdExceeded" => Verdict::Inconclusive,
@@ -121,7 +121,7 @@ impl Outcome {
         }
     }
 
-    /// Returns the main measurements of a load.
+    /// Returns the main measurements of a load test.
     fn measurements(&self) -> Option<String> {
         let number = |pointer: &str| self.status.get("measurements")?.pointer(pointer)?.as_f64();
         let [p50, p99, max] =
@@ -174,7 +174,7 @@ impl Outcome {
     }
 }
 
-/// Collects the diffs of several lines from all failed results in a status. The message already has a diff of one line.
+/// Collects the multi-line diffs from all failed results in a status. A single-line diff is already part of the message.
 fn diffs(status: &Value, lines: &mut Vec<String>) {
     match status {
         Value::Object(result) if result.contains_key("expect") => {

@@ -1,4 +1,4 @@
-//! Runs tests in one place, and shows their progress.
+//! Runs tests in a sandbox or on a cluster, and shows their progress.
 
 use std::collections::HashMap;
 use std::num::NonZeroUsize;
@@ -27,13 +27,13 @@ pub struct Runner {
     target: Target,
     /// The seed of the first round.
     pub seed: u64,
-    /// The number of tests that run at one time.
+    /// The number of tests that run concurrently.
     pub parallel: usize,
     pub cancel: CancellationToken,
     timeout: Duration,
     allows_faults: bool,
     is_virtual: bool,
-    /// Draws only on a terminal.
+    /// The progress display. It draws only on a terminal.
     progress: MultiProgress,
 }
 
@@ -124,7 +124,7 @@ impl Runner {
         }
     }
 
-    /// Runs the tests as often as the options say, and prints a line for each run.
+    /// Runs the tests as many times as the options specify, and prints a line for each run.
     pub async fn run_all(&self, cases: &[Case], options: &Options) -> Vec<Outcome> {
         let no_more = self.cancel.child_token();
         let repeat = match options.repeat {
@@ -187,7 +187,7 @@ fn folder_name(case: &Case, used: &mut HashMap<String, u64>) -> String {
     }
 }
 
-/// Returns where a run is recorded: below the given folder, or after a failure in the cache.
+/// Returns where to record a run: in the given folder, or else in the cache if the run fails.
 fn recordings(name: &str, given: Option<PathBuf>) -> Recordings {
     match (given, user_folder("XDG_CACHE_HOME", ".cache")) {
         (Some(folder), _) => Recordings::Always(folder.join(name)),
@@ -196,7 +196,7 @@ fn recordings(name: &str, given: Option<PathBuf>) -> Recordings {
     }
 }
 
-/// Cancels the running tests at the first signal, so that they clean up. A second signal ends the program.
+/// Cancels the running tests on the first signal, so that they can clean up. A second signal exits the program.
 fn cancel_at_signal(cancel: CancellationToken) -> anyhow::Result<()> {
     let mut signals = StopSignals::listen()?;
     tokio::spawn(async move {

@@ -1,4 +1,4 @@
-//! Runs each test on an embedded API and a host of its own.
+//! Runs each test on its own embedded API and host.
 
 mod http;
 mod modules;
@@ -43,22 +43,22 @@ use crate::workloads;
 
 /// The start of virtual time: 2026-01-01.
 const START: Timestamp = Timestamp::from_millis(1_767_225_600_000);
-/// The seed of the uids in a template. A test with the same seed would repeat them.
+/// The seed for the uids in a template. A test that used the same seed would generate duplicate uids.
 const TEMPLATE_SEED: u64 = 0x7465_6d70_6c61_7465;
 
-/// The things that the sandboxes of all tests share.
+/// The configuration and resources that all test sandboxes share.
 #[derive(Clone)]
 pub struct Sandbox {
     is_virtual: bool,
     allows_faults: bool,
-    /// `None`: workloads are not simulated.
+    /// The number of simulated Nodes, or `None` if workloads are not simulated.
     nodes: Option<u16>,
     guest: GuestRuntime,
     answer_memory: u64,
     modules: SharedModules,
     http: InstantHttp,
     secrets: Arc<[(String, Document)]>,
-    /// By kind of test.
+    /// The template for each kind of test.
     templates: BTreeMap<&'static str, Template>,
     configurators: Arc<[String]>,
 }
@@ -70,14 +70,14 @@ pub struct Attempt {
     pub mutator: Option<Arc<Mutator>>,
 }
 
-/// When a run is recorded, and in which folder. It replaces the recordings in that folder.
+/// The condition and the folder for recording a run. The new recording replaces those already in the folder.
 pub enum Recordings {
     Never,
     OnFailure(PathBuf),
     Always(PathBuf),
 }
 
-/// The requests of the Configurators under test.
+/// The request counts of the Configurators under test.
 pub type Requests = BTreeMap<(String, RequestClass), u64>;
 
 /// The results of one run.
@@ -114,7 +114,7 @@ impl Sandbox {
     /// Starts the engine, compiles the modules, and applies the setup.
     ///
     /// # Errors
-    /// When no folder has a module of the test plane, a secret cannot be read, or the API refuses an object.
+    /// Fails if no folder has a required test plane module, a secret cannot be read, or the API rejects an object.
     pub async fn new(
         options: &Options,
         suite: &Suite,
@@ -199,7 +199,7 @@ impl Sandbox {
             .context("the test is not part of the suite")
     }
 
-    /// Runs a test on a thread of its own.
+    /// Runs a test on its own thread.
     pub async fn run(
         &self,
         case: &Case,
@@ -228,7 +228,7 @@ impl Sandbox {
                     Recorder::new(folder, DEFAULT_RECORDINGS)?.deferred(&backlog),
                 )),
             };
-            // The host ends with its runtime.
+            // The host stops when its runtime is dropped.
             let mut played = runtime(sandbox.is_virtual)?.block_on(async {
                 Stage::open(&sandbox, &case, &attempt)
                     .await?

@@ -1,4 +1,4 @@
-//! The tests of some files, and the objects that they need.
+//! A suite: the tests from a set of files, and the objects that they need.
 
 use std::collections::{BTreeSet, HashMap};
 use std::path::PathBuf;
@@ -13,9 +13,9 @@ use crate::objects::text;
 use crate::testplane::TestKind;
 
 pub struct Suite {
-    /// The tests that the options choose.
+    /// The tests that the options select.
     pub cases: Vec<Case>,
-    /// All other objects, except the namespaces of single tests.
+    /// All other objects, except namespaces that belong to individual tests.
     pub setup: Vec<Manifest>,
 }
 
@@ -76,7 +76,7 @@ fn namespaces_of(manifests: &[Manifest]) -> BTreeSet<&str> {
         .collect()
 }
 
-/// Moves each Namespace that is only for the tests of its file to these tests. A sandbox then does not grow with the suite.
+/// Moves each Namespace that only the tests in its file use from the setup to those tests. This keeps a sandbox from growing with the suite.
 fn take_namespaces(cases: &mut [Case], setup: &mut Vec<Manifest>) {
     let shared = BTreeSet::from_iter(namespaces_of(setup).into_iter().map(str::to_owned));
     let mut users: HashMap<String, Vec<&mut Case>> = HashMap::new();

@@ -23,7 +23,7 @@ use crate::objects::text;
 use crate::resource;
 use crate::testplane::TestKind;
 
-/// Loads the controller of a kind when it sees the first such test.
+/// A test checker that loads the controller for each kind of test on first use.
 pub struct Checker {
     folders: Vec<PathBuf>,
     controllers: HashMap<&'static str, Controller>,
@@ -45,7 +45,7 @@ impl Checker {
         }
     }
 
-    /// Returns the mistakes in the fields of a test or, if there are none, the first one in its steps.
+    /// Returns the errors in the fields of a test. If the fields are valid, returns the first error in its steps.
     pub fn mistakes(&mut self, kind: TestKind, manifest: &Manifest) -> anyhow::Result<Vec<String>> {
         let Controller {
             schema,

@@ -1,4 +1,4 @@
-//! Converts an assertion tree of chainsaw to an expectation.
+//! Converts a chainsaw assertion tree to an expectation.
 
 use anyhow::{Context as _, bail};
 use serde_json::{Map, Value, json};
@@ -43,7 +43,7 @@ pub fn expectation(tree: &Value, scope: &Scope, is_negated: bool) -> anyhow::Res
     )
 }
 
-/// Returns the selector of the objects that may match: by name, or else by the labels that are constant.
+/// Returns the selector for candidate objects. It selects by name, or else by the constant labels.
 pub fn selector(tree: &Value) -> Value {
     let constant = |pointer| {
         tree.pointer(pointer)
@@ -72,7 +72,7 @@ pub fn selector(tree: &Value) -> Value {
         .collect()
 }
 
-/// Recognises a tree whose only key is `(x_k8s_list($client, 'VERSION', 'KIND', 'NAMESPACE'))`. The namespace is optional.
+/// Recognizes a tree whose only key is `(x_k8s_list($client, 'VERSION', 'KIND', 'NAMESPACE'))`. The namespace is optional.
 fn listing(tree: &Value) -> Option<(Value, &Value)> {
     let (key, inner) = tree
         .as_object()
@@ -93,7 +93,7 @@ fn listing(tree: &Value) -> Option<(Value, &Value)> {
     ))
 }
 
-/// Returns true if `Partial` means the same. It does not for lists, which chainsaw compares by position and length.
+/// Returns whether `Partial` can express the tree. It cannot express lists, which chainsaw compares by position and length.
 pub fn is_plain(tree: &Value) -> bool {
     match tree {
         Value::Object(fields) => fields

@@ -1,4 +1,4 @@
-//! Converts a Test of chainsaw.
+//! Converts a chainsaw Test.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -12,10 +12,10 @@ use super::scope::Scope;
 use crate::objects::{items, text};
 use crate::testplane::{API_VERSION, INTEGRATION_TEST};
 
-/// The lists of operations of a step.
+/// The operation lists of a step.
 const LISTS: [&str; 4] = ["/try", "/catch", "/finally", "/cleanup"];
 
-/// The files that apply to all tests. Null if one is absent.
+/// The contents of the files that apply to all tests. A field is null if its file is absent.
 pub struct Settings {
     pub config: Value,
     pub values: Value,
@@ -79,7 +79,7 @@ pub fn convert(
         if index + 1 == steps.len() {
             finally.extend(convert(step, "/finally", &scope)?);
         } else {
-            // The next step follows them, and a failure must not skip them.
+            // These operations must run before the next step, and also after a failure.
             main.extend(convert(step, "/finally", &scope)?);
             catch.extend(convert(step, "/finally", &scope)?);
         }
@@ -130,7 +130,7 @@ fn expand(step: &Value, folder: &Path) -> anyhow::Result<(Value, Value)> {
     ))
 }
 
-/// Refuses a test or a step that needs more than one API.
+/// Rejects a test or a step that needs anything beyond a single Kubernetes API.
 fn check(holder: &Value) -> anyhow::Result<()> {
     for operation in LISTS.into_iter().flat_map(|list| items(holder, list)) {
         if operation

@@ -1,13 +1,13 @@
-//! Translates JMESPath, with the variables and the arithmetic of chainsaw, to CEL.
+//! Translates JMESPath, including chainsaw's variables and arithmetic, to CEL.
 //!
-//! It covers the common part of the language, and refuses the rest. Logical operators take only booleans.
+//! The translator covers the common subset of the language and rejects the rest. Logical operators accept only booleans.
 
 use anyhow::{Context as _, bail, ensure};
 use serde_json::{Value, json};
 
 use super::scope::Scope;
 
-/// The binary operators, from the loosest to the tightest. Both languages write them alike.
+/// The binary operators, from lowest to highest precedence. Their syntax is the same in both languages.
 const OPERATORS: [&[&str]; 5] = [
     &["||"],
     &["&&"],
@@ -15,9 +15,9 @@ const OPERATORS: [&[&str]; 5] = [
     &["+", "-"],
     &["*"],
 ];
-/// The deepest nesting of an expression.
+/// The maximum nesting depth of an expression.
 const MAX_DEPTH: usize = 16;
-/// The most bytes of a translation. Some operators repeat their operands.
+/// The maximum size of a translation, in bytes. Translations can grow quickly because some operators repeat their operands.
 const MAX_LENGTH: usize = 1 << 20;
 
 /// Translates an expression. `current` is the CEL for `@`.
@@ -47,7 +47,7 @@ pub fn field(parent: &str, name: &str) -> String {
 struct Parser<'a> {
     rest: &'a str,
     scope: &'a Scope,
-    /// The nesting so far. It also numbers the variables of filters.
+    /// The current nesting depth. Also used to number filter variables.
     depth: usize,
 }
 
@@ -63,7 +63,7 @@ impl<'a> Parser<'a> {
         Ok(())
     }
 
-    /// Takes the text up to a closing quote.
+    /// Consumes the text up to the closing quote.
     fn quoted(&mut self, quote: char) -> anyhow::Result<&'a str> {
         let (text, rest) = self
             .rest

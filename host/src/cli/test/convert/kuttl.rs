@@ -1,4 +1,4 @@
-//! Reads the numbered files of a kuttl test as a Test of chainsaw.
+//! Reads the numbered files of a kuttl test as a chainsaw Test.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -9,10 +9,10 @@ use serde_json::{Value, json};
 use super::documents;
 use crate::objects::{items, text};
 
-/// The files of one number, each with its operation.
+/// The files that share a step number, each with its operation.
 type Files<'p> = Vec<(&'static str, &'p PathBuf)>;
 
-/// Reads the test of a folder with these files. `None` if none of them is a step.
+/// Reads the test from the files of one folder. Returns `None` if no file is a step.
 pub fn read(paths: &BTreeSet<PathBuf>) -> Option<anyhow::Result<Value>> {
     let mut numbered: BTreeMap<u32, Files<'_>> = BTreeMap::new();
     for path in paths
@@ -38,7 +38,7 @@ pub fn read(paths: &BTreeSet<PathBuf>) -> Option<anyhow::Result<Value>> {
     (!numbered.is_empty()).then(|| Ok(json!({"spec": {"template": false, "steps": steps?}})))
 }
 
-/// Kuttl deletes, then applies, and then checks.
+/// Converts one step. Kuttl deletes first, then applies, and then checks.
 fn step(files: &Files<'_>) -> anyhow::Result<Value> {
     let (mut operations, mut timeout) = (Vec::new(), None);
     for (operation, file) in files {

@@ -11,11 +11,11 @@ use super::scope::{Scope, evaluate};
 use super::{assertion, documents};
 use crate::objects::{items, text};
 
-/// The operations that only print. The artifacts of a failed test take their place.
+/// The operations that only print. The artifacts of a failed test replace them.
 const COLLECTORS: [&str; 4] = ["describe", "events", "get", "podLogs"];
-/// The fields of an operation beside its action.
+/// The fields of an operation other than its action.
 const OPTIONS: [&str; 3] = ["compiler", "description", "continueOnError"];
-/// The seconds that chainsaw gives an assertion.
+/// Chainsaw's default timeout for an assertion, in seconds.
 const DEFAULT_TIMEOUT: i64 = 30;
 
 /// Converts the operations of one test, in their order.
@@ -144,7 +144,7 @@ impl Operations<'_> {
     }
 }
 
-/// Returns the `expectError` that the checks of an action mean for an object.
+/// Returns the `expectError` that is equivalent to an action's checks for an object.
 fn expected_error(action: &Value, object: &Value, scope: &Scope) -> anyhow::Result<Option<Value>> {
     for expect in items(action, "/expect") {
         let filter = expect
@@ -178,7 +178,8 @@ fn expected_error(action: &Value, object: &Value, scope: &Scope) -> anyhow::Resu
     Ok(None)
 }
 
-/// Chainsaw creates an object, and a step applies it. The API server words an unknown field differently for the two.
+/// Rewrites an expected error message from create to apply. Chainsaw creates an object, but a step applies it, and the API server reports an
+/// unknown field differently for each.
 fn as_applied(message: &str) -> String {
     match message.split_once("strict decoding error: unknown field ") {
         Some((_, field)) => format!(

@@ -1,4 +1,4 @@
-//! The bindings of chainsaw, and its templates. The converter evaluates them.
+//! Chainsaw bindings and templates, which the converter evaluates.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -66,7 +66,7 @@ impl Scope {
         })
     }
 
-    /// Puts the bindings into an expression in CEL. Chainsaw calls the current value `object`.
+    /// Substitutes the bindings into a CEL expression. Chainsaw calls the current value `object`.
     fn resolve_bindings(&self, source: &str, current: &str) -> anyhow::Result<String> {
         let mut parts = source.split("bindings.resolve(");
         let mut cel = parts.next().unwrap_or_default().to_owned();

@@ -11,11 +11,11 @@ use tokio::runtime::Handle;
 use crate::sinks::http::HttpSink;
 use crate::sinks::{Scope, Sink};
 
-/// Sends requests in real time. Virtual time stands still meanwhile, so each answer takes no time.
+/// A sink that sends requests in real time. Virtual time is paused meanwhile, so each response appears to be instant.
 #[derive(Clone)]
 pub struct InstantHttp {
     pub sink: Arc<HttpSink>,
-    /// A runtime in real time.
+    /// A runtime that uses real time.
     pub runtime: Handle,
 }
 

@@ -11,19 +11,19 @@ use configurator_guest::runtime::GuestRuntime;
 use crate::module_source::{Fetched, ModuleDirectory, ModulePolicies, ModuleSource, SourceError};
 use crate::resource::ModuleSpec;
 
-/// Modules do not change during a test.
+/// The poll interval. It is very long because modules do not change during a test.
 const INTERVAL: Duration = Duration::from_hours(24 * 365);
 
-/// Clones share the modules.
+/// A module source whose clones share the loaded modules.
 #[derive(Clone)]
 pub struct SharedModules {
     directory: ModuleDirectory,
-    /// By file. The runtime keeps a module compiled while this holds it.
+    /// The loaded modules, by file. The runtime keeps a module compiled as long as this map holds it.
     loaded: Arc<HashMap<String, (Fetched, Arc<Module>)>>,
 }
 
 impl SharedModules {
-    /// Loads these files. A host reports those that cannot be loaded, when it needs them.
+    /// Loads these files. Load errors are ignored here, because a host reports them when it needs the module.
     pub async fn load(
         directory: ModuleDirectory,
         files: impl IntoIterator<Item = String>,

@@ -1,4 +1,4 @@
-//! Finds loops and Configurators that cannot run, and lets a mutator change requests.
+//! Detects loops and Configurators that cannot run, and lets a mutator change requests.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -13,7 +13,8 @@ use crate::mutex::lock;
 use crate::observer::{Notice, RunObserver};
 use crate::simulator::loops::LoopDetector;
 
-/// More calls for one object at one instant of virtual time are a loop. A test with the most steps stays below this.
+/// The number of calls for one object at one instant of virtual time above which a run counts as a loop. A test with the maximum number of
+/// steps stays below this limit.
 const MAX_CALLS_PER_INSTANT: usize = 10_000;
 
 pub struct SandboxObserver {
@@ -35,7 +36,7 @@ impl SandboxObserver {
         })
     }
 
-    /// Fails if a Configurator cannot run. A test without its subject would wait for its timeouts, or pass for the wrong reason.
+    /// Fails if a Configurator cannot run. Otherwise the test would wait for its timeouts or pass for the wrong reason.
     pub fn check_refusals(&self) -> anyhow::Result<()> {
         let refusals = lock(&self.refusals);
         match refusals.first_key_value() {

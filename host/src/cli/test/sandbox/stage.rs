@@ -27,14 +27,15 @@ use crate::sinks::configstore::EmbeddedConfigStore;
 use crate::sinks::secretstore::{EmbeddedSecretStore, SealingKey, SecretStore as _};
 use crate::testplane::{FaultMode, TestSupport};
 
-/// In virtual time, Events are written once all tasks wait. A test that never waits ends before that, and saves the writes.
+/// The delay before Events are written. In virtual time, it elapses only when all tasks are waiting, so a test that never waits skips these
+/// writes.
 const EVENT_DELAY: Duration = Duration::from_millis(1);
 
 pub struct Stage<'a> {
     sandbox: &'a Sandbox,
     controller: ObjectRef,
     seed: u64,
-    /// `None` in real time.
+    /// The virtual clock, or `None` in real time.
     clock: Option<VirtualClock>,
     client: Client,
     config: EmbeddedConfigStore,
@@ -103,7 +104,7 @@ impl<'a> Stage<'a> {
         Ok(())
     }
 
-    /// Runs a host and the test. `recorder` makes the recorder of each host.
+    /// Runs a host and the test. `recorder` creates the recorder for each host.
     pub async fn play(
         &self,
         case: &Case,
@@ -117,7 +118,7 @@ impl<'a> Stage<'a> {
                 let tasks = host.tasks();
                 let running = tokio::spawn(host.run(std::future::pending()));
                 self.restart.notified().await;
-                // As in a crash, nothing gets the time to finish.
+                // Simulate a crash: no task gets time to finish.
                 running.abort();
                 tasks.abort();
                 tasks.wait().await;
@@ -126,7 +127,7 @@ impl<'a> Stage<'a> {
         };
         let testing = async {
             let started = report.wait_for(|report| report.is_ready());
-            // A Configurator under test may never settle. The test then shows what that means.
+            // A Configurator under test may never settle. Run the test anyway, so that it shows the effect.
             let _ = tokio::time::timeout(control.timeout, started).await;
             self.observer.check_refusals()?;
             let before = self.requests();

@@ -24,7 +24,7 @@ pub struct Template {
     pub controller: ObjectRef,
 }
 
-/// Opens an API with the controller of a kind, the workloads if there are `nodes`, and the setup of a suite.
+/// Opens an API and installs the controller for `kind`, the workloads if `nodes` is set, and the setup objects of the suite.
 pub async fn open(
     kind: TestKind,
     nodes: Option<u16>,
