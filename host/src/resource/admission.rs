@@ -2,8 +2,8 @@
 
 use serde_json::{Value, json};
 
-/// What a ValidatingAdmissionPolicy for Commands specifies. A Command needs the user who creates it as `spec.requestedBy`, and the right to create the
-/// subresource with the name of its verb: `commands/approve`, for example.
+/// Returns the spec of the ValidatingAdmissionPolicy for Commands. The policy requires that `spec.requestedBy` is the user who creates the
+/// Command. That user also needs permission to create the subresource named after the verb, such as `commands/approve`.
 #[must_use]
 pub fn commands_policy() -> Value {
     json!({
@@ -29,7 +29,7 @@ pub fn commands_policy() -> Value {
     })
 }
 
-/// What the binding of the policy with this name specifies.
+/// Returns the spec of the binding for the policy with this name.
 #[must_use]
 pub fn commands_binding(policy: &str) -> Value {
     json!({"policyName": policy, "validationActions": ["Deny"]})

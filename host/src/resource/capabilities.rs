@@ -1,9 +1,9 @@
-//! What the requests of a Configurator may do.
+//! The capabilities of a Configurator, which grant permissions to its requests.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Rules that grant what requests may do. Requests that no rule grants are refused.
+/// Rules that grant permissions to requests. Requests that no rule grants are refused.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq, Default)]
 #[serde(rename_all = "camelCase")]
 pub struct CapabilitiesSpec {
@@ -24,9 +24,9 @@ pub struct CapabilitiesSpec {
     pub extension: Vec<ExtensionRuleSpec>,
 }
 
-/// Grants verbs on Kubernetes resources. In each list, `*` stands for any number of characters, and an empty list matches nothing. Patterns do not
-/// match the API groups of RBAC, admission, certificates, the definitions of kinds and configurator.dev, nor subresources such as
-/// `pods/exec` and `serviceaccounts/token`: name them in full.
+/// Grants verbs on Kubernetes resources. In each list, `*` matches any number of characters, and an empty list matches nothing. Wildcards do
+/// not match the API groups for RBAC, admission, certificates, CustomResourceDefinitions and configurator.dev, or subresources such as
+/// `pods/exec` and `serviceaccounts/token`. Name these explicitly.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq, Default)]
 #[serde(rename_all = "camelCase")]
 pub struct KubernetesRuleSpec {
@@ -34,16 +34,16 @@ pub struct KubernetesRuleSpec {
     pub api_groups: Vec<String>,
     /// Resources, by their plural names, such as `configmaps`.
     pub resources: Vec<String>,
-    /// Subresources, such as `status`. If there are any, the rule does not grant the resource itself.
+    /// Subresources, such as `status`. If set, the rule does not grant access to the resource itself.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub subresources: Vec<String>,
-    /// Namespaces. `*` grants all namespaces, and cluster-scoped resources.
+    /// Namespaces. `*` grants access to all namespaces and to cluster-scoped resources.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub namespaces: Vec<String>,
     /// Names of objects. Defaults to all.
     #[serde(default = "every_name", skip_serializing_if = "is_every_name")]
     pub names: Vec<String>,
-    /// Verbs. With the verb `watch`, a handler of a machine may wait for changes of objects.
+    /// The allowed verbs. The verb `watch` lets the handlers of a machine wait for changes to objects.
     pub verbs: Vec<KubernetesVerbSpec>,
 }
 
@@ -66,13 +66,13 @@ pub enum KubernetesVerbSpec {
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq, Default)]
 #[serde(rename_all = "camelCase")]
 pub struct ConfigstoreRuleSpec {
-    /// Namespaces whose partitions the rule is for, by their full names. Only in a ClusterConfigurator. Defaults to the Configurator's own
-    /// partition. In a policy, `*` stands for any number of characters.
+    /// The full names of the namespaces whose partitions the rule applies to. Only valid in a ClusterConfigurator. Defaults to the
+    /// Configurator's own partition. In a policy, `*` matches any number of characters.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub namespaces: Vec<String>,
-    /// Prefixes of keys, such as `resources/pod/`.
+    /// Key prefixes, such as `resources/pod/`.
     pub prefixes: Vec<String>,
-    /// Verbs. A `put` needs `update`.
+    /// The allowed verbs. A `put` requires `update`.
     pub verbs: Vec<ConfigVerbSpec>,
 }
 
@@ -91,13 +91,13 @@ pub enum ConfigVerbSpec {
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq, Default)]
 #[serde(rename_all = "camelCase")]
 pub struct SecretstoreRuleSpec {
-    /// Namespaces whose partitions the rule is for, by their full names. Only in a ClusterConfigurator. Defaults to the Configurator's own
-    /// partition. In a policy, `*` stands for any number of characters.
+    /// The full names of the namespaces whose partitions the rule applies to. Only valid in a ClusterConfigurator. Defaults to the
+    /// Configurator's own partition. In a policy, `*` matches any number of characters.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub namespaces: Vec<String>,
-    /// Names of secrets. `*` stands for any number of characters.
+    /// Names of secrets. `*` matches any number of characters.
     pub names: Vec<String>,
-    /// Verbs.
+    /// The allowed verbs.
     pub verbs: Vec<SecretVerbSpec>,
 }
 
@@ -116,13 +116,14 @@ pub enum SecretVerbSpec {
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq, Default)]
 #[serde(rename_all = "camelCase")]
 pub struct HttpRuleSpec {
-    /// Host names, with `:port` unless it is the default port of the scheme. `*` stands for any number of characters.
+    /// Host names, with `:port` unless the port is the default for the scheme. `*` matches any number of characters.
     pub hosts: Vec<String>,
     /// Methods, in upper case.
     pub methods: Vec<String>,
 }
 
-/// Grants verbs on targets of extensions, which the embedder of the host adds. In each list, `*` stands for any number of characters.
+/// Grants verbs on the targets of extensions. Extensions are added by the program that embeds the host. In each list, `*` matches any number
+/// of characters.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq, Default)]
 #[serde(rename_all = "camelCase")]
 pub struct ExtensionRuleSpec {
@@ -138,7 +139,8 @@ fn every_name() -> Vec<String> {
     vec!["*".to_owned()]
 }
 
-/// A default in an item of a list would make `kubectl apply` see a change each time.
+/// Returns whether `names` has the default value, which is not serialized. A default inside a list item would make `kubectl apply` see a
+/// change every time.
 fn is_every_name(names: &Vec<String>) -> bool {
     *names == every_name()
 }

@@ -1,4 +1,4 @@
-//! A chain: phases that each run passes, one after another.
+//! A chain: a sequence of phases that each run passes through.
 
 use kube::KubeSchema;
 use kube::core::Duration;
@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::PipelineStepSpec;
 
-/// Phases that each run passes, one after another. Nothing is persisted between runs.
+/// A sequence of phases that each run passes through. Nothing is persisted between runs.
 #[derive(KubeSchema, Serialize, Deserialize, Clone, Debug, PartialEq, Eq, Default)]
 #[serde(rename_all = "camelCase")]
 #[x_kube(
@@ -16,10 +16,10 @@ use super::PipelineStepSpec;
         .field_path(".phases")
 )]
 pub struct ChainSpec {
-    /// The phases, in their order. The first one is the root phase.
+    /// The phases, in order. The first phase is the root phase.
     #[schemars(length(min = 1, max = 64))]
     pub phases: Vec<ChainPhaseSpec>,
-    /// Handlers receive a batch: a list of objects. Without this field they receive one object.
+    /// If set, handlers receive a batch (a list of objects) instead of a single object.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub batch: Option<BatchSpec>,
 }
@@ -28,13 +28,13 @@ pub struct ChainSpec {
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq)]
 #[serde(rename_all = "camelCase")]
 pub struct ChainPhaseSpec {
-    /// The name of the phase. Each phase of the chain needs a different name.
+    /// The name of the phase. Must be unique in the chain.
     #[schemars(length(min = 1, max = 253))]
     pub name: String,
     /// The handler of the phase. Defaults to the name of the phase.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub handler: Option<String>,
-    /// Handlers that edit one plan in turn, in place of `handler`. The host executes the plan after the last step.
+    /// A sequence of handlers that edit one shared plan, as an alternative to `handler`. The host executes the plan after the last step.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 64))]
     pub pipeline: Option<Vec<PipelineStepSpec>>,
@@ -44,11 +44,11 @@ pub struct ChainPhaseSpec {
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq)]
 #[serde(rename_all = "camelCase")]
 pub struct BatchSpec {
-    /// The largest number of objects in a batch.
+    /// The maximum number of objects in a batch.
     #[serde(default = "default_batch_size")]
     #[schemars(range(min = 1, max = 10000))]
     pub max_size: u32,
-    /// The longest time that an object waits for others to join its batch.
+    /// The maximum time that an object waits for other objects to join its batch.
     #[serde(default = "default_batch_delay")]
     pub max_delay: Duration,
 }

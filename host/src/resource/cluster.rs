@@ -1,4 +1,4 @@
-//! The resource ClusterConfigurator.
+//! The ClusterConfigurator resource.
 
 use kube::CustomResource;
 use schemars::JsonSchema;
@@ -22,7 +22,7 @@ use super::{Configurator, ConfiguratorSpec, ConfiguratorStatus};
 #[schemars(transparent)]
 pub struct ClusterConfiguratorSpec(pub ConfiguratorSpec);
 
-/// A Configurator without a namespace.
+/// Converts to a Configurator without a namespace.
 impl From<ClusterConfigurator> for Configurator {
     fn from(resource: ClusterConfigurator) -> Self {
         let ClusterConfiguratorSpec(spec) = resource.spec;

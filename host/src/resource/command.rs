@@ -1,4 +1,4 @@
-//! The Command resource: what a person, or another controller, tells a machine to do.
+//! The Command resource, with which a person or another controller controls a machine.
 
 use kube::{CustomResource, KubeSchema};
 use schemars::JsonSchema;
@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 
 use super::machine::RecoverFromSpec;
 
-/// Controls the machine of one object. Create a Command in the namespace of the object; for a cluster-scoped object, in `default`. A Command acts
-/// once and cannot be changed.
+/// Controls the machine of one object. Create the Command in the object's namespace, or in `default` for a cluster-scoped object. A Command
+/// acts once and cannot be changed.
 #[derive(CustomResource, KubeSchema, Serialize, Deserialize, Clone, Debug, PartialEq)]
 #[kube(
     group = "configurator.dev",
@@ -34,27 +34,27 @@ use super::machine::RecoverFromSpec;
     validation = Rule::new("self.verb != 'Skip' || has(self.skip)").message("Skip needs a node and a reason").field_path(".skip")
 )]
 pub struct CommandSpec {
-    /// The Configurator whose machine the object has.
+    /// The Configurator that runs the object's machine.
     pub configurator: ConfiguratorReference,
     /// The object to control.
     pub target: CommandTarget,
     /// The action to take.
     pub verb: CommandVerb,
-    /// The user who makes the request. The admission policy `configurator-commands` checks that it is the user who creates the Command, and that
-    /// this user may use the verb. Without that policy the user is shown as unverified.
+    /// The user who makes the request. The admission policy `configurator-commands` checks that this is the user who creates the Command,
+    /// and that the user may use the verb. Without that policy, the user is shown as unverified.
     #[schemars(length(min = 1, max = 253))]
     pub requested_by: String,
-    /// With Resume, the step where a flow continues. Defaults to `recoverFrom` of the flow.
+    /// For Resume: the step at which a flow continues. Defaults to the flow's `recoverFrom`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub from: Option<RecoverFromSpec>,
-    /// With Signal, the signal.
+    /// For Signal: the signal to send.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub signal: Option<CommandSignal>,
-    /// With Skip, the node.
+    /// For Skip: the node to skip.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub skip: Option<CommandSkip>,
-    /// The time in seconds after which the finished Command is deleted. Defaults to the setting `command_ttl_seconds` of the host, which is also
-    /// the longest time.
+    /// The number of seconds after which the finished Command is deleted. Defaults to the host setting `command_ttl_seconds`, which is also
+    /// the maximum.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ttl_seconds_after_finished: Option<u32>,
 }
@@ -85,18 +85,18 @@ pub enum ConfiguratorKind {
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq)]
 #[serde(rename_all = "camelCase")]
 pub struct CommandTarget {
-    /// Its API version, such as `apps/v1`. If it is absent, the kind is enough.
+    /// The API version of the object, such as `apps/v1`. If omitted, only the kind must match.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1))]
     pub api_version: Option<String>,
-    /// Its kind. It must be the kind that the Configurator watches.
+    /// The kind of the object. Must be the kind that the Configurator watches.
     #[schemars(length(min = 1))]
     pub kind: String,
-    /// Its name.
+    /// The name of the object.
     #[schemars(length(min = 1))]
     pub name: String,
-    /// Its uid. A later object with the same name is not affected. If it is absent, the host looks it up when it sees the Command, and stores it in
-    /// `status.targetUid`.
+    /// The uid of the object. It ensures that a later object with the same name is not affected. If omitted, the host looks up the uid when
+    /// it sees the Command and stores it in `status.targetUid`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1))]
     pub uid: Option<String>,
@@ -107,13 +107,13 @@ pub struct CommandTarget {
 pub enum CommandVerb {
     /// Send the signal `approved` to the steps that wait for it. Refused if no step waits for it.
     Approve,
-    /// Cancel the work under way. It can be resumed.
+    /// Cancel the work in progress. It can be resumed.
     Cancel,
-    /// Continue the work that was cancelled or has failed.
+    /// Continue work that was canceled or has failed.
     Resume,
-    /// Start the phase again; in a terminal phase, start at the initial phase.
+    /// Restart the current phase. In a terminal phase, restart from the initial phase.
     Restart,
-    /// Send a signal to the steps that wait for it. If no step waits for it yet, it is kept.
+    /// Send a signal to the steps that wait for it. If no step waits for it yet, the signal is kept for later.
     Signal,
     /// Mark a node as done.
     Skip,
@@ -136,10 +136,10 @@ pub struct CommandSignal {
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq)]
 #[serde(rename_all = "camelCase")]
 pub struct CommandSkip {
-    /// The path of the node, starting with the phase: `InFlight/attach/bind-eips`.
+    /// The path of the node, starting with the phase, for example `InFlight/attach/bind-eips`.
     #[schemars(length(min = 1))]
     pub node: String,
-    /// The reason.
+    /// The reason for skipping the node.
     #[schemars(length(min = 1))]
     pub reason: String,
 }
@@ -154,23 +154,23 @@ pub struct CommandStatus {
     /// Why the Command was refused, or what it waits for.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub message: String,
-    /// When the phase was reached.
+    /// The time at which the Command reached its phase.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub time: Option<String>,
-    /// The uid of the object, if the Command does not state it.
+    /// The uid of the object, if the Command does not specify it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub target_uid: Option<String>,
-    /// Whether the API server checked the requester.
+    /// Indicates whether the API server verified the requester.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub requester: Option<RequesterStatus>,
 }
 
-/// Whether the API server checked the requester of a Command.
+/// Indicates whether the API server verified the requester of a Command.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RequesterStatus {
     /// The admission policy `configurator-commands` was in place when a host first saw the Command.
     Verified,
-    /// It was not: whoever created the Command may have stated any user.
+    /// The admission policy was not in place, so the creator of the Command could have specified any user.
     Unverified,
 }
 
@@ -179,7 +179,7 @@ pub enum RequesterStatus {
 pub enum CommandPhase {
     /// The Command waits until the Configurator selects its object.
     Pending,
-    /// The Command was carried out.
+    /// The Command was executed.
     Done,
     /// The Command was refused.
     Refused,

@@ -1,4 +1,4 @@
-//! What a kind with namespaces and its counterpart for the cluster have in common: Configurator and ClusterConfigurator, Flow and ClusterFlow.
+//! Code shared by each namespaced kind and its cluster-scoped counterpart: Configurator and ClusterConfigurator, Flow and ClusterFlow.
 
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::{CustomResourceExt, Resource};
@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use crate::objects;
 
-/// The definition of the kind `C` for the cluster, with the columns of the kind `N` with namespaces.
+/// Returns the definition of the cluster-scoped kind `C`, with the printer columns of the namespaced kind `N`.
 pub(super) fn definition<N: CustomResourceExt, C: CustomResourceExt>() -> CustomResourceDefinition {
     let mut definition = C::crd();
     let columns = N::crd().spec.versions.into_iter();
@@ -17,10 +17,11 @@ pub(super) fn definition<N: CustomResourceExt, C: CustomResourceExt>() -> Custom
     definition
 }
 
-/// Reads an object of either kind from a file. As with kubectl, one without a namespace is in `default`, and one for the cluster has none.
+/// Parses an object of either kind from a file. As with kubectl, a namespaced object defaults to the namespace `default`, and a
+/// cluster-scoped object has no namespace.
 ///
 /// # Errors
-/// When it has another form.
+/// Fails if the object does not have the structure of its kind.
 pub(super) fn read<N, C>(object: Value) -> Result<N, serde_json::Error>
 where
     N: Resource<DynamicType = ()> + DeserializeOwned,

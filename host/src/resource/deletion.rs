@@ -1,4 +1,4 @@
-//! What a Configurator does when an object is deleted.
+//! The settings for handling deleted objects.
 
 use kube::core::Duration;
 use schemars::JsonSchema;
@@ -10,41 +10,41 @@ use super::chain::ChainPhaseSpec;
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct DeletionSpec {
-    /// How the host learns of deletions.
+    /// How the host detects deletions.
     #[serde(default)]
     pub by: DeletionBySpec,
-    /// The chain that a deleted object passes. Empty: deletions are not handled.
+    /// The chain of phases to run for a deleted object. If empty, deletions are not handled.
     #[serde(default)]
     #[schemars(length(max = 64))]
     pub phases: Vec<ChainPhaseSpec>,
-    /// The longest time that a finalizer holds an object.
+    /// The maximum time that a finalizer delays the deletion of an object.
     #[serde(default = "default_deletion_timeout")]
     pub timeout: Duration,
-    /// What happens with the sets when the Configurator itself is deleted.
+    /// How the sets are handled when the Configurator itself is deleted.
     #[serde(default)]
     pub sets: SetsDeletionSpec,
 }
 
-/// Says what happens with the sets of a deleted Configurator. The Configurator stays until it has no sets. Handlers are not called for this.
+/// How the sets of a deleted Configurator are handled. The Configurator remains until it has no sets. No handlers are called for this.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum SetsDeletionSpec {
     /// The host reconciles the sets until their owners are deleted.
     #[default]
     Block,
-    /// The host deletes the members of each set in reverse order, as if its owner were deleted. The owners stay.
+    /// The host deletes the members of each set in reverse order, as if the set's owner were deleted. The owners are kept.
     Delete,
-    /// The host removes the marks of the sets from their members, and deletes nothing but the inventories.
+    /// The host removes the set marks from the members and deletes only the inventories.
     Orphan,
 }
 
-/// How the host learns of deletions.
+/// How the host detects deletions.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum DeletionBySpec {
-    /// The host records the objects that it has handled in the config store. When it lists the objects, at its start for example, it finds those
-    /// that are missing.
+    /// The host records each handled object in the config store. When the host lists the objects, for example at startup, it detects the
+    /// missing ones.
     #[default]
     Ledger,
-    /// A finalizer holds the object until the phases are done. Use this only for your own kinds.
+    /// A finalizer delays the deletion until the phases are done. Use this only for your own kinds.
     Finalizer,
 }
 

@@ -1,4 +1,4 @@
-//! The resources Flow and ClusterFlow: steps that several Configurators use.
+//! The Flow and ClusterFlow resources, which hold steps that several Configurators share.
 
 use configurator_core::request::ObjectRef;
 use kube::CustomResource;
@@ -43,7 +43,7 @@ pub struct FlowResourceSpec(pub FlowSpec);
 #[schemars(transparent)]
 pub struct ClusterFlowSpec(pub FlowSpec);
 
-/// A Flow without a namespace.
+/// Converts to a Flow without a namespace.
 impl From<ClusterFlow> for Flow {
     fn from(resource: ClusterFlow) -> Self {
         let ClusterFlowSpec(spec) = resource.spec;
@@ -55,13 +55,13 @@ impl From<ClusterFlow> for Flow {
 }
 
 impl Flow {
-    /// The namespace and name of the resource. A ClusterFlow has no namespace.
+    /// Returns the namespace and name of the resource. A ClusterFlow has no namespace.
     #[must_use]
     pub fn key(&self) -> ObjectRef {
         objects::key_of(self)
     }
 
-    /// The name that Configurators use, which need not be that of the resource, and the steps.
+    /// Returns the flow's name and spec. Configurators refer to this name, which can differ from the resource name.
     #[must_use]
     pub fn named(self) -> (String, FlowSpec) {
         let FlowResourceSpec(spec) = self.spec;
@@ -73,13 +73,13 @@ impl Flow {
 /// Reads a Flow or a ClusterFlow from a file. As with kubectl, a Flow without a namespace is in `default`.
 ///
 /// # Errors
-/// When it has another form.
+/// Fails if the object does not have the structure of a flow.
 pub fn read(object: Value) -> Result<Flow, serde_json::Error> {
     counterpart::read::<Flow, ClusterFlow>(object)
 }
 
-/// A flow that is written down by itself, as `flowName` and `steps`, as the resource of that name: `CreateCluster` is the ClusterFlow
-/// `create-cluster`. All else is returned as it is.
+/// Wraps a bare flow (`flowName` and `steps`) in a ClusterFlow resource. For example, `CreateCluster` becomes the ClusterFlow
+/// `create-cluster`. Returns any other object unchanged.
 #[must_use]
 pub fn resource_of(object: Value) -> Value {
     let name = objects::text(&object, "/flowName");

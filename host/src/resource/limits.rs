@@ -1,25 +1,25 @@
-//! Limits of calls, and how failures are retried.
+//! Call limits and retry settings.
 
 use kube::core::Duration;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Limits of each call of a handler.
+/// Limits for each handler call.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct LimitsSpec {
-    /// CPU time of a call. A call may take ten times as long in wall time.
+    /// The maximum CPU time of a call. A call may take ten times as long in wall-clock time.
     #[serde(default = "default_deadline")]
     pub deadline: Duration,
-    /// Linear memory of an instance, such as `64Mi`.
+    /// The maximum linear memory of an instance, such as `64Mi`.
     #[serde(default = "default_memory")]
     #[schemars(regex(pattern = "^[0-9]+(Ki|Mi|Gi)?$"))]
     pub memory: String,
-    /// Size of the input of a call.
+    /// The maximum size of the input of a call.
     #[serde(default = "default_input_size")]
     #[schemars(regex(pattern = "^[0-9]+(Ki|Mi|Gi)?$"))]
     pub input_size: String,
-    /// Size of the output of a call.
+    /// The maximum size of the output of a call.
     #[serde(default = "default_output_size")]
     #[schemars(regex(pattern = "^[0-9]+(Ki|Mi|Gi)?$"))]
     pub output_size: String,
@@ -27,7 +27,7 @@ pub struct LimitsSpec {
     #[serde(default = "default_instance_calls")]
     #[schemars(range(min = 1, max = 1_000_000))]
     pub instance_calls: u32,
-    /// The largest number of requests in the output of a call.
+    /// The maximum number of requests in the output of a call.
     #[serde(default = "default_requests")]
     #[schemars(range(min = 1, max = 100_000))]
     pub requests: u32,
@@ -37,14 +37,14 @@ pub struct LimitsSpec {
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct RetrySpec {
-    /// The largest number of attempts of a run, the first one included.
+    /// The maximum number of attempts for a run, including the first.
     #[serde(default = "default_attempts")]
     #[schemars(range(min = 1, max = 1000))]
     pub max_attempts: u32,
-    /// The wait after the first failure. It doubles with each further one.
+    /// The delay after the first failure. It doubles after each further failure.
     #[serde(default = "default_initial_delay")]
     pub initial_delay: Duration,
-    /// The longest wait between two attempts.
+    /// The maximum delay between two attempts.
     #[serde(default = "default_max_delay")]
     pub max_delay: Duration,
 }

@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use super::PipelineStepSpec;
 
-/// A state machine. Each object is in one of its phases, and its progress is persisted, until it reaches a terminal phase.
+/// A state machine. Each object is in one of the phases, and its progress is persisted until it reaches a terminal phase.
 #[derive(KubeSchema, Serialize, Deserialize, Clone, Debug, PartialEq, Default)]
 #[serde(rename_all = "camelCase")]
 #[x_kube(
@@ -28,30 +28,31 @@ pub struct MachineSpec {
     /// Flows that phases use by name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub flows: BTreeMap<String, FlowSpec>,
-    /// How errors of handlers are handled, by code.
+    /// How handler errors are handled, by error code.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub error_codes: BTreeMap<String, ErrorCodeSpec>,
-    /// The wait before a failure that is not fatal is retried. Defaults to 1m.
+    /// The delay before a non-fatal failure is retried. Defaults to 1m.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub requeue_after: Option<Duration>,
     /// Where the state of an object is stored. Defaults to its status.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub state: Option<StateSpec>,
-    /// The module that continues a phase under way when a new module takes over. Defaults to the new one.
+    /// The module that continues a phase in progress when a new module is rolled out. Defaults to the new module.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub module_upgrade: Option<ModuleUpgradeSpec>,
-    /// The longest time for which the state is not stored while entries follow one another. A crash repeats these entries. Defaults to 0s.
+    /// The maximum time that the state may remain unsaved while entries run back to back. After a crash, the unsaved entries are repeated.
+    /// Defaults to 0s.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub checkpoint_interval: Option<Duration>,
 }
 
-/// The module that continues a phase under way when a new module takes over.
+/// The module that continues a phase in progress when a new module is rolled out.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum ModuleUpgradeSpec {
     /// The next entry uses the new module.
     #[default]
     NextEntry,
-    /// All entries of a phase use the module that it started with.
+    /// All entries of a phase use the module that the phase started with.
     Pinned,
 }
 
@@ -59,27 +60,28 @@ pub enum ModuleUpgradeSpec {
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq)]
 #[serde(rename_all = "camelCase")]
 pub struct StateSpec {
-    /// The place of the state. `Status` needs a kind of your own whose schema has the fields below.
+    /// The storage location of the state. `Status` requires a kind of your own whose schema has the fields named by `phasePath`, `statePath`
+    /// and `mementoPath`.
     #[serde(default, rename = "in")]
     pub place: StatePlaceSpec,
-    /// With `in: Status`, the field with the name of the phase.
+    /// With `in: Status`, the field that holds the name of the phase.
     #[serde(default = "default_phase_path")]
     pub phase_path: String,
-    /// With `in: Status`, the field with the progress of the nodes.
+    /// With `in: Status`, the field that holds the progress of the nodes.
     #[serde(default = "default_state_path")]
     pub state_path: String,
-    /// With `in: Status`, the field with the sealed state that only the host reads.
+    /// With `in: Status`, the field that holds the sealed state, which only the host reads.
     #[serde(default = "default_memento_path")]
     pub memento_path: String,
 }
 
-/// The place of the state of an object.
+/// The storage location of an object's state.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum StatePlaceSpec {
     /// In the object's status.
     #[default]
     Status,
-    /// In a ConfigMap in the namespace of the object. It is deleted with the object.
+    /// In a ConfigMap in the object's namespace. The ConfigMap is deleted with the object.
     ConfigMap,
     /// In the config store.
     ConfigStore,
@@ -89,13 +91,13 @@ pub enum StatePlaceSpec {
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Default)]
 #[serde(rename_all = "camelCase")]
 pub struct PhaseSpec {
-    /// The name of the phase. Each phase needs a different name.
+    /// The name of the phase. Must be unique in the machine.
     #[schemars(length(min = 1, max = 253))]
     pub name: String,
     /// The handler.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub handler: Option<String>,
-    /// Handlers that edit one plan in turn, in place of `handler`. The host executes the plan after the last step.
+    /// A sequence of handlers that edit one shared plan, as an alternative to `handler`. The host executes the plan after the last step.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 64))]
     pub pipeline: Option<Vec<PipelineStepSpec>>,
@@ -103,43 +105,44 @@ pub struct PhaseSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "nodes")]
     pub serial: Option<Vec<Value>>,
-    /// Nodes that run side by side.
+    /// Nodes that run concurrently.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "nodes")]
     pub parallel: Option<Vec<Value>>,
     /// The name of a flow in `spec.machine.flows`, or of a Flow resource.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub flow: Option<String>,
-    /// With a handler or a pipeline: its requests are never sent twice. If their outcome is unknown, a person decides.
+    /// If true, the requests of the handler or pipeline are never sent twice. If their outcome is unknown, a person must decide how to
+    /// continue.
     #[serde(default, skip_serializing_if = "is_default")]
     pub once: bool,
-    /// The next phase when the work is done. Without it the object stays in this phase.
+    /// The next phase when the work is done. If unset, the object stays in this phase.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub on_done: Option<String>,
-    /// The next phase when the work has failed permanently or was cancelled. Without it the object stays in this phase.
+    /// The next phase when the work fails permanently or is canceled. If unset, the object stays in this phase.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub on_error: Option<String>,
-    /// Phases that handlers of this phase may choose as `next`. A phase that nothing else leads to must be listed here.
+    /// Phases that the handlers of this phase may choose as `next`. A phase that is not reachable in any other way must be listed here.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub next: Vec<String>,
-    /// The object rests in this phase until one of the events occurs.
+    /// If true, the object waits in this phase until one of the `events` occurs.
     #[serde(default, skip_serializing_if = "is_default")]
     pub stable: bool,
-    /// The object does not leave this phase.
+    /// If true, the object never leaves this phase.
     #[serde(default, skip_serializing_if = "is_default")]
     pub terminal: bool,
-    /// Of a stable phase: the events that end it. The first that occurs decides.
+    /// For a stable phase: the events that end the phase. The first event that occurs determines the next phase.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub events: Vec<CheckSpec>,
-    /// Of a stable or terminal phase: the handler that returns the desired set of the object, which keeps its members as they are to be.
-    /// Without it, changes by others are reported and not corrected. Needs `spec.sets`.
+    /// For a stable or terminal phase: the handler that returns the object's desired set, which keeps the members in their desired state. If
+    /// unset, changes by others are reported but not corrected. Requires `spec.sets`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub upkeep: Option<String>,
-    /// A pipeline in place of `upkeep`.
+    /// A pipeline to use instead of `upkeep`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 64))]
     pub upkeep_pipeline: Option<Vec<PipelineStepSpec>>,
-    /// A description for people.
+    /// A human-readable description.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub description: String,
     /// How the phase is displayed. Defaults to None.
@@ -149,15 +152,15 @@ pub struct PhaseSpec {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(schema_with = "any_object")]
     pub parameters: BTreeMap<String, Value>,
-    /// How failures of the handlers are retried.
+    /// How handler failures are retried.
     #[serde(default, skip_serializing_if = "is_default")]
     pub retry: NodeRetrySpec,
-    /// The longest time for the phase, including waits and retries.
+    /// The maximum duration of the phase, including waits and retries.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub timeout: Option<Duration>,
 }
 
-/// A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Deeper nodes have the same fields.
+/// A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Nested nodes have the same fields.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Default)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(transform = open)]
@@ -168,7 +171,7 @@ pub struct NodeSpec {
     /// The handler.
     #[serde(default, alias = "className", skip_serializing_if = "Option::is_none")]
     pub handler: Option<String>,
-    /// Handlers that edit one plan in turn, in place of `handler`. The host executes the plan after the last step.
+    /// A sequence of handlers that edit one shared plan, as an alternative to `handler`. The host executes the plan after the last step.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 64))]
     pub pipeline: Option<Vec<PipelineStepSpec>>,
@@ -176,17 +179,18 @@ pub struct NodeSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "any_nodes")]
     pub serial: Option<Vec<Value>>,
-    /// Nodes that run side by side.
+    /// Nodes that run concurrently.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "any_nodes")]
     pub parallel: Option<Vec<Value>>,
     /// The name of a flow in `spec.machine.flows`, or of a Flow resource.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub flow: Option<String>,
-    /// With a handler or a pipeline: its requests are never sent twice. If their outcome is unknown, a person decides.
+    /// If true, the requests of the handler or pipeline are never sent twice. If their outcome is unknown, a person must decide how to
+    /// continue.
     #[serde(default, skip_serializing_if = "is_default")]
     pub once: bool,
-    /// A description for people.
+    /// A human-readable description.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub description: String,
     /// How the node is displayed. Defaults to None.
@@ -196,22 +200,22 @@ pub struct NodeSpec {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(schema_with = "any_object")]
     pub parameters: BTreeMap<String, Value>,
-    /// How failures of the handlers are retried.
+    /// How handler failures are retried.
     #[serde(default, skip_serializing_if = "is_default")]
     pub retry: NodeRetrySpec,
-    /// The longest time for the node, including waits and retries.
+    /// The maximum duration of the node, including waits and retries.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub timeout: Option<Duration>,
 }
 
-/// An event that ends a stable phase: either `when` or `handler`.
+/// An event that ends a stable phase. Set either `when` or `handler`.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq, Default)]
 #[serde(rename_all = "camelCase")]
 pub struct CheckSpec {
-    /// A CEL expression over `object`. The event occurs when it is true.
+    /// A CEL expression over `object`. The event occurs when the expression is true.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub when: Option<String>,
-    /// A handler. The event occurs when it returns `done`.
+    /// A handler. The event occurs when the handler returns `done`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub handler: Option<String>,
     /// The next phase.
@@ -222,7 +226,7 @@ pub struct CheckSpec {
 /// How a node is displayed.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum ViewSpec {
-    /// Not separately.
+    /// The node is not displayed separately.
     #[default]
     None,
     /// A list of checks.
@@ -231,16 +235,17 @@ pub enum ViewSpec {
     ObjectDetail,
 }
 
-/// How failures that are not fatal are retried.
+/// How non-fatal failures are retried.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Default)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(transform = open)]
 pub struct NodeRetrySpec {
-    /// After this number of consecutive failures, the failure is fatal. Defaults to the value of the parent node. Without one, no number is fatal.
+    /// After this number of consecutive failures, the failure is fatal. Defaults to the value of the parent node. If no node sets a
+    /// threshold, retries are unlimited.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1))]
     pub threshold: Option<u32>,
-    /// The wait before the next attempt. Defaults to the value of the parent node, and then to `spec.machine.requeueAfter`.
+    /// The delay before the next attempt. Defaults to the value of the parent node, and then to `spec.machine.requeueAfter`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub delay: Option<Duration>,
 }
@@ -258,14 +263,14 @@ pub struct FlowSpec {
     /// True means `recoverFrom: FirstStep`, false means `recoverFrom: FailedStep`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub recover_from_first_step: Option<bool>,
-    /// What happens when the flow is to start while another one is unfinished. Defaults to Finish.
+    /// The action to take when the flow is about to start while another flow is unfinished. Defaults to Finish.
     #[serde(default, skip_serializing_if = "is_default")]
     pub when_unfinished: WhenUnfinishedSpec,
     /// The steps. Set either this or `steps`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "nodes")]
     pub serial: Option<Vec<Value>>,
-    /// The steps, each with `stepName` and the handler `className`, which defaults to `stepName`.
+    /// The steps. Each has a `stepName` and a handler `className`, which defaults to `stepName`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "steps")]
     pub steps: Option<Vec<Value>>,
@@ -281,15 +286,15 @@ pub enum RecoverFromSpec {
     FirstStep,
 }
 
-/// What happens to an unfinished flow when another one is to start on the same object.
+/// The action to take when a flow is about to start on an object that has an unfinished flow.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum WhenUnfinishedSpec {
-    /// The unfinished flow is resumed. The other one starts after it.
+    /// The unfinished flow is resumed. The new flow starts afterward.
     #[default]
     Finish,
-    /// The unfinished flow is cancelled.
+    /// The unfinished flow is canceled.
     Cancel,
-    /// The other flow does not start.
+    /// The new flow does not start.
     Refuse,
 }
 
@@ -297,33 +302,33 @@ pub enum WhenUnfinishedSpec {
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq, Default)]
 #[serde(rename_all = "camelCase")]
 pub struct ErrorCodeSpec {
-    /// Guidance for a person, in Markdown. It is shown in the status, in Events and by the program.
+    /// Guidance for the operator, in Markdown. It is shown in the status, in Events and by the `configurator` CLI.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub guidance: String,
-    /// Who acts. Defaults to Manual.
+    /// How the error is resolved. Defaults to Manual.
     #[serde(default, skip_serializing_if = "is_default")]
     pub action: ErrorActionSpec,
-    /// With Remediate: the handler that runs before the failed one is entered again.
+    /// For Remediate: the handler that runs before the failed handler is retried.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub handler: Option<String>,
-    /// With Remediate: how often the handler may run for one leaf. After that a person must act.
+    /// For Remediate: the maximum number of times that the handler runs for one leaf. After that, a person must intervene.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 1000))]
     pub attempts: Option<u32>,
 }
 
-/// Who acts on an error.
+/// How an error is resolved.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum ErrorActionSpec {
-    /// A person. The failure is permanent.
+    /// A person must intervene. The failure is permanent.
     #[default]
     Manual,
-    /// A handler.
+    /// A handler remediates the error.
     Remediate,
 }
 
-/// A schema of the API server does not refer to itself: the nodes of the first level are described, and those below are checked by
-/// the host.
+/// Returns the schema of a list of nodes. CRD schemas cannot be recursive, so the schema describes only the first level, and the host
+/// validates nested nodes.
 fn nodes(generator: &mut SchemaGenerator) -> Schema {
     json_schema!({"type": "array", "nullable": true, "items": NodeSpec::json_schema(generator)})
 }
@@ -352,12 +357,13 @@ pub(super) fn any_object(_: &mut SchemaGenerator) -> Schema {
     json_schema!({"type": "object", "x-kubernetes-preserve-unknown-fields": true})
 }
 
-/// The API server prunes what it does not know; it does not want to be told.
+/// Removes `additionalProperties` from a schema, because the API server prunes unknown fields itself.
 pub(super) fn open(schema: &mut Schema) {
     schema.remove("additionalProperties");
 }
 
-/// A default in an item of a list would make `kubectl apply` see a change each time.
+/// Returns whether a value is the default, which is not serialized. A default inside a list item would make `kubectl apply` see a change
+/// every time.
 fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }

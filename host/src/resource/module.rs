@@ -1,4 +1,4 @@
-//! Where the module of a Configurator comes from, and how another one takes over.
+//! The source of a Configurator's module, and the rollout of new modules.
 
 use configurator_core::request::ObjectRef;
 use kube::KubeSchema;
@@ -6,7 +6,7 @@ use kube::core::Duration;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The source of the module: one of `file`, `configMap` and `oci`.
+/// The source of the module. Set exactly one of `file`, `configMap` and `oci`.
 #[derive(KubeSchema, Serialize, Deserialize, Clone, Debug, PartialEq, Default)]
 #[serde(rename_all = "camelCase")]
 #[x_kube(
@@ -25,17 +25,18 @@ pub struct ModuleSpec {
     /// An artifact in an OCI registry.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub oci: Option<OciSpec>,
-    /// The digest that the module must have: `sha256:` and 64 hexadecimal digits.
+    /// The digest that the module must have: `sha256:` followed by 64 hexadecimal digits.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = "^sha256:[0-9a-f]{64}$"))]
     pub digest: Option<String>,
-    /// How a new module takes over.
+    /// How a new module is rolled out.
     #[serde(default, skip_serializing_if = "RolloutSpec::is_at_once")]
     pub rollout: RolloutSpec,
 }
 
 impl ModuleSpec {
-    /// The objects that the source names, each with its field and the plural of its kind: `configMap`, and `oci.pullSecret`.
+    /// Returns the objects that the source refers to (`configMap` and `oci.pullSecret`), each with its field name and the plural of its
+    /// kind.
     pub fn references(&self) -> impl Iterator<Item = (&'static str, &'static str, ObjectRef)> {
         let map = self.config_map.as_ref();
         let map = map.map(|map| ("configMap", "configmaps", &map.namespace, &map.name));
@@ -52,7 +53,7 @@ impl ModuleSpec {
         })
     }
 
-    /// What people call it: the file, the place of the ConfigMap, or the reference.
+    /// Returns a display name: the file, the location in the ConfigMap, or the OCI reference.
     #[must_use]
     pub fn place(&self) -> String {
         if let Some(ConfigMapSpec {
@@ -71,14 +72,14 @@ impl ModuleSpec {
 /// One of the modules of a Configurator.
 #[derive(Clone, Copy, Debug)]
 pub struct DeclaredModule<'a> {
-    /// Its key in `spec.modules`. `None`: the main module.
+    /// The module's key in `spec.modules`, or `None` for the main module.
     pub key: Option<&'a str>,
-    /// Its source.
+    /// The module's source.
     pub spec: &'a ModuleSpec,
 }
 
 impl DeclaredModule<'_> {
-    /// Returns the path of its field, for messages.
+    /// Returns the path of the module's field, for use in messages.
     #[must_use]
     pub fn path(&self) -> String {
         self.key.map_or_else(
@@ -92,7 +93,7 @@ impl DeclaredModule<'_> {
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct ConfigMapSpec {
-    /// The namespace. Defaults to that of the Configurator. A ClusterConfigurator must state it.
+    /// The namespace. Defaults to the Configurator's namespace. Required in a ClusterConfigurator.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub namespace: String,
     /// The name.
@@ -111,7 +112,7 @@ pub struct OciSpec {
     /// The reference of the artifact, such as `ghcr.io/team/greeter:1.2`, or `ghcr.io/team/greeter@sha256:…` to pin it.
     #[schemars(length(min = 1))]
     pub reference: String,
-    /// The time between two checks whether the tag has moved; at least 1s. A pinned reference is not checked.
+    /// The interval at which the host checks whether the tag has moved. At least 1s. A pinned reference is not checked.
     #[serde(default = "default_oci_interval")]
     interval: Duration,
     /// A Secret of type `kubernetes.io/dockerconfigjson` with the credentials for the registry.
@@ -120,18 +121,18 @@ pub struct OciSpec {
 }
 
 impl OciSpec {
-    /// How often a tag is resolved anew.
+    /// Returns the interval at which a tag is resolved again.
     #[must_use]
     pub fn interval(&self) -> std::time::Duration {
         self.interval.into()
     }
 }
 
-/// A Secret.
+/// A reference to a Secret.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct SecretReference {
-    /// The namespace. Defaults to that of the Configurator. A ClusterConfigurator must state it.
+    /// The namespace. Defaults to the Configurator's namespace. Required in a ClusterConfigurator.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub namespace: String,
     /// The name.
@@ -139,11 +140,11 @@ pub struct SecretReference {
     pub name: String,
 }
 
-/// How a new module takes over: for all objects at once, or for some of them first.
+/// How a new module is rolled out: to all objects at once, or to some objects first.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct RolloutSpec {
-    /// The new module handles some of the objects first.
+    /// If set, the new module first handles only some of the objects.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub canary: Option<CanarySpec>,
 }
@@ -160,30 +161,31 @@ impl RolloutSpec {
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct CanarySpec {
-    /// The percentage of objects that it handles. A hash of their uids chooses them.
+    /// The percentage of objects that the canary handles. Objects are selected by a hash of their uids.
     #[serde(default = "default_canary_percent")]
     #[schemars(range(min = 1, max = 99))]
     pub percent: u8,
-    /// The shortest time before a promotion.
+    /// The minimum time before the canary is promoted.
     #[serde(default = "default_canary_duration")]
     pub duration: Duration,
-    /// The least number of finished runs before a promotion; in a machine, of entries of handlers. If it handles fewer objects, one run of each is enough.
+    /// The minimum number of finished runs before the canary is promoted. In a machine, handler entries are counted instead. If the canary
+    /// handles fewer objects than this, one run per object is enough.
     #[serde(default = "default_canary_runs")]
     pub min_runs: u32,
-    /// The highest percentage of faulty runs. The canary is rolled back when it exceeds this.
+    /// The maximum percentage of faulty runs. The canary is rolled back if it exceeds this value.
     #[serde(default = "default_canary_faults")]
     #[schemars(range(max = 100))]
     pub max_faults: u8,
 }
 
-/// How long an instance of the module is used.
+/// How long a module instance is used.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum InstancePolicySpec {
-    /// Each call has its own instance, so no call sees data of another one.
+    /// Each call has its own instance, so no call sees data from another call.
     #[default]
     Fresh,
-    /// An instance serves several calls. This is faster for languages whose runtime starts slowly. Global variables of a handler keep their values
-    /// for the next call, which may be of another object.
+    /// An instance serves several calls. This is faster for languages whose runtime starts slowly. Global variables keep their values for
+    /// the next call, which may be for a different object.
     Reuse,
 }
 

@@ -8,8 +8,8 @@ use kube::{CustomResource, CustomResourceExt as _, KubeSchema};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The inventory of one desired set: the members that a Configurator has created for one owner. The host writes it; do not edit it. It is the
-/// parent of an ApplySet, so `kubectl apply --prune` leaves its members alone.
+/// The inventory of one desired set: the members that a Configurator has created for one owner. The host writes it; do not edit it. It is
+/// the parent of an ApplySet, so `kubectl apply --prune` does not delete its members.
 #[derive(CustomResource, KubeSchema, Serialize, Deserialize, Clone, Debug, PartialEq, Hash)]
 #[kube(
     group = "configurator.dev",
@@ -35,33 +35,35 @@ pub struct ObjectSetSpec {
     pub owner: SetOwner,
     /// The Configurator whose handler returned the set.
     pub configurator: SetConfigurator,
-    /// The fate of the members when the owner is deleted: a policy, or a JSONPath into the owner that begins with `$` or `.`.
+    /// The policy for the members when the owner is deleted: a policy name, or a JSONPath into the owner that starts with `$` or `.`.
     pub termination_policy: String,
-    /// The version of the set. A set with other entries has a higher one.
+    /// The version of the set. It increases when the entries change.
     pub version: u64,
-    /// The number of ObjectSets that hold the inventory: this one, and others with its name and a number. 0: this is one of the others.
+    /// The number of ObjectSets that hold the inventory: this one, plus additional pages that have its name and a number. 0 means that this
+    /// ObjectSet is an additional page.
     #[serde(default)]
     pub pages: u32,
-    /// The members, including those that are yet to be created or deleted.
+    /// The members, including those whose creation or deletion is pending.
     #[serde(default)]
     #[schemars(length(max = 500))]
     pub members: Vec<MemberSpec>,
-    /// The requests that are sent when the owner is being deleted, before any member is: encrypted. Empty if there are none.
+    /// The encrypted requests to send when the owner is being deleted, before any member is deleted. Empty if the set has no such requests.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub pre_terminate: String,
-    /// Those of these requests that have succeeded.
+    /// The `preTerminate` requests that have succeeded.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub sent: Vec<SentRequest>,
     /// True if the secret store has earlier revisions of the set.
     #[serde(default, skip_serializing_if = "is_default")]
     pub has_history: bool,
-    /// The number of changes of the inventory. Recording the uid of a member does not count.
+    /// The number of changes to the inventory. Recording the uid of a member does not count.
     pub sequence: u64,
-    /// Proves that a host wrote the inventory.
+    /// A keyed checksum that proves that a host wrote the inventory.
     pub seal: String,
 }
 
-/// Returns the definition of the kind. It has no status subresource: only the host writes an ObjectSet, and it writes both parts in one request.
+/// Returns the definition of the kind. It has no status subresource, because only the host writes an ObjectSet, and it writes spec and
+/// status in one request.
 pub(super) fn definition() -> CustomResourceDefinition {
     let mut definition = ObjectSet::crd();
     for version in &mut definition.spec.versions {
@@ -87,7 +89,7 @@ pub struct SetOwner {
     pub uid: String,
 }
 
-/// `ConfigMap shop/web`; without a namespace for a cluster-scoped object.
+/// Formats as `ConfigMap shop/web`. Omits the namespace for a cluster-scoped object.
 impl fmt::Display for SetOwner {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} ", self.kind)?;
@@ -115,7 +117,7 @@ pub struct SetConfigurator {
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq, Hash)]
 #[serde(rename_all = "camelCase")]
 pub struct MemberSpec {
-    /// The server that has the member.
+    /// The server that stores the member.
     #[serde(default, skip_serializing_if = "is_default")]
     pub store: StoreSpec,
     /// The API group. Empty for the core group.
@@ -124,31 +126,31 @@ pub struct MemberSpec {
     /// The kind. Empty for a member of a store.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub kind: String,
-    /// The namespace. Empty for a cluster-scoped object. For a member of a store, the namespace whose partition it is in; empty for the
+    /// The namespace. Empty for a cluster-scoped object. For a member of a store, this is the namespace of its partition, or empty for the
     /// partition of the ClusterConfigurators.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub namespace: String,
     /// The name, or the key in the config store.
     pub name: String,
-    /// The name of the entry that described it last.
+    /// The name of the entry that last described the member.
     pub entry: String,
-    /// The wave in which it is deleted, from 0. Members without a wave are deleted last.
+    /// The wave in which the member is deleted, starting at 0. Members without a wave are deleted last.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wave: Option<u32>,
-    /// The fate of the member when its owner or its entry is gone.
+    /// The action to take on the member when its owner is deleted or its entry is removed.
     #[serde(default, skip_serializing_if = "is_default")]
     pub on_delete: OnDeleteSpec,
-    /// The version of the set that has no entry for it any more.
+    /// The version of the set in which the member's entry was removed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub removed_in: Option<u64>,
-    /// The text that the annotation `configurator.dev/nonce` of the object must have, or the mark of a member in a store.
+    /// The value that the object's `configurator.dev/nonce` annotation must have, or the mark of a member in a store.
     pub nonce: String,
-    /// Its uid. Absent until the host has seen it. For a member of a store, it is the nonce.
+    /// The uid of the member. Absent until the host has seen the member. For a member of a store, this is the nonce.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub uid: Option<String>,
 }
 
-/// The server that has a member.
+/// The server that stores a member.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum StoreSpec {
     /// The Kubernetes API.
@@ -160,33 +162,33 @@ pub enum StoreSpec {
     Secret,
 }
 
-/// A request that was sent because the owner is being deleted, and that has succeeded.
+/// A request that was sent because the owner is being deleted, and that succeeded.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq, Hash)]
 #[serde(rename_all = "camelCase")]
 pub struct SentRequest {
     /// The name of the request.
     pub name: String,
-    /// The name of the object that it wrote or read. Empty if it was about no single object.
+    /// The name of the object that the request wrote or read. Empty if the request did not target a single object.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub object: String,
-    /// Whether what depends on it may go on.
+    /// True if the work that depends on this request may proceed.
     pub ready: bool,
 }
 
-/// The fate of a member when its owner or its entry is gone.
+/// The action to take on a member when its owner is deleted or its entry is removed.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum OnDeleteSpec {
-    /// The host deletes it.
+    /// The host deletes the member.
     #[default]
     WithOwner,
-    /// It stays, and belongs to no set any more.
+    /// The member is kept and no longer belongs to a set.
     Retain,
-    /// The host deletes it if the termination policy is `WipeOut`. Otherwise it stays.
+    /// The host deletes the member if the termination policy is `WipeOut`, and keeps it otherwise.
     OnlyUnderWipeOut,
 }
 
 impl MemberSpec {
-    /// The member that the record is about.
+    /// Returns the key of the member.
     #[must_use]
     pub fn key(&self) -> MemberKey {
         let (namespace, name) = (self.namespace.clone(), self.name.clone());
@@ -213,7 +215,7 @@ fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 
-/// The state of a set. Every field is written each time, so that none keeps what it said before.
+/// The state of a set. Every update writes all fields, so that no field keeps a stale value.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq, Eq)]
 #[serde(rename_all = "camelCase")]
 pub struct ObjectSetStatus {
@@ -223,8 +225,8 @@ pub struct ObjectSetStatus {
     /// The owner, as `Kind namespace/name`.
     #[serde(default)]
     pub owner: String,
-    /// The generation of the owner that the set was made for.
-    // `kubectl wait` would compare an `observedGeneration` with the generation of the ObjectSet.
+    /// The generation of the owner that the set was computed for.
+    // Not named `observedGeneration`, because `kubectl wait` would compare that field with the generation of the ObjectSet.
     #[serde(default)]
     pub owner_generation: i64,
     /// The latest revision of the set. Only set with `spec.sets.undo`.
@@ -236,13 +238,13 @@ pub struct ObjectSetStatus {
     /// The number of entries that are ready.
     #[serde(default)]
     pub ready: u32,
-    /// The first thing that the set waits for, or the first failure. Empty if there is none.
+    /// The first item that the set waits for, or the first failure. Empty otherwise.
     #[serde(default)]
     pub waiting_for: String,
-    /// Entries that are not ready, and members that are to be deleted: at most 100, the failed ones first.
+    /// Entries that are not ready, and members that are pending deletion. At most 100 are listed, with failures first.
     #[serde(default)]
     pub members: Vec<MemberStatus>,
-    /// `Ready`, and `Held` while an undo is in effect.
+    /// The conditions: `Ready`, and `Held` while an undo is in effect.
     #[serde(default)]
     pub conditions: Vec<SetCondition>,
 }
@@ -253,14 +255,14 @@ pub struct ObjectSetStatus {
 pub struct MemberStatus {
     /// The member, as `Kind.group namespace/name`, `config-store key namespace/key` or `secret-store secret namespace/name`.
     pub object: String,
-    /// The name of its entry.
+    /// The name of the member's entry.
     pub entry: String,
-    /// Unknown, Blocked, Writing, Waiting, Failed, or of a member without an entry Held or Deleting.
+    /// Unknown, Blocked, Writing, Waiting or Failed. For a member without an entry, Held or Deleting.
     pub state: String,
-    /// The entry that must be ready first, or the member that must be gone first. Empty if there is none.
+    /// The entry that must be ready first, or the member that must be deleted first. Empty otherwise.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub waits_for: String,
-    /// The reason.
+    /// The reason for the state.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub reason: String,
 }
@@ -279,6 +281,6 @@ pub struct SetCondition {
     /// The message.
     #[serde(default)]
     pub message: String,
-    /// When the status changed last.
+    /// The time at which the status last changed.
     pub last_transition_time: String,
 }

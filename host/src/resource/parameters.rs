@@ -1,10 +1,10 @@
-//! Where parameters of a Configurator come from.
+//! The sources of a Configurator's parameters.
 
 use kube::KubeSchema;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// A ConfigMap or a Secret with parameters: one of `configMap` and `secret`.
+/// A ConfigMap or a Secret with parameters. Set either `configMap` or `secret`.
 #[derive(KubeSchema, Serialize, Deserialize, Clone, Debug, PartialEq, Eq, Default)]
 #[serde(rename_all = "camelCase")]
 #[x_kube(
@@ -20,25 +20,25 @@ pub struct ParametersSourceSpec {
     pub secret: Option<ParametersReference>,
 }
 
-/// Which keys of a ConfigMap or a Secret are parameters. Each parameter is a string.
+/// Selects the keys of a ConfigMap or a Secret to use as parameters. Each parameter is a string.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq, Default)]
 #[serde(rename_all = "camelCase")]
 pub struct ParametersReference {
-    /// The namespace. Defaults to that of the Configurator. A ClusterConfigurator must state it.
+    /// The namespace. Defaults to the Configurator's namespace. Required in a ClusterConfigurator.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub namespace: String,
     /// The name.
     #[schemars(length(min = 1))]
     pub name: String,
-    /// A key whose value is a parameter. Defaults to all keys.
+    /// The key to use as a parameter. Defaults to all keys.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1))]
     pub key: Option<String>,
-    /// The name of the parameter that has the value of `key`. Defaults to the key.
+    /// The name of the parameter that receives the value of `key`. Defaults to the key.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1))]
     pub parameter: Option<String>,
-    /// Whether the Configurator runs without the object, or the key.
+    /// If true, the Configurator runs even if the object or the key is missing.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub optional: bool,
 }

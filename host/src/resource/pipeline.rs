@@ -1,4 +1,4 @@
-//! A pipeline: handlers that edit one plan in turn.
+//! A pipeline: a sequence of handlers that edit one shared plan.
 
 use std::collections::BTreeMap;
 

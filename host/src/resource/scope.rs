@@ -1,4 +1,4 @@
-//! The scope of a Configurator: it has a namespace, or is a ClusterConfigurator.
+//! The scope of a Configurator: namespaced, or cluster-wide for a ClusterConfigurator.
 
 use configurator_core::request::ObjectRef;
 use kube::api::{Api, ApiResource, ListParams};
@@ -9,7 +9,7 @@ use super::{ClusterConfigurator, Configurator, ModuleSpec, counterpart};
 use crate::objects;
 
 impl Configurator {
-    /// With the namespace of the Configurator where its module, or a source of its parameters, states none.
+    /// Fills in the Configurator's namespace for module and parameter sources that do not specify one.
     #[must_use]
     pub(crate) fn resolved(mut self) -> Self {
         if let Some(own) = self.namespace() {
@@ -42,14 +42,14 @@ impl Configurator {
         self
     }
 
-    /// The namespace and name. A ClusterConfigurator has no namespace.
+    /// Returns the namespace and name. A ClusterConfigurator has no namespace.
     #[must_use]
     pub fn key(&self) -> ObjectRef {
         objects::key_of(self)
     }
 }
 
-/// The kind of the Configurator with this key: a ClusterConfigurator has no namespace.
+/// Returns the kind of the Configurator with this key. A key without a namespace is a ClusterConfigurator.
 #[must_use]
 pub fn kind_of(key: &ObjectRef) -> ApiResource {
     match key.namespace.as_str() {
@@ -58,7 +58,8 @@ pub fn kind_of(key: &ObjectRef) -> ApiResource {
     }
 }
 
-/// How paths and keys name a Configurator in one segment: `NAMESPACE_NAME`, or `NAME` for a ClusterConfigurator. Names contain no underscore.
+/// Returns a Configurator's name as one segment of a path or key: `NAMESPACE_NAME`, or `NAME` for a ClusterConfigurator. This is unambiguous
+/// because names cannot contain underscores.
 #[must_use]
 pub fn segment_of(key: &ObjectRef) -> String {
     let ObjectRef { namespace, name } = key;
@@ -68,10 +69,10 @@ pub fn segment_of(key: &ObjectRef) -> String {
     }
 }
 
-/// Reads a Configurator; `None` if there is none.
+/// Fetches a Configurator. Returns `None` if it does not exist.
 ///
 /// # Errors
-/// Those of the API, and if it cannot be parsed.
+/// Fails if the API request fails or the object cannot be parsed.
 pub async fn get(client: &Client, key: &ObjectRef) -> Result<Option<Configurator>, kube::Error> {
     match key.namespace.as_str() {
         "" => {
@@ -89,7 +90,7 @@ pub async fn get(client: &Client, key: &ObjectRef) -> Result<Option<Configurator
 /// Lists the Configurators and ClusterConfigurators of a cluster.
 ///
 /// # Errors
-/// Those of the API, and if one cannot be parsed.
+/// Fails if an API request fails or an object cannot be parsed.
 pub async fn list(client: &Client) -> Result<Vec<Configurator>, kube::Error> {
     let params = ListParams::default();
     let cluster: Api<ClusterConfigurator> = Api::all(client.clone());
@@ -99,7 +100,7 @@ pub async fn list(client: &Client) -> Result<Vec<Configurator>, kube::Error> {
     Ok(cluster.chain(namespaced).collect())
 }
 
-/// Whether an object is a Configurator or a ClusterConfigurator.
+/// Returns whether an object is a Configurator or a ClusterConfigurator.
 #[must_use]
 pub fn is_configurator(object: &Value) -> bool {
     matches!(
@@ -111,7 +112,7 @@ pub fn is_configurator(object: &Value) -> bool {
 /// Reads a Configurator or a ClusterConfigurator from a file. As with kubectl, a Configurator without a namespace is in `default`.
 ///
 /// # Errors
-/// When it has another form.
+/// Fails if the object does not have the structure of a Configurator.
 pub fn read(object: Value) -> Result<Configurator, serde_json::Error> {
     let resource = counterpart::read::<Configurator, ClusterConfigurator>(object)?;
     Ok(resource.resolved())

@@ -8,39 +8,40 @@ use serde::{Deserialize, Serialize};
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq)]
 #[serde(rename_all = "camelCase")]
 pub struct SetsSpec {
-    /// The largest share of the members, in percent, that one change of a set may delete. A larger change is refused as a whole.
+    /// The maximum percentage of members that one change to a set may delete. A change that deletes more is refused entirely.
     #[serde(default = "default_max_prune")]
     #[schemars(range(min = 0, max = 100))]
     pub max_prune_percent: u32,
-    /// Fewer members than this may be deleted whatever share they are.
+    /// The number of deleted members from which `maxPrunePercent` applies. A change that deletes fewer members is allowed regardless of the
+    /// percentage.
     #[serde(default = "default_prune_from")]
     pub prune_from: u32,
-    /// The most entries of a set. A larger set is refused as a whole.
+    /// The maximum number of entries in a set. A larger set is refused entirely.
     #[serde(default = "default_max_entries")]
     #[schemars(range(min = 1, max = 20000))]
     pub max_entries: u32,
-    /// The time between two reads of members whose changes no watch reports: those in the config store and the secret store, and objects that
-    /// the host does not watch. Those in the stores that are not ready are read every 5 seconds. At least `1s`.
+    /// The poll interval for members that no watch covers: members in the config store or the secret store, and objects that the host does
+    /// not watch. Store members that are not ready are polled every 5 seconds. At least `1s`.
     #[serde(default = "default_poll_interval")]
     pub poll_interval: Duration,
-    /// The most watches of members. A watch covers one kind in one namespace. A ClusterConfigurator with members of a kind in 8 namespaces or
-    /// more has one watch for all namespaces, if RBAC allows it. The host lists everything else every `pollInterval`: kinds and namespaces
-    /// beyond this number, and those that RBAC does not let it watch.
+    /// The maximum number of watches for members. A watch covers one kind in one namespace. A ClusterConfigurator with members of a kind in
+    /// 8 or more namespaces uses one watch for all namespaces, if RBAC allows it. Every `pollInterval`, the host lists the kinds and
+    /// namespaces that exceed this limit or that RBAC does not let it watch.
     #[serde(default = "default_max_watches")]
     #[schemars(range(min = 1))]
     pub max_watches: u32,
-    /// The time without events after which the host keeps only a summary of a complete set in memory. A later change of a member costs one more
-    /// read of the inventory. At least `1s`.
+    /// The time without events after which the host keeps only a summary of a complete set in memory. A later change to a member costs one
+    /// extra read of the inventory. At least `1s`.
     #[serde(default = "default_idle_after")]
     pub idle_after: Duration,
-    /// The field managers that give up their fields when an object becomes a member by `on-existing: adopt`, with `*` for any number of
-    /// characters. The host removes the fields that they have set and the entry does not mention. Other managers keep their fields. The default
-    /// names those of kubectl and Helm, and those of sets that have released the object.
+    /// The field managers whose fields are taken over when an object becomes a member through `on-existing: adopt`. `*` matches any number
+    /// of characters. The host removes fields that these managers have set and that the entry does not mention. Other managers keep their
+    /// fields. Defaults to the managers of kubectl, Helm, and sets that have released the object.
     #[serde(default = "default_adopted_managers")]
     #[schemars(length(max = 64))]
     pub adopted_managers: Vec<String>,
-    /// Runs the chain again whenever a member object or its status changes, at most once a second. Set this if a handler derives the status
-    /// of the owner from its members. By default, progress of a member calls no handler. Requires `spec.chain`.
+    /// Runs the chain again whenever a member object or its status changes, at most once per second. Set this if a handler derives the
+    /// owner's status from its members. By default, the progress of a member does not call a handler. Requires `spec.chain`.
     #[serde(default)]
     pub rerun_on_member_change: bool,
     /// Keeps earlier revisions of each set in the secret store, so that `configurator undo` can restore them.
@@ -48,15 +49,15 @@ pub struct SetsSpec {
     pub undo: Option<UndoSpec>,
 }
 
-/// Limits of the history of each set.
+/// Limits for the revision history of each set.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq)]
 #[serde(rename_all = "camelCase")]
 pub struct UndoSpec {
-    /// The most earlier revisions.
+    /// The maximum number of earlier revisions to keep.
     #[serde(default = "default_keep")]
     #[schemars(range(min = 1, max = 100))]
     pub keep: u32,
-    /// The most bytes of all revisions of one set. A revision of more than half this size cannot be restored.
+    /// The maximum total size of all revisions of one set, in bytes. A revision larger than half this size cannot be restored.
     #[serde(default = "default_max_bytes")]
     #[schemars(range(min = 1024, max = 524_288))]
     pub max_bytes: u32,

@@ -1,4 +1,4 @@
-//! What the host reports about a Configurator.
+//! The status that the host reports for a Configurator.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use schemars::JsonSchema;
@@ -17,29 +17,29 @@ pub struct ConfiguratorStatus {
     /// The first 12 digits of `moduleDigest`, for `kubectl get`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub module: Option<String>,
-    /// The digest of the module that runs. During a canary, the digest of the stable module.
+    /// The digest of the running module. During a canary, the digest of the stable module.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub module_digest: Option<String>,
-    /// The digest of the module that ran before.
+    /// The digest of the previous module.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub previous_module_digest: Option<String>,
-    /// The canary.
+    /// The canary in progress, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub canary: Option<CanaryStatus>,
-    /// The canary that was rolled back last. It does not become a canary again.
+    /// The most recently rolled back canary. Its module does not become a canary again.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rolled_back: Option<RolledBackStatus>,
     /// The conditions Ready, Reconciling, Stalled, ModuleLoaded, Bootstrapped, Degraded and Permitted.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["type"]))]
     pub conditions: Vec<Condition>,
-    /// The numbers of objects.
+    /// The object counts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub counts: Option<CountsStatus>,
-    /// Objects that failed, the newest last; at most 50.
+    /// Objects that failed, newest last. At most 50.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub failures: Vec<FailureStatus>,
-    /// Objects that are delayed because a server refused a request for now, the newest refusal last; at most 50.
+    /// Objects that are delayed because a server temporarily refused a request, most recent refusal last. At most 50.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub delayed: Vec<DelayStatus>,
     /// The report of each host, if several hosts share the objects.
@@ -51,27 +51,27 @@ pub struct ConfiguratorStatus {
 /// How objects pass through the phases.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ModeStatus {
-    /// Each run passes the phases of a chain.
+    /// Each run passes through the phases of a chain.
     Chain,
     /// Each object is in one of the phases of a machine.
     Machine,
 }
 
-/// A canary.
+/// The progress of a canary.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct CanaryStatus {
-    /// Its digest.
+    /// The digest of the canary module.
     pub digest: String,
-    /// The percentage of objects that it handles.
+    /// The percentage of objects that the canary handles.
     pub percent: u8,
-    /// When it started.
+    /// The time at which the canary started.
     pub since: String,
-    /// The number of its finished runs.
+    /// The number of finished canary runs.
     pub runs: u32,
-    /// How many of them were faulty.
+    /// The number of faulty canary runs.
     pub faults: u32,
-    /// What its promotion waits for.
+    /// The condition that must be met before the canary is promoted.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub awaits: String,
 }
@@ -80,16 +80,16 @@ pub struct CanaryStatus {
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct HostCanaryStatus {
-    /// Its digest.
+    /// The digest of the canary module.
     pub digest: String,
-    /// The number of its finished runs there.
+    /// The number of finished canary runs on this host.
     pub runs: u32,
-    /// How many of them were faulty.
+    /// The number of faulty canary runs on this host.
     pub faults: u32,
-    /// The number of objects that it handles there; absent until all objects are known.
+    /// The number of objects that the canary handles on this host. Absent until all objects are known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub objects: Option<u32>,
-    /// How many of them have not finished a run of it yet.
+    /// The number of the canary's objects on this host that have not finished a canary run yet.
     pub awaited: u32,
 }
 
@@ -97,13 +97,13 @@ pub struct HostCanaryStatus {
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct RolledBackStatus {
-    /// Its digest.
+    /// The digest of the canary module.
     pub digest: String,
-    /// Why.
+    /// The reason for the rollback.
     pub message: String,
 }
 
-/// The report of one of several hosts on its objects.
+/// The status that one of several hosts reports for its objects.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct HostStatus {
@@ -111,36 +111,36 @@ pub struct HostStatus {
     pub name: String,
     /// The generation that the report describes.
     pub observed_generation: i64,
-    /// The number of its shards.
+    /// The number of shards that the host holds.
     pub shards: u16,
-    /// Whether it has listed its objects.
+    /// True if the host has listed its objects.
     pub is_listed: bool,
-    /// Whether all objects that existed at its start have settled.
+    /// True if all objects that existed when the host started have settled.
     pub is_bootstrapped: bool,
-    /// The numbers of its objects.
+    /// The object counts of this host.
     pub counts: CountsStatus,
-    /// Why it is degraded, if it is.
+    /// The reason why the host is degraded. Absent if it is not degraded.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub degraded: Option<DegradedStatus>,
-    /// The digest of the module that its objects have. During a canary, the digest of the stable module. When one host promotes the canary, the
-    /// others follow.
+    /// The digest of the module that handles this host's objects. During a canary, the digest of the stable module. When one host promotes
+    /// the canary, the others follow.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub module_digest: Option<String>,
     /// The progress of the canary on this host.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub canary: Option<HostCanaryStatus>,
-    /// The canary that was rolled back last. The other hosts roll it back as well.
+    /// The most recently rolled back canary. The other hosts roll it back as well.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rolled_back: Option<RolledBackStatus>,
-    /// Its objects that failed, the newest last; at most 50.
+    /// This host's objects that failed, newest last. At most 50.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub failures: Vec<FailureStatus>,
-    /// Its objects that are delayed because a server refused a request for now, the newest refusal last; at most 50.
+    /// This host's objects that are delayed because a server temporarily refused a request, most recent refusal last. At most 50.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub delayed: Vec<DelayStatus>,
 }
 
-/// Why a host is degraded.
+/// The reason why a host is degraded.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct DegradedStatus {
@@ -150,15 +150,15 @@ pub struct DegradedStatus {
     pub message: String,
 }
 
-/// The numbers of objects.
+/// The object counts.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[serde(rename_all = "camelCase")]
 pub struct CountsStatus {
-    /// Existing objects.
+    /// The number of existing objects.
     pub objects: u64,
-    /// Objects that failed.
+    /// The number of objects that failed.
     pub failed: u64,
-    /// Objects that are delayed because a server refused a request for now. They are retried without limit.
+    /// The number of objects that are delayed because a server temporarily refused a request. They are retried without limit.
     #[serde(default)]
     pub delayed: u64,
 }
@@ -183,12 +183,12 @@ pub struct FailureStatus {
     pub message: String,
     /// The number of failed attempts.
     pub attempts: u32,
-    /// When it failed.
+    /// The time of the failure.
     pub time: String,
 }
 
-/// An object that is delayed because a server refused a request for now, or did not answer. It is retried after a growing wait. This consumes no
-/// attempt.
+/// An object that is delayed because a server temporarily refused a request or did not respond. The host retries it with increasing backoff.
+/// These retries do not count as attempts.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct DelayStatus {
@@ -199,15 +199,15 @@ pub struct DelayStatus {
     pub name: String,
     /// The uid of the object.
     pub uid: String,
-    /// The request that was refused. Empty if it was a request of the host itself.
+    /// The request that was refused. Empty if the host made the request itself.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub request: String,
     /// The kind of fault.
     pub kind: String,
-    /// The message of the server.
+    /// The message from the server.
     pub message: String,
     /// The number of consecutive refusals.
     pub refusals: u32,
-    /// When it was last refused.
+    /// The time of the last refusal.
     pub time: String,
 }

@@ -1,4 +1,4 @@
-//! What a Configurator watches.
+//! The selection of objects that a Configurator watches.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use kube::core::{Duration, GroupVersion, GroupVersionKind};
@@ -18,7 +18,7 @@ pub struct WatchSpec {
     /// Namespaces of the objects. Empty selects all namespaces.
     #[serde(default)]
     pub namespaces: Vec<String>,
-    /// Namespaces whose objects are not selected. `*` stands for any number of characters: `kube-*`.
+    /// Namespaces to exclude. `*` matches any number of characters, as in `kube-*`.
     #[serde(default)]
     pub exclude_namespaces: Vec<String>,
     /// Selects the namespaces of the objects by their labels. Empty selects all namespaces.
@@ -33,15 +33,15 @@ pub struct WatchSpec {
     /// The events that start runs.
     #[serde(default = "default_events")]
     pub events: Vec<EventSpec>,
-    /// The longest time between two runs of an object that does not change. `0s` disables resyncs.
+    /// The resync interval: the maximum time between two runs of an unchanged object. `0s` disables resyncs.
     #[serde(default = "default_resync")]
     pub resync_period: Duration,
-    /// JSONPaths of the fields that the host keeps of each object. Empty keeps all fields but managedFields. Handlers do not receive the other fields,
-    /// and a change of them starts no run.
+    /// JSONPaths of the fields that the host keeps for each object. Empty keeps all fields except managedFields. Handlers do not receive
+    /// other fields, and changes to other fields do not start runs.
     #[serde(default)]
     pub fields: Vec<String>,
-    /// Other kinds whose changes start runs, such as the Pods of a ReplicaSet. Only valid in a chain. Each kind needs a capability with the verb
-    /// `watch`.
+    /// Other kinds whose changes start runs, such as the Pods of a ReplicaSet. Only valid in a chain. Each kind requires a capability with
+    /// the verb `watch`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 16))]
     pub related: Vec<RelatedSpec>,
@@ -60,7 +60,7 @@ pub struct RelatedSpec {
     /// Selects the watched objects that a change affects.
     #[serde(default)]
     pub relation: RelationSpec,
-    /// The time for which the host collects further changes after it has reported one. At least `10ms`.
+    /// The time for which the host collects further changes after reporting a change. At least `10ms`.
     #[serde(default = "default_related_interval")]
     pub interval: Duration,
 }
@@ -68,19 +68,19 @@ pub struct RelatedSpec {
 /// Selects the watched objects that a change of a related object affects.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum RelationSpec {
-    /// The objects in its owner references.
+    /// The objects in the related object's owner references.
     #[default]
     Owned,
-    /// As `Owned` if it has a controller, otherwise as `Any`.
+    /// Like `Owned` if the related object has a controller, otherwise like `Any`.
     Adoptable,
-    /// The object with the same name. With the watched kind itself, every write starts a run, including the handler's own.
+    /// The object with the same name. If the related kind is the watched kind, every write starts a run, including the handler's own writes.
     SameName,
-    /// All objects in its namespace. All objects if either kind is cluster-scoped.
+    /// All objects in the related object's namespace, or all objects if either kind is cluster-scoped.
     Any,
 }
 
 impl WatchSpec {
-    /// The group, version and kind. `None` if `api_version` is not of the form `VERSION` or `GROUP/VERSION`.
+    /// Returns the group, version and kind, or `None` if `api_version` is not of the form `VERSION` or `GROUP/VERSION`.
     #[must_use]
     pub fn group_version_kind(&self) -> Option<GroupVersionKind> {
         group_version_kind(&self.api_version, &self.kind)
@@ -88,7 +88,7 @@ impl WatchSpec {
 }
 
 impl RelatedSpec {
-    /// The group, version and kind. `None` if `api_version` is not of the form `VERSION` or `GROUP/VERSION`.
+    /// Returns the group, version and kind, or `None` if `api_version` is not of the form `VERSION` or `GROUP/VERSION`.
     #[must_use]
     pub fn group_version_kind(&self) -> Option<GroupVersionKind> {
         group_version_kind(&self.api_version, &self.kind)
@@ -109,7 +109,7 @@ pub enum EventSpec {
     Added,
     /// The object changed.
     Modified,
-    /// The object was deleted. The host misses deletions while it does not run. Use `spec.deletion` to handle each deletion.
+    /// The object was deleted. The host misses deletions that happen while it is not running. Use `spec.deletion` to handle every deletion.
     Deleted,
 }
 
