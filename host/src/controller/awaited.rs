@@ -1,7 +1,7 @@
-//! Objects of any kind that machines wait for. Only their metadata is asked for, and only their versions are kept.
+//! Watches the objects, of any kind, that machines wait for. The host requests only their metadata and keeps only their resource versions.
 //!
-//! A machine is told of each version once, and of the first as well: the object may have changed before anybody looked. What it was told
-//! is in its state, so that a restart wakes only those whose objects have changed meanwhile.
+//! A machine is notified once of each version, including the first, because the object may have changed before the watch started. The
+//! machine's state records the last version it saw, so a restart wakes only the machines whose objects have changed since.
 
 use std::collections::{BTreeSet, HashMap};
 use std::pin::Pin;
@@ -44,13 +44,13 @@ impl Kind {
 
 struct Watch {
     events: BoxStream<'static, watcher::Result<Event<Metadata>>>,
-    /// Of all objects, by name.
+    /// The resource version of each object, by name.
     versions: HashMap<String, String>,
-    /// Those of the listing under way.
+    /// The resource versions from the listing in progress.
     listing: HashMap<String, String>,
-    /// Whether the first one is complete.
+    /// True once the first listing is complete.
     is_listed: bool,
-    /// Who waits, by the name of the object.
+    /// The waiting machines, by the name of the object they wait for.
     machines: HashMap<String, BTreeSet<ObjectRef>>,
 }
 
@@ -58,14 +58,14 @@ struct Watch {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Sought {
     pub(crate) object: ObjectKey,
-    /// The version that it was last told of; empty: the object was not there.
+    /// The last version that the machine was notified of. Empty if the object did not exist.
     pub(crate) seen: Option<String>,
 }
 
-/// Somebody who waited, and for what.
+/// A woken machine and the object version that woke it.
 pub(crate) type Woken = (ObjectRef, Seen);
 
-/// What machines of one Configurator wait for.
+/// The objects that the machines of one Configurator wait for.
 pub(crate) struct Awaited {
     client: Client,
     seed: u64,
@@ -85,7 +85,7 @@ impl Awaited {
         }
     }
 
-    /// From now on, this object's machine waits for these, and no others.
+    /// Replaces the set of objects that `machine` waits for.
     pub(crate) fn wait(&mut self, machine: &ObjectRef, all: Vec<Sought>) {
         for sought in &all {
             let object = &sought.object;
@@ -99,7 +99,7 @@ impl Awaited {
             });
             let machines = watch.machines.entry(object.name.clone()).or_default();
             machines.insert(machine.clone());
-            // What the watch has shown already is not shown again.
+            // The watch does not repeat earlier events, so check the version that it already reported.
             if let Some(version) = watch.version(&object.name)
                 && let Some(seen) = sought.news(version)
             {
@@ -128,7 +128,7 @@ impl Awaited {
         }
     }
 
-    /// Returns the next machine that is woken.
+    /// Returns the next machine to wake.
     pub(crate) fn poll(&mut self, context: &mut Context<'_>) -> Poll<Woken> {
         loop {
             if let Some(woken) = self.woken.pop() {
@@ -146,7 +146,7 @@ impl Awaited {
                     let object = kind.object(&name);
                     for machine in watch.machines.get(&name).into_iter().flatten() {
                         let all = self.machines.get(machine).into_iter().flatten();
-                        // Several of its leaves may wait for it, each with what it was told.
+                        // Several leaves of the machine may wait for this object, each with its own last seen version.
                         let mut its = all.filter(|sought| sought.object == object);
                         let news = its.find_map(|sought| sought.news(version));
                         self.woken.extend(news.map(|seen| (machine.clone(), seen)));
@@ -161,7 +161,7 @@ impl Awaited {
 }
 
 impl Sought {
-    /// What its machine is to be told where the object is of this version, unless it was told so before.
+    /// Returns the notification for this version, or `None` if the machine has already seen it.
     fn news(&self, version: &str) -> Option<Seen> {
         (self.seen.as_deref() != Some(version)).then(|| Seen {
             object: self.object.clone(),
@@ -171,13 +171,13 @@ impl Sought {
 }
 
 impl Watch {
-    /// Empty: it is not there. `None`: nobody knows yet.
+    /// Returns the object's version: empty if the object does not exist, `None` if that is not known yet.
     fn version(&self, name: &str) -> Option<&str> {
         let version = self.versions.get(name).map(String::as_str);
         version.or_else(|| self.is_listed.then_some(""))
     }
 
-    /// Names of objects that somebody waits for, and of which there is news.
+    /// Applies a watch event. Returns the names of the awaited objects that it affects.
     fn on(&mut self, kind: &Kind, event: watcher::Result<Event<Metadata>>) -> Vec<String> {
         let (name, version) = match event {
             Ok(Event::Init) => {
@@ -235,7 +235,7 @@ fn watched(
         group: kind.group.clone(),
         version: kind.version.clone(),
         api_version: api_version(&kind.group, &kind.version),
-        // Only the address counts.
+        // Only the URL matters, and it does not contain the kind.
         kind: String::new(),
         plural: kind.plural.clone(),
     };

@@ -13,7 +13,7 @@ use crate::clock::SharedClock;
 /// How handlers are called.
 #[derive(Debug, Clone, Default)]
 pub enum CallMode {
-    /// Several at a time, and off the task's thread when they last.
+    /// Several calls at a time. Long calls move off the task's thread.
     #[default]
     Parallel,
     /// On the task's thread. For the simulator, where time must not pass while a handler runs.
@@ -25,7 +25,7 @@ pub enum CallMode {
 /// Declares how long a call takes.
 type DurationOf = dyn Fn(&Call) -> Duration + Send + Sync;
 
-/// Calls that take a declared time by the host's clock. They wait for turns like those of
+/// Calls that take a declared time on the host's clock. They queue for turns like calls through
 /// [`GuestRuntime::call`](configurator_guest::runtime::GuestRuntime::call).
 #[derive(Clone)]
 pub struct ChargedCalls {
@@ -42,7 +42,7 @@ impl fmt::Debug for ChargedCalls {
 }
 
 impl ChargedCalls {
-    /// Creates calls with this many short turns and as many long ones. `duration` declares how long each call takes.
+    /// Creates a queue with `parallel_calls` short turns and as many long turns. `duration` declares how long each call takes.
     #[must_use]
     pub fn new(
         parallel_calls: u32,

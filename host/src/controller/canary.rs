@@ -10,29 +10,30 @@ use kube::ResourceExt as _;
 
 use crate::resource::{CanaryStatus, Configurator, HostCanaryStatus, HostStatus, RolledBackStatus};
 
-/// The digest that `configurator rollback` went back to. It takes over for all objects at once, whatever `spec.module.rollout` says.
+/// The annotation with the digest that `configurator rollback` returned to. That module takes over all objects at once, regardless of
+/// `spec.module.rollout`.
 pub const ROLLBACK_ANNOTATION: &str = "configurator.dev/rollback";
 
 /// A canary that handles objects.
 pub struct Canary {
     /// The new module.
     pub candidate: Arc<Module>,
-    /// When it is promoted or rolled back.
+    /// The conditions for promotion and rollback.
     pub policy: CanaryPolicy,
-    /// When it started.
+    /// The start time.
     pub since: Timestamp,
 }
 
 /// How a canary ended.
 #[derive(Debug, Clone, PartialEq)]
 pub enum CanaryEnd {
-    /// It became the module of all objects.
+    /// The canary became the stable module.
     Promote,
-    /// It handles no object any longer.
+    /// The canary was rolled back and no longer handles objects.
     RollBack(RolledBackStatus),
 }
 
-/// Returns how a new module of this Configurator is rolled out as a canary; `None`: it handles all objects at once.
+/// Returns the canary policy for a new module of this Configurator, or `None` if a new module takes over all objects at once.
 #[must_use]
 pub fn policy(resource: &Configurator) -> Option<CanaryPolicy> {
     let module = &resource.spec.module;
@@ -113,7 +114,7 @@ impl Canary {
     }
 }
 
-/// Adds the progress of a canary on all hosts. The number of its objects is unknown as long as a host that has shards does not report on it.
+/// Sums the progress of a canary over all hosts. The object count is unknown until every host that holds shards reports on the canary.
 #[must_use]
 pub fn progress(own: &HostCanaryStatus, others: &[HostStatus]) -> CanaryProgress {
     let of_it = |other: &HostStatus| {

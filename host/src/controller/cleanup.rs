@@ -1,8 +1,8 @@
-//! Removes what the host keeps of objects that have gone, or that a Configurator no longer selects.
+//! Removes the host's records of objects that were deleted, or that a Configurator no longer selects.
 //!
-//! An object that is no longer selected can be selected again, under the same uid, before its cleanup is carried out. So no cleanup
-//! removes what a newer run has made: the ledger removes only the record that was meant, and a state or the cause of HTTP requests goes
-//! only once the API no longer has its object, whose uid never comes back.
+//! A deselected object can be selected again, with the same uid, before its cleanup executes. A cleanup must therefore never remove what a
+//! newer run created. The ledger removes only the exact record that the cleanup names. The state and the cause of HTTP requests are removed
+//! only once the API no longer has the object, because a uid is never reused.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -23,7 +23,7 @@ use crate::objects;
 use crate::shards::Permit;
 use crate::tasks::{TaskKind, Tasks};
 
-/// Cleanups that may be under way, and as many that may wait; more keep the worker waiting.
+/// The maximum number of cleanups in progress, and also of queued cleanups. Beyond that, the worker waits.
 const MAX_CLEANUPS: usize = 64;
 
 /// The removal of an object's records.
@@ -31,21 +31,21 @@ pub(super) struct Cleanup {
     pub(super) key: ObjectRef,
     pub(super) uid: String,
     pub(super) records: Records,
-    /// Kept until the cleanup is over, so that no other host finds the object meanwhile.
+    /// Held until the cleanup ends, so that no other host picks up the object meanwhile.
     pub(super) permit: Option<Arc<Permit>>,
 }
 
-/// The records of an object that are removed.
+/// The records of an object that a cleanup removes.
 pub(super) enum Records {
-    /// All of them. The record in the ledger is given here.
+    /// All records. Holds the ledger record to remove.
     All(Option<EndedRecord>),
     /// The state and the causes of HTTP requests.
     Stored,
 }
 
-/// The cleanups of a worker, and the task that carries them out.
+/// The cleanup queue of a worker, and the task that executes the cleanups.
 pub(super) struct Cleanups {
-    /// A queue holds space for many entries from the start, so entries are boxed.
+    /// Entries are boxed because the channel preallocates space for many of them.
     queue: mpsc::Sender<Box<Cleanup>>,
     task: JoinHandle<Option<()>>,
 }
@@ -68,15 +68,15 @@ impl Cleanups {
         self.queue.clone()
     }
 
-    /// Waits for the cleanups that are queued and under way.
+    /// Waits for all queued and running cleanups.
     pub(super) async fn end(self) {
         drop(self.queue);
-        // An error means that the task was dropped: what is left is found again at the next start.
+        // An error means that the task was dropped. The next start finds the remaining records.
         let _ = self.task.await;
     }
 }
 
-/// Carries out cleanups until the queue is closed. A cleanup that fails is found again at the next start.
+/// Executes cleanups until the queue is closed. A failed cleanup is retried at the next start.
 async fn clean_up(
     context: Arc<RunContext>,
     declarative: DeclarativeRequests,
@@ -127,7 +127,7 @@ async fn carry_out(context: &RunContext, cleanup: Cleanup) {
     };
     tokio::select! {
         biased;
-        // The next host of the shard finds what is left.
+        // The next host to hold the shard finds the remaining records.
         () = lost => {}
         () = removing => {}
     }
@@ -136,7 +136,7 @@ async fn carry_out(context: &RunContext, cleanup: Cleanup) {
 /// Returns the objects that have a stored state, or a stored cause of HTTP requests.
 ///
 /// # Errors
-/// When the config store cannot be read.
+/// Fails if the config store cannot be read.
 pub(super) async fn stored_objects(
     context: &RunContext,
 ) -> Result<BTreeSet<(ObjectRef, String)>, Fault> {
@@ -184,7 +184,7 @@ async fn remove_record(
             ledger.remove(recorded, Permit::fences_of(permit)).await
         }
         (None, _, Some(finalizer)) => {
-            // Members that are left, or are being looked at, hold their owner.
+            // The owner keeps its finalizer while its set still has members or is being inspected.
             if let Some(sets) = &context.sets
                 && sets.has_inventory(key, uid).await?
             {

@@ -1,4 +1,4 @@
-//! Commands: what people, or other controllers, tell machines to do.
+//! Commands, with which people and other controllers control machines.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -28,17 +28,17 @@ use crate::resource::command::{
 };
 use crate::resource::machine::RecoverFromSpec;
 
-/// Errands of one worker that are under way.
+/// The maximum number of concurrent errands of one worker.
 const ERRANDS_AT_ONCE: usize = 8;
-/// Errands that wait until no more Commands are taken.
+/// The number of queued errands at which the worker stops accepting Commands.
 const MAX_ERRANDS: usize = 1024;
-/// The wait before the API is asked again whether an object exists.
+/// The delay before the host retries checking whether an object exists.
 const ASK_AGAIN: Duration = Duration::from_secs(5);
 
-/// Where Commands are that are for objects without a namespace; their Events are there as well.
+/// The namespace that holds the Commands and Events of cluster-scoped objects.
 pub(crate) const CLUSTER_NAMESPACE: &str = "default";
 
-/// Where what belongs to an object of this namespace is, its Commands and its ConfigMap.
+/// Returns the namespace that holds the Commands and the ConfigMap of an object in `namespace`.
 pub(crate) fn namespace_beside(namespace: &str) -> &str {
     match namespace {
         "" => CLUSTER_NAMESPACE,
@@ -46,10 +46,10 @@ pub(crate) fn namespace_beside(namespace: &str) -> &str {
     }
 }
 
-/// What happens to Commands, with the namespace that is watched; empty for all.
+/// A watch event for Commands, with the watched namespace (empty for all namespaces).
 pub(crate) type CommandEvent = (String, watcher::Result<Event<Command>>);
 
-/// The Commands of these namespaces, or of all where there are none, from the start.
+/// Lists and then watches the Commands in these namespaces, or in all namespaces if the list is empty.
 pub(crate) fn watched(
     client: &Client,
     namespaces: &[String],
@@ -71,14 +71,14 @@ pub(crate) fn watched(
     futures::stream::select_all(streams)
 }
 
-/// A Command, as answers name it.
+/// A reference to a Command, used to write its status.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct CommandRef {
     /// Its namespace and name.
     pub(crate) key: ObjectRef,
     /// Its uid.
     pub(crate) uid: String,
-    /// Whether the API server checked its requester.
+    /// True if the API server verified the requester.
     pub(crate) is_verified: bool,
 }
 
@@ -87,17 +87,17 @@ pub(crate) struct CommandRef {
 pub(crate) struct PendingCommand {
     /// The Command itself.
     pub(crate) own: CommandRef,
-    /// The object that it is for.
+    /// The target object.
     pub(crate) target: ObjectRef,
-    /// The uid of that object.
+    /// The uid of the target object.
     pub(crate) target_uid: String,
-    /// What to do.
+    /// The action to execute.
     pub(crate) order: Order,
-    /// Whether its status says that it waits.
+    /// True if the Command's status already reports that it is pending.
     pub(crate) is_told: bool,
 }
 
-/// The Configurator that a Command names.
+/// Returns the Configurator that a Command names.
 pub(crate) fn configurator_of(command: &Command) -> ObjectRef {
     let ConfiguratorReference { kind, name } = command.spec.configurator.clone();
     let namespace = match kind {
@@ -107,15 +107,15 @@ pub(crate) fn configurator_of(command: &Command) -> ObjectRef {
     ObjectRef { namespace, name }
 }
 
-/// When a Command was finished, if it is.
+/// The completion time and TTL of a finished Command.
 pub(crate) struct Finished {
-    /// The time, as its status states it.
+    /// The completion time from the status.
     pub(crate) time: Option<Timestamp>,
-    /// How long it wants to be kept.
+    /// How long to keep the Command after it finished.
     pub(crate) ttl: Option<Duration>,
 }
 
-/// Returns when a Command was carried out or refused; `None` if it is still to be carried out.
+/// Returns when a Command was executed or refused, or `None` if it is still pending.
 pub(crate) fn finished(command: &Command) -> Option<Finished> {
     let status = command.status.as_ref()?;
     match status.phase? {
@@ -130,13 +130,13 @@ pub(crate) fn finished(command: &Command) -> Option<Finished> {
     }
 }
 
-/// The uid of the object that a Command is for, if it states one or a host has looked it up.
+/// Returns the uid of a Command's target, if the Command states it or a host has looked it up.
 pub(crate) fn target_uid(command: &Command) -> Option<&str> {
     let looked_up = || command.status.as_ref()?.target_uid.as_deref();
     command.spec.target.uid.as_deref().or_else(looked_up)
 }
 
-/// Reads a Command for this object; `None` if it states nothing that can be carried out.
+/// Parses a Command for this object. Returns `None` if it contains no executable action.
 pub(crate) fn read(
     command: &Command,
     own: CommandRef,
@@ -185,18 +185,18 @@ pub(crate) fn read(
     })
 }
 
-/// What became of a Command.
+/// The outcome of a Command.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Answer<'a> {
-    /// It was carried out.
+    /// The Command was executed.
     Done,
-    /// It was not, for this reason.
+    /// The Command was refused for this reason.
     Refused(&'a str),
-    /// It waits, for this.
+    /// The Command is pending for this reason.
     Pending(&'a str),
 }
 
-/// Says in the status of a Command what became of it. What cannot be said now is said when the Command is seen again.
+/// Writes the outcome of a Command to its status. If the write fails, the host repeats it when it next sees the Command.
 pub(crate) async fn answer(
     client: &Client,
     command: &CommandRef,
@@ -222,7 +222,7 @@ pub(crate) async fn answer(
     patch_status(client, &command.key, &body).await;
 }
 
-/// Merges this into a Command. A Command that was deleted, or has changed meanwhile, is left as it is.
+/// Applies a merge patch to a Command's status. Skips a Command that was deleted or has changed meanwhile.
 async fn patch_status(client: &Client, key: &ObjectRef, body: &serde_json::Value) {
     let api: Api<Command> = Api::namespaced(client.clone(), &key.namespace);
     let params = PatchParams::default();
@@ -238,22 +238,22 @@ async fn patch_status(client: &Client, key: &ObjectRef, body: &serde_json::Value
     }
 }
 
-/// Something that is to be asked of the API, or told it, about a Command.
+/// An API request to make for a Command.
 #[derive(Debug)]
 pub(crate) enum Errand {
-    /// Whether the object of this identity exists; the Command's uid comes first.
+    /// Checks whether the target exists. Holds the Command's uid, then the target's key and uid.
     Ask(String, ObjectRef, String),
-    /// A Command was refused for this reason.
+    /// Marks a Command as refused for this reason.
     Refuse(CommandRef, String),
-    /// A Command waits for this.
+    /// Marks a Command as pending for this reason.
     Wait(CommandRef, String),
-    /// The uid of this object is written into the status of a Command that has this version.
+    /// Looks up the uid of this object and writes it to the Command's status, if the Command still has this version.
     LookUp(CommandRef, String, ObjectRef),
-    /// A Command, by name and uid, has been finished for long enough.
+    /// Deletes a finished Command, identified by name and uid, whose TTL has expired.
     Delete(ObjectRef, String),
 }
 
-/// Runs errands beside a worker's loop, some at a time.
+/// Runs errands concurrently with a worker's loop, a limited number at a time.
 pub(crate) struct Errands {
     client: Client,
     machine: Option<Arc<MachineContext>>,
@@ -282,12 +282,13 @@ impl Errands {
         self.begin();
     }
 
-    /// Whether so many wait that no more Commands should be taken.
+    /// Returns whether the queue is so long that the worker should stop accepting Commands.
     pub(crate) fn is_full(&self) -> bool {
         self.waiting.len() >= MAX_ERRANDS
     }
 
-    /// Returns, for the Command of a uid that was asked for, whether its object exists. Never returns without errands.
+    /// Returns the result of the next existence check: the Command's uid, and whether its target exists. Stays pending while the queue is
+    /// empty.
     pub(crate) async fn next(&mut self) -> (String, bool) {
         loop {
             match self.under_way.next().await {
@@ -359,7 +360,7 @@ async fn run(
                 answer(&client, &command, Answer::Refused(&why), clock.now()).await;
                 return None;
             };
-            // Of two hosts, or two events, the first one decides: the version changes with the status.
+            // If two hosts or two events race, the first one wins, because a status write changes the resource version.
             let body = json!({
                 "metadata": {"uid": command.uid, "resourceVersion": version},
                 "status": {"targetUid": uid},

@@ -51,50 +51,50 @@ use crate::sets::{SetRun, Sets};
 use crate::shards::Permit;
 use crate::suspect_requests::SuspectRequests;
 
-/// What every run of one Configurator shares.
+/// The state that all runs of one Configurator share.
 pub struct RunContext {
     /// Calls handlers.
     pub guest: GuestRuntime,
-    /// How.
+    /// How handlers are called.
     pub call_mode: CallMode,
-    /// Which module a run is of that begins.
+    /// Selects the module for each new run.
     pub rollout: Arc<Rollout>,
-    /// Carries out plans.
+    /// Executes plans.
     pub executor: Executor,
-    /// Memory of answers.
+    /// The memory budget for responses.
     pub answers: AnswerBudget,
     /// Limits the requests of suspects.
     pub suspects: SuspectRequests,
-    /// The time.
+    /// The clock.
     pub clock: SharedClock,
     /// Reads objects and writes their statuses, as the Configurator's ServiceAccount.
     pub client: Client,
-    /// Answers Commands, as the host.
+    /// Writes the statuses of Commands, with the host's identity.
     pub host_client: Client,
     /// The watched kind.
     pub resource: ApiResource,
-    /// Records the objects that are handled; with `deletion.by: Ledger` and something to do at a deletion.
+    /// Records the handled objects. Set with `deletion.by: Ledger` if a deletion requires any work.
     pub ledger: Option<Ledger>,
     /// Makes each HTTP request take effect once.
     pub(crate) effects: Effects,
-    /// Holds the objects that are handled; with `deletion.by: Finalizer`.
+    /// Delays the deletion of handled objects. Set with `deletion.by: Finalizer`.
     pub finalizer: Option<Box<Finalizer>>,
-    /// The sets of its objects; with `spec.sets`.
+    /// The desired sets of the objects. Set with `spec.sets`.
     pub(crate) sets: Option<Arc<Sets>>,
-    /// What the machines of its objects share.
+    /// The state that the machines of all objects share.
     pub(crate) machine: Option<Arc<MachineContext>>,
     /// Publishes Events.
     pub publisher: Publisher,
-    /// Keeps runs, where they are to be kept.
+    /// Records runs, if recording is enabled.
     pub recorder: Option<Arc<Recorder>>,
-    /// Sees everything.
+    /// Observes all activity.
     pub observer: SharedObserver,
-    /// Counts.
+    /// The metrics.
     pub metrics: Arc<Metrics>,
 }
 
 impl RunContext {
-    /// Returns the set of an object in a run of it. `None`: the Configurator has no sets.
+    /// Returns the context in which a run reconciles its object's set, or `None` if the Configurator has no sets.
     pub(crate) fn set_run<'a>(
         &'a self,
         run: &'a Run,
@@ -156,43 +156,43 @@ impl RunContext {
     }
 }
 
-/// What is needed to go on with what rests.
+/// The state needed to resume a paused run or machine.
 #[derive(Debug)]
 pub(crate) enum Resting {
     /// A run of the chain.
     Run(Box<Run>),
-    /// A turn of a machine: how often the object was tried in vain. The rest is in its [`Standing`].
+    /// A turn of a machine, with the object's failed attempts. The remaining state is in its [`Standing`].
     Turn(Tries),
 }
 
-/// What came of a run, or of a turn of a machine.
+/// The result of a run, or of a turn of a machine.
 pub(crate) struct RunReport {
-    /// What it came to.
+    /// The outcome.
     pub(crate) outcome: RunOutcome<Resting>,
-    /// Of a turn: what is to be handed to the next turn, if it is kept so long.
+    /// For a turn: the state to pass to the next turn, if it is still cached then.
     pub(crate) standing: Option<Box<Standing>>,
-    /// Of a turn: objects that the machine waits for.
+    /// For a turn: the objects that the machine waits for.
     pub(crate) awaited: Vec<Sought>,
 }
 
-/// Asked before requests are sent that may be sent but once, with the token of the entry. They are sent when the answer comes, and
-/// not when none can come any more.
+/// The channel on which an entry asks, with its token, for permission to send at-most-once requests. The requests are sent when the reply
+/// arrives. They are not sent if the reply channel closes.
 pub(crate) type SendingGate = mpsc::Sender<(u64, oneshot::Sender<()>)>;
 
-/// What a leaf has of its machine.
+/// The parts of a machine that a leaf uses.
 pub(crate) struct OfMachine {
     pub(crate) gate: SendingGate,
     pub(crate) status: Arc<HandlerStatus>,
-    /// Until it is due, an entry that continues at once defers its status.
+    /// Until this checkpoint is due, an entry that continues immediately defers its status write.
     pub(crate) checkpoint: Checkpoint,
-    /// `None`: the entry is none of a node, or there are no sets.
+    /// `None` if the entry does not belong to a node, or if the Configurator has no sets.
     pub(crate) set: Option<SetClaim>,
 }
 
-/// Takes a run through its phases, until it is over or rests.
+/// Takes a run through its phases until it ends or pauses.
 ///
-/// Every await may be the last: nothing is remembered here that matters after a crash.
-/// Where hosts share the objects, `permit` is for those of the run. `machine` is for the entry of a leaf.
+/// The future may be dropped at any await: it holds no state that matters after a crash. If hosts share the objects, `permit` covers the
+/// objects of this run. `machine` is set for the entry of a leaf.
 pub(crate) async fn drive(
     context: Arc<RunContext>,
     mut run: Run,
@@ -234,7 +234,7 @@ pub(crate) async fn drive(
     drive.go(step).instrument(span).await
 }
 
-/// Takes the room for the answers that the run kept while it rested.
+/// Takes back the memory reservation for the responses that the run kept while paused.
 fn kept_by(run: &mut Run) -> RestingAnswers {
     let kept = run.detach().and_then(|kept| kept.downcast().ok());
     kept.and_then(Arc::into_inner).unwrap_or_default()
@@ -264,7 +264,7 @@ impl Drive {
                 Step::Reconcile(request) => self.reconcile(&request).await,
                 Step::Dismantle => self.dismantle().await,
                 Step::Pause(pause) => {
-                    // What a handler says of an object is seen while it waits for others.
+                    // Publish the handler's status now, so that it is visible while the run waits for other objects.
                     if let Pause::Members { .. } | Pause::Unready { .. } = pause
                         && let Some(failure) = self.publish_statuses().await
                     {
@@ -412,7 +412,7 @@ impl Drive {
             redactor.learn_results(&executed.results);
             redactor.learn_written(plan);
         }
-        // A server may repeat what it was sent.
+        // A server may echo secrets from the request in its error message.
         for fault in executed
             .results
             .iter_mut()
@@ -440,7 +440,7 @@ impl Drive {
         self.run.on_results(executed.results, context.clock.now())
     }
 
-    /// Some requests wait for objects. Tells of those that were `sent`.
+    /// Pauses the run because some requests wait for objects. Reports the `sent` requests to the observer.
     fn wait(
         &mut self,
         plan: &Plan,
@@ -476,7 +476,7 @@ impl Drive {
         self.run.on_unready(unready)
     }
 
-    /// Brings the object's set to what its handler returned.
+    /// Reconciles the object's set with the desired set that its handler returned.
     async fn reconcile(&mut self, request: &SetRequest) -> Step {
         let claim = self
             .machine
@@ -520,7 +520,7 @@ impl Drive {
         context.set_run(&self.run, &self.answers, permit, &self.redactor)
     }
 
-    /// Makes sure, before HTTP requests are sent, that each takes effect once.
+    /// Assigns keys to HTTP requests before they are sent, so that each takes effect once.
     async fn key(&mut self, plan: &Plan) -> Result<KeyedPlan, Fault> {
         let Self {
             context,
@@ -534,7 +534,7 @@ impl Drive {
         context.effects.key(plan, run, rollout, known, fences).await
     }
 
-    /// Makes sure, before the first effect, that a deletion of these objects will be noticed.
+    /// Ensures, before the first side effect, that the host will notice a deletion of these objects.
     async fn remember(&self, plan: &Plan) -> Result<(), Fault> {
         if self.run.chain() == Chain::Deletion || !plan.steps.iter().any(PlannedStep::is_effect) {
             return Ok(());
@@ -572,11 +572,11 @@ impl Drive {
         Ok(is_new)
     }
 
-    /// What may be sent but once is sent when the machine has heard of it.
+    /// Notifies the machine of at-most-once requests, and waits for its permission to send them.
     async fn announce(&mut self) -> Result<(), Failure> {
         let (go, may_go) = oneshot::channel();
         if let Some((machine, token)) = self.machine.as_ref().zip(self.run.token()) {
-            // When nobody is there, nobody answers either.
+            // If the receiver is gone, the wait for the reply below fails too.
             let _ = machine.gate.send((token, go)).await;
             if may_go.await.is_err() {
                 let message = "not sent, because the state that says so could not be stored";
@@ -588,14 +588,14 @@ impl Drive {
         Ok(())
     }
 
-    /// Returns when something may be written.
+    /// Waits until the shard permit allows writes.
     async fn ready(&self) {
         if let Some(permit) = &self.permit {
             permit.ready(None).await;
         }
     }
 
-    /// Publishes what the handlers said. A status that cannot be written makes the run begin again.
+    /// Publishes the handlers' Events and statuses. If a status cannot be written, an otherwise successful run restarts.
     async fn settle(&mut self, finish: Finish) -> Finish {
         self.publish_events();
         match (self.publish_statuses().await, finish) {
@@ -614,14 +614,14 @@ impl Drive {
                 subject,
                 is_warning: event.event_type == EventType::Warning,
                 reason: self.redactor.redact(&event.reason),
-                // A series keeps only its first message, so another message must begin another series.
+                // An Event series keeps only its first message, so a different message must start a new series.
                 action: format!("{CONFIGURE}: {message}"),
                 message,
             });
         }
     }
 
-    /// Those of one run are one apply, since each apply is complete.
+    /// Publishes the statuses of the run in one apply per object, because each apply must contain all fields.
     async fn publish_statuses(&mut self) -> Option<Failure> {
         let mut statuses: BTreeMap<ObjectRef, Value> = BTreeMap::new();
         for update in self.run.take_statuses() {
@@ -668,7 +668,7 @@ impl Drive {
         Ok(())
     }
 
-    /// The object that a status or an Event is about. One that has left the batch is not spoken of any more.
+    /// Returns the subject of a status or an Event, or `None` if that object has left the batch.
     fn subject(&self, of: Option<&ObjectRef>) -> Option<Subject> {
         let mut members = self.run.members().iter();
         let member = match of {
@@ -747,7 +747,7 @@ impl Drive {
         })
     }
 
-    /// What is kept of a leaf's output is kept where people can read it.
+    /// Redacts the parts of a leaf's output that are persisted, because people can read them there.
     fn clean_kept(&self, output: &mut HandlerOutput) {
         let clean = |document: &mut Document| {
             let value = document.to_value();
@@ -764,7 +764,7 @@ impl Drive {
         }
     }
 
-    /// What a handler says of a failure is shown to people: without the secrets that it was given.
+    /// Removes the secrets that the handler received from its failure messages, which people see.
     fn redact(&self, result: Result<HandlerOutput, CallFault>) -> Result<HandlerOutput, CallFault> {
         if self.redactor.is_empty() {
             return result;
@@ -839,7 +839,7 @@ fn outcome_of(result: &Result<HandlerOutput, CallFault>) -> &'static str {
     }
 }
 
-/// Lays `over` on `base`: objects are merged, everything else is replaced.
+/// Merges `over` into `base`. Objects are merged, and all other values are replaced.
 fn overlay(base: &mut Value, over: Value) {
     match (base, over) {
         (Value::Object(base), Value::Object(over)) => {

@@ -1,4 +1,4 @@
-//! Modules that ran before, by their digest: objects under way in a phase may be pinned to one.
+//! Earlier modules, by digest. An object in the middle of a phase may be pinned to one of them.
 
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -16,29 +16,29 @@ use crate::module_source::ModuleSource;
 use crate::recording::Recorder;
 use crate::resource::{Configurator, ModuleSpec};
 
-/// The most modules that are held without being asked for.
+/// The maximum number of cached modules.
 const MAX_HELD: usize = 8;
 
-/// The modules that one Configurator ran before, as far as they are to be had.
+/// The earlier modules of one Configurator, as far as they are still available.
 pub(crate) struct Earlier {
     source: Arc<dyn ModuleSource>,
     guest: GuestRuntime,
-    /// The owner whose turn it takes when modules wait to be compiled.
+    /// The owner whose turn is used when modules queue for compilation.
     owner: Owner,
     call_mode: CallMode,
     spec: ModuleSpec,
-    /// Where the policies for its namespace are.
+    /// The source of the policies for the Configurator's namespace.
     policies: Policies,
     namespace: String,
     recorder: Option<Arc<Recorder>>,
-    /// The one that was used last comes last.
+    /// The cached modules, most recently used last.
     held: Mutex<Vec<RunModule>>,
-    /// One is loaded at a time: many objects may want the same.
+    /// Serializes loads, because many objects may need the same module.
     loading: tokio::sync::Mutex<()>,
 }
 
 impl Earlier {
-    /// Those of a Configurator. The recorder keeps them with the runs, if these are recorded.
+    /// Creates the cache for a Configurator. If runs are recorded, the recorder stores the modules with them.
     pub(crate) fn new(
         shared: &Shared,
         resource: &Configurator,
@@ -66,7 +66,7 @@ impl Earlier {
         }
     }
 
-    /// Has this one at hand for a while.
+    /// Adds a module to the cache, or marks it as most recently used.
     pub(crate) fn keep(&self, module: &RunModule) {
         let mut held = self.held.lock().unwrap_or_else(PoisonError::into_inner);
         held.retain(|other| other.digest() != module.digest());
@@ -81,10 +81,10 @@ impl Earlier {
         held.iter().find(|held| held.digest() == digest).cloned()
     }
 
-    /// The module of this digest.
+    /// Returns the module with this digest.
     ///
     /// # Errors
-    /// When neither the source nor the copies have it, or it cannot be loaded; the message says why.
+    /// Fails if neither the source nor a stored copy has the module, or if it cannot be loaded. The message gives the reason.
     pub(crate) async fn get(&self, digest: &str) -> Result<RunModule, String> {
         if let Some(module) = self.held(digest) {
             self.keep(&module);
@@ -99,7 +99,7 @@ impl Earlier {
         Ok(module)
     }
 
-    /// As [`get`](Self::get), without a look at what is at hand.
+    /// Loads a module like [`get`](Self::get), but bypasses the cache.
     pub(crate) async fn load(&self, digest: &str) -> Result<Arc<Module>, String> {
         let spec = ModuleSpec {
             digest: Some(digest.to_owned()),

@@ -14,7 +14,7 @@ use serde_json::json;
 use crate::kubernetes_faults::{fault_of, is_of_another};
 use crate::objects;
 
-/// How often a change is tried again when someone else was faster.
+/// The maximum number of attempts for a change that conflicts with another writer.
 const ATTEMPTS: usize = 10;
 
 /// Places and releases the finalizer of one Configurator.
@@ -35,20 +35,21 @@ struct Known {
     placed: HashSet<String>,
     /// Objects whose finalizer is to be released. Watch events of these objects may be stale.
     ended: HashSet<String>,
-    /// The highest version at which an object was released. What a watch shows of any object at this version or an earlier one may be stale.
+    /// The highest resource version at which an object was released. A watch event for any object at this version or earlier may be stale.
     released: Option<u64>,
 }
 
 /// The outcome of a change.
 #[derive(Default)]
 struct Changed {
-    /// The version at which the object is as wanted, where it is there and the server's versions are numbers.
+    /// The resource version at which the object has the wanted finalizers. `None` if the object does not exist or the server's versions are
+    /// not numeric.
     version: Option<u64>,
-    /// Whether this has changed it.
+    /// True if this call changed the object.
     is_changed: bool,
 }
 
-/// An object as it was seen.
+/// The last observed metadata of an object.
 #[derive(Deserialize)]
 struct Seen {
     metadata: ObjectMeta,
@@ -58,7 +59,7 @@ fn version_of(metadata: &ObjectMeta) -> Option<u64> {
     metadata.resource_version.as_deref()?.parse().ok()
 }
 
-/// The finalizer of this Configurator: `NAMESPACE.configurator.dev/NAME`, or `configurator.dev/NAME` for a ClusterConfigurator.
+/// Returns the finalizer name of this Configurator: `NAMESPACE.configurator.dev/NAME`, or `configurator.dev/NAME` for a ClusterConfigurator.
 #[must_use]
 pub fn finalizer_name(configurator: &ObjectRef) -> String {
     let ObjectRef { namespace, name } = configurator;
@@ -69,7 +70,7 @@ pub fn finalizer_name(configurator: &ObjectRef) -> String {
 }
 
 impl Finalizer {
-    /// The finalizer of this Configurator on objects of this kind.
+    /// Creates the finalizer of this Configurator for objects of this kind.
     #[must_use]
     pub fn new(client: Client, resource: ApiResource, configurator: &ObjectRef) -> Self {
         Self {
@@ -82,8 +83,8 @@ impl Finalizer {
         }
     }
 
-    /// Remembers that the object was seen with the finalizer at this version, which is none if the server's versions are no numbers. What is
-    /// older than the last release is not remembered: [`place`](Self::place) then asks the API.
+    /// Records that the object had the finalizer at this version (`None` if the server's versions are not numeric). Ignores observations
+    /// that are not newer than the last release. [`place`](Self::place) then queries the API.
     pub fn note_placed(&self, uid: &str, version: Option<u64>) {
         let mut known = self.known();
         let may_be_stale = known
@@ -101,18 +102,18 @@ impl Finalizer {
         known.ended.insert(uid.to_owned());
     }
 
-    /// Another host places the finalizer on these objects from now on.
+    /// Forgets the matching objects, because another host now manages their finalizers.
     pub fn let_go(&self, is_let_go: impl Fn(&str) -> bool) {
         let mut known = self.known();
         known.placed.retain(|uid| !is_let_go(uid));
         known.ended.retain(|uid| !is_let_go(uid));
     }
 
-    /// Places the finalizer unless it is there, and returns whether this has placed it. An object that is gone, or being deleted, is left
-    /// alone. `object` is what was seen of it: while it is still like that, it is not read again.
+    /// Adds the finalizer if it is missing, and returns whether this call added it. Skips an object that is deleted or being deleted.
+    /// `object` is the last observed state, which saves a read if it is still current.
     ///
     /// # Errors
-    /// When the API cannot be reached or refuses.
+    /// Fails if the API is unreachable or rejects the request.
     pub async fn place(
         &self,
         key: &ObjectRef,
@@ -134,7 +135,7 @@ impl Finalizer {
         added
     }
 
-    /// Returns whether this has added it.
+    /// Adds the finalizer, and returns whether this call changed the object.
     async fn add(&self, key: &ObjectRef, uid: &str, seen: Option<Seen>) -> Result<bool, Fault> {
         let changed = self.change(key, uid, seen, |metadata| {
             let mut finalizers = metadata.finalizers.clone().unwrap_or_default();
@@ -149,7 +150,7 @@ impl Finalizer {
     /// release.
     ///
     /// # Errors
-    /// When the API cannot be reached or refuses.
+    /// Fails if the API is unreachable or rejects the request.
     pub async fn release(&self, key: &ObjectRef, uid: &str) -> Result<(), Fault> {
         if self.known().placed.contains(uid) {
             return Ok(());
@@ -168,7 +169,7 @@ impl Finalizer {
         }
     }
 
-    /// Returns the version from which on the object does not have the finalizer.
+    /// Removes the finalizer. Returns the resource version from which the object no longer has it.
     async fn remove(&self, key: &ObjectRef, uid: &str) -> Result<Option<u64>, Fault> {
         let changed = self.change(key, uid, None, |metadata| {
             let mut finalizers = metadata.finalizers.clone().unwrap_or_default();
@@ -179,10 +180,10 @@ impl Finalizer {
         Ok(changed.await?.version)
     }
 
-    /// Takes the finalizer away from every object that has it.
+    /// Removes the finalizer from every object that has it.
     ///
     /// # Errors
-    /// When the API cannot be reached or refuses.
+    /// Fails if the API is unreachable or rejects a request.
     pub async fn release_all(&self) -> Result<(), Fault> {
         for (key, uid) in self.held().await? {
             self.end(&uid);
@@ -191,10 +192,11 @@ impl Finalizer {
         Ok(())
     }
 
-    /// Every object that has the finalizer, whether the Configurator still watches it or not. A Configurator has none outside its namespace.
+    /// Returns every object that has the finalizer, even if the Configurator no longer watches it. A namespaced Configurator has no such
+    /// objects outside its namespace.
     ///
     /// # Errors
-    /// When the API cannot be reached or refuses.
+    /// Fails if the API is unreachable or rejects the request.
     pub async fn held(&self) -> Result<Vec<(ObjectRef, String)>, Fault> {
         let all = objects::of(self.client.clone(), &self.resource, &self.namespace);
         let mut params = ListParams::default().limit(500);
@@ -221,8 +223,8 @@ impl Finalizer {
         self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Replaces the finalizers by those that `wanted` returns. `None`: they stay. The object as it was seen saves a read if it needs a change and
-    /// is still like that.
+    /// Replaces the finalizers with the list that `wanted` returns, or keeps them if it returns `None`. `seen` saves a read if it needs the
+    /// change and is still current.
     async fn change(
         &self,
         key: &ObjectRef,

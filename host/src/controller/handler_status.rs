@@ -12,9 +12,9 @@ use crate::mutex::lock;
 pub(crate) struct HandlerStatus {
     /// The fields that the API has accepted.
     fields: Mutex<Value>,
-    /// The fields with the updates that are not written yet. The lock lets parallel leaves apply one after the other.
+    /// The fields including updates that are not written yet. The lock serializes the applies of parallel leaves.
     deferred: tokio::sync::Mutex<Option<Value>>,
-    /// The answer to the last apply.
+    /// The response to the last apply.
     applied: Mutex<Option<Value>>,
 }
 
@@ -30,13 +30,14 @@ impl HandlerStatus {
         lock(&self.fields).clone()
     }
 
-    /// Leaves an update to the next [`apply`](Self::apply).
+    /// Defers an update to the next [`apply`](Self::apply).
     pub(crate) async fn defer(&self, update: &Value) {
         let mut deferred = self.deferred.lock().await;
         json_patch::merge(deferred.get_or_insert_with(|| self.fields()), update);
     }
 
-    /// Writes the deferred updates and this one, if there are any. If the API refuses them, all are dropped. Deferred ones outlast an outage.
+    /// Writes the deferred updates and `update`, if there are any. If the API rejects them, all are dropped. Deferred updates survive an
+    /// outage.
     ///
     /// `write` returns the object, or `None` if it is deleted.
     pub(crate) async fn apply<F>(

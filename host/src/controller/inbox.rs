@@ -1,4 +1,4 @@
-//! What an object's machine is told while it works, or before it does.
+//! The mailbox for events that reach an object's machine before or during a turn.
 
 use std::collections::VecDeque;
 use std::sync::{Mutex, PoisonError};
@@ -9,23 +9,23 @@ use tokio::sync::Notify;
 
 use super::commands::CommandRef;
 
-/// Something that an object's machine is told.
+/// An event for an object's machine.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Wake {
     /// The object has changed.
     Observed {
-        /// Whether it is marked as cancelled.
+        /// True if the object is marked as canceled.
         is_cancelled: bool,
     },
-    /// The object goes.
+    /// The object is being deleted.
     Deleted,
-    /// An object that is waited for has changed.
+    /// An awaited object has changed.
     Changed(Seen),
-    /// What a Command orders, and the Command itself.
+    /// A reference to a Command, and the action that it requests.
     Command(CommandRef, Command),
 }
 
-/// What has not been told yet, in order.
+/// The undelivered events, in order.
 #[derive(Debug, Default)]
 pub(crate) struct Inbox {
     wakes: Mutex<VecDeque<Wake>>,
@@ -33,7 +33,7 @@ pub(crate) struct Inbox {
 }
 
 impl Inbox {
-    /// Adds something. What is there already is not added again; of the versions of an object that is waited for, the last counts.
+    /// Adds an event unless an equal one is queued. For an awaited object, only the latest version is kept.
     pub(crate) fn put(&self, wake: Wake) {
         let mut wakes = self.wakes.lock().unwrap_or_else(PoisonError::into_inner);
         if let Wake::Changed(seen) = &wake {
@@ -47,13 +47,13 @@ impl Inbox {
         self.notify.notify_one();
     }
 
-    /// Takes the first.
+    /// Removes and returns the first event.
     pub(crate) fn take(&self) -> Option<Wake> {
         let mut wakes = self.wakes.lock().unwrap_or_else(PoisonError::into_inner);
         wakes.pop_front()
     }
 
-    /// Takes the first that is meant, and drops what comes before it.
+    /// Removes and returns the first matching event, and drops all events before it.
     pub(crate) fn take_from(&self, is_meant: impl Fn(&Wake) -> bool) -> Option<Wake> {
         let mut wakes = self.wakes.lock().unwrap_or_else(PoisonError::into_inner);
         let at = wakes.iter().position(is_meant)?;
@@ -65,7 +65,7 @@ impl Inbox {
         wakes.is_empty()
     }
 
-    /// Returns when something may be there.
+    /// Waits until an event may be available.
     pub(crate) async fn filled(&self) {
         self.notify.notified().await;
     }

@@ -54,28 +54,28 @@ use crate::resource::{self, ModeStatus, SetsDeletionSpec};
 use crate::shards::{ClaimFault, ConfiguratorClaim, Shards, changed};
 use crate::tasks::{TaskKind, Tasks, if_some};
 
-/// The wait after a change of rights, which often come several at a time, before what is missing is looked for again.
+/// The delay between an RBAC change and the next check for what is missing. RBAC changes often arrive in bursts.
 const AFTER_RBAC: Duration = Duration::from_millis(500);
-/// The longest wait before a module or a kind that was missing is looked for again.
+/// The longest delay before the next check for a missing module or kind.
 const MAX_LOOK_AGAIN: Duration = Duration::from_secs(15);
-/// A new value of this annotation has every object that was given up tried again at once.
+/// Changing the value of this annotation immediately retries every object that has failed permanently.
 pub const RETRY_ANNOTATION: &str = "configurator.dev/retry";
 
-/// What a keeper is to keep running.
+/// The Configurator resource that a reconciler keeps running.
 pub type Desired = watch::Receiver<Arc<resource::Configurator>>;
 
-/// Whether a keeper still works.
+/// A handle that shows whether a reconciler is still running.
 #[derive(Debug)]
 pub struct KeeperLife(watch::Receiver<()>);
 
 impl KeeperLife {
-    /// Whether it has ended.
+    /// Returns whether the reconciler has ended.
     #[must_use]
     pub fn is_over(&self) -> bool {
         self.0.has_changed().is_err()
     }
 
-    /// Returns when it has ended.
+    /// Waits until the reconciler has ended.
     pub async fn end(mut self) {
         while self.0.changed().await.is_ok() {}
     }
@@ -85,7 +85,7 @@ pub(crate) struct Keeper {
     shared: Arc<Shared>,
     tasks: Tasks,
     desired: Desired,
-    /// Cancelled when the resource is no longer in the scope of the host.
+    /// Canceled when the resource leaves the scope of the host.
     leaving: CancellationToken,
     reporter: Reporter,
     worker: Option<WorkerHandle>,
@@ -98,28 +98,28 @@ pub(crate) struct Keeper {
     decide_at: Option<Timestamp>,
     /// The digest of the last canary that was promoted, and the module before it. Another host may still roll it back.
     promoted: Option<(String, Arc<Module>)>,
-    /// A module that is being fetched and checked, while what runs goes on.
+    /// The fetch and check of a module, if one is in progress. The current worker keeps running meanwhile.
     loading: Option<BoxFuture<'static, Arrived>>,
-    /// What the module's source said when it was last fetched, and when it is asked again.
+    /// The version that the module's source reported at the last fetch. `ask_source` is the time of the next poll.
     source: Option<String>,
     ask_source: Option<Timestamp>,
     asking: Option<BoxFuture<'static, Result<Option<String>, SourceError>>>,
     failures: u32,
     retried: Option<String>,
-    /// The module that a person asked for last, to be taken for all objects at once.
+    /// The digest of the last requested rollback, which applies to all objects at once.
     asked_back: Option<String>,
     /// The kind whose objects may have finalizers of an earlier generation, which the current one does not place.
     kind_to_release: Option<Box<ApiResource>>,
-    /// What an Event has said of the sets of a Configurator that is being deleted.
+    /// The set deletion policy that was last reported in an Event while the Configurator is being deleted.
     told_of_sets: Option<SetsDeletionSpec>,
     flows: watch::Receiver<Option<Arc<FlowSet>>>,
-    /// How often they had changed when they were last looked at.
+    /// The change count of the flows at the last check.
     flow_changes: u64,
     /// Changes of the policies for its namespace; `None` for a ClusterConfigurator.
     policies: Option<PolicyChanges>,
-    /// What they allowed when it was last loaded.
+    /// The namespace policy at the last load.
     policy: Arc<NamespacePolicy>,
-    /// Where its parameters are from, apart from itself.
+    /// The external sources of the Configurator's parameters.
     parameters: Option<ParameterSources>,
     /// Changes of the rights of its ServiceAccount; `None` if it acts as the host.
     rbac: Option<NamespaceReceiver>,
@@ -127,21 +127,21 @@ pub(crate) struct Keeper {
     usage: Option<NamespaceReceiver>,
     /// The claim of this Configurator; `None` if no hosts share the objects.
     claim: Option<ConfiguratorClaim>,
-    /// The attempt to claim that is under way.
+    /// The claim attempt in progress.
     claiming: Option<BoxFuture<'static, Result<(), ClaimFault>>>,
-    /// The time of the next attempt to claim.
+    /// The time of the next claim attempt.
     claim_again: Option<Timestamp>,
-    /// The error of the last attempt to claim. The same error is logged once.
+    /// The error of the last claim attempt. A repeated error is logged only once.
     unclaimed: Option<String>,
-    /// Whether older Configurators used up the quota of Configurators when this was last looked at.
+    /// True if, at the last check, older Configurators had used up the quota of Configurators.
     is_over_quota: bool,
 }
 
-/// What a keeper deals with next.
+/// The next event for the reconciler.
 enum News {
     /// The resource has changed.
     Desired,
-    /// Flows that are resources of their own have changed.
+    /// Flow or ClusterFlow resources have changed.
     Flows,
     /// The policies for namespaces have changed.
     Policies,
@@ -157,40 +157,40 @@ enum News {
     Report(WorkerReport),
     /// The shards of this host or the state of the claim have changed.
     Shards,
-    /// An attempt to claim has ended.
+    /// A claim attempt has ended.
     Claimed(Result<(), ClaimFault>),
-    /// The next attempt to claim is due.
+    /// The next claim attempt is due.
     ClaimDue,
-    /// Another host has said something in the status.
+    /// Another host has updated its entry in the status.
     Said,
-    /// The status is to be written.
+    /// A status write is due.
     StatusDue,
-    /// The module's source is to be asked whether it has another version.
+    /// The next poll of the module's source is due.
     SourceDue,
     /// A decision about the canary is due.
     CanaryDecisionDue,
-    /// The source has answered.
+    /// The source has responded to a poll.
     Version(Result<Option<String>, SourceError>),
     /// A module has been fetched and checked.
     Loaded(Box<Arrived>),
-    /// What was refused is to be looked at again.
+    /// A retry of the refused Configurator is due.
     LookAgain,
 }
 
-/// Why a keeper ends.
+/// The reason why a reconciler ends.
 enum End {
-    /// The host drains.
+    /// The host is draining.
     Drained,
-    /// The resource is gone.
+    /// The resource was deleted.
     Deleted,
     /// The resource is no longer in the scope of the host.
     OutOfScope,
 }
 
-/// What came of fetching and checking the module of a resource.
+/// The result of fetching and checking the module of a resource.
 struct Arrived {
     resource: Arc<resource::Configurator>,
-    /// What the source said before, so that what has changed while it was fetched is fetched again.
+    /// The version that the source reported before the fetch, so that a change during the fetch triggers another fetch.
     version: Result<Option<String>, SourceError>,
     loaded: Result<Loaded, Refusal>,
 }
@@ -254,9 +254,9 @@ impl Keeper {
         }
     }
 
-    /// Works until the host drains or the Configurator is gone (its sender is dropped).
+    /// Runs until the host drains or the Configurator is deleted (its sender is dropped).
     ///
-    /// Each piece of news is dealt with in a box, so that a keeper that waits is small.
+    /// The future that handles each event is boxed, so that an idle reconciler stays small.
     pub(crate) async fn run(mut self: Box<Self>) {
         Box::pin(self.begin()).await;
         let shards = self.shared.shards.as_ref();
@@ -293,13 +293,13 @@ impl Keeper {
         self.say().await;
     }
 
-    /// Waits for news. Returns none when a time has come at which there may be something to do.
+    /// Waits for the next event. Returns `None` when a deadline is reached.
     async fn next(
         &mut self,
         changes: &mut Option<watch::Receiver<()>>,
     ) -> Result<Option<News>, End> {
         let due = pin!(until(self.shared.clock.clone(), self.next_deadline()));
-        // `select!` keeps twice what it is given, and a keeper waits here nearly always, so it is given references.
+        // `select!` stores its futures twice, and a reconciler waits here nearly all the time. Passing references saves memory.
         let drained = pin!(self.tasks.drain_token().cancelled());
         let leaving = pin!(self.leaving.cancelled());
         let desired = pin!(self.desired.changed());
@@ -338,7 +338,7 @@ impl Keeper {
         Ok(Some(news))
     }
 
-    /// What is to be done later, and when. Of what is due at once, the first is done first.
+    /// Returns each timer's deadline and event. If several are due, the first in the list is handled first.
     fn deadlines(&self) -> [(Option<Timestamp>, News); 5] {
         [
             (self.claim_again, News::ClaimDue),
@@ -353,7 +353,7 @@ impl Keeper {
         self.deadlines().into_iter().filter_map(|(at, _)| at).min()
     }
 
-    /// What is due now.
+    /// Returns the first event whose deadline has passed.
     fn due(&self) -> Option<News> {
         let now = self.shared.clock.now();
         let mut deadlines = self.deadlines().into_iter();
@@ -369,7 +369,7 @@ impl Keeper {
                 self.retry(&resource);
                 let goes_back = self.goes_back(&resource);
                 self.take_over(&resource).await;
-                // This replaces a load for a canary.
+                // This replaces any load in progress that would start a canary.
                 if goes_back {
                     self.load(&resource);
                 }
@@ -389,7 +389,7 @@ impl Keeper {
                 if policy != self.policy && resource.metadata.deletion_timestamp.is_none() {
                     self.failures = 0;
                     self.load(&resource);
-                    // Runs that begin from now on may do what is allowed now.
+                    // New runs use the new policy, so failed objects may now succeed.
                     if let Some(worker) = &self.worker {
                         worker.retry();
                     }
@@ -416,13 +416,14 @@ impl Keeper {
             }
             News::Rbac => {
                 self.rights.look_again();
-                // What it is refused for may have been granted.
+                // The missing right may have been granted.
                 let now = self.shared.clock.now();
                 self.look_again = self.look_again.map(|due| due.min(now.after(AFTER_RBAC)));
             }
             News::Reviewed(reviewed) => {
                 self.on_reviewed(reviewed);
-                // An API server checks whether objects may be watched only when a watch begins. This ends what runs.
+                // An API server authorizes a watch only when the watch starts, so the host must stop the worker itself. The reload does
+                // that.
                 if self.rights.refuse_watching() {
                     let resource = self.desired.borrow().clone();
                     self.load(&resource);
@@ -433,7 +434,7 @@ impl Keeper {
                 self.rights.look_at(&report);
                 self.known.report = report;
                 self.voice.speak_soon();
-                // Before the objects are listed, the number that was counted when it was loaded holds.
+                // Until the objects are listed, the count from load time applies.
                 if self.policy.quotas.objects.is_some() && self.known.report.is_listed {
                     let resource = self.desired.borrow().clone();
                     let usage = &self.shared.quota_usage;
@@ -455,7 +456,7 @@ impl Keeper {
             News::CanaryDecisionDue => self.decide_canary(),
             News::Version(answered) => self.on_version(answered),
             News::Loaded(arrived) => {
-                // The future of this is larger than all others, so it has a box of its own.
+                // This future is larger than all the others, so it gets its own box.
                 Box::pin(self.on_loaded(*arrived)).await;
                 self.write_status().await;
             }
@@ -467,19 +468,19 @@ impl Keeper {
         }
     }
 
-    /// The flows that are resources of their own.
+    /// Returns the Flow and ClusterFlow resources.
     fn shared_flows(&self) -> Arc<FlowSet> {
         self.flows.borrow().clone().unwrap_or_default()
     }
 
-    /// Whether flows that the Configurator can use have changed since this was asked last.
+    /// Returns whether the flows available to the Configurator have changed since the last call.
     fn has_other_flows(&mut self, resource: &resource::Configurator) -> bool {
         let changes = self.shared_flows().changes(&resource.key().namespace);
         std::mem::replace(&mut self.flow_changes, changes) != changes
     }
 
-    /// Whether the Configurator says something else with the flows as they are now than what runs, or what is loaded or was refused may have been of
-    /// flows that are no more.
+    /// Returns whether a change of flows requires a reload. That is the case if the current flows yield a different machine than the running
+    /// one, or if a pending load or a refusal may be based on outdated flows.
     fn may_be_of_other_flows(&self, resource: &resource::Configurator) -> bool {
         if resource.spec.machine.is_none() || resource.metadata.deletion_timestamp.is_some() {
             return false;
@@ -498,7 +499,7 @@ impl Keeper {
         }
     }
 
-    /// Has what was given up tried again, when a person asks for it.
+    /// Retries permanently failed objects if the retry annotation has a new value.
     fn retry(&mut self, resource: &resource::Configurator) {
         let asked = resource.annotations().get(RETRY_ANNOTATION).cloned();
         if asked == self.retried || asked.is_none() {
@@ -510,7 +511,8 @@ impl Keeper {
         }
     }
 
-    /// Returns whether a person has just requested a module for all objects at once. It may be pinned already, and be the canary.
+    /// Returns whether a user has just requested a rollback, which applies to all objects at once. The requested module may already be
+    /// pinned and running as the canary.
     fn goes_back(&mut self, resource: &resource::Configurator) -> bool {
         let asked = resource.annotations().get(ROLLBACK_ANNOTATION).cloned();
         let is_news = asked.is_some() && asked != self.asked_back;
@@ -518,7 +520,7 @@ impl Keeper {
         is_news && resource.metadata.deletion_timestamp.is_none()
     }
 
-    /// Says what the cluster refuses, and has what waited for a right tried again once it is there.
+    /// Reports the rights that the cluster denies. Once a missing right is granted, retries the objects that waited for it.
     fn on_reviewed(&mut self, reviewed: Reviewed) {
         self.known.permitted = self.rights.verdict().cloned();
         if reviewed.has_granted
@@ -540,7 +542,7 @@ impl Keeper {
         }
     }
 
-    /// The Configurator is gone: nothing of its books is needed any more.
+    /// Stops the worker of a deleted Configurator and removes its records, which are no longer needed.
     async fn end(mut self: Box<Self>) {
         let uid = self.desired.borrow().uid().unwrap_or_default();
         let key = self.desired.borrow().key();
@@ -567,7 +569,7 @@ impl Keeper {
     async fn take_over(&mut self, resource: &Arc<resource::Configurator>) {
         self.look_again = None;
         let generation = resource.metadata.generation.unwrap_or_default();
-        // Until its sets are gone, a deleted Configurator runs like any other: their members are deleted with their owners.
+        // A deleted Configurator keeps running until its sets are gone, because their members are deleted with their owners.
         if resource.metadata.deletion_timestamp.is_some() && !self.is_blocked(resource).await {
             self.known.generation = generation;
             self.loading = None;
@@ -578,24 +580,24 @@ impl Keeper {
         let is_same = |(running, _): &(i64, String)| *running == generation;
         let is_running = self.known.running.as_ref().is_some_and(is_same) && self.worker.is_some();
         if is_running && self.known.refusal.is_none() {
-            // What is being loaded is of this generation: news of its source.
+            // Any load in progress belongs to this generation: a change at the source triggered it.
             self.known.generation = generation;
         } else {
             self.load(resource);
         }
     }
 
-    /// Has the module fetched and checked beside what runs, in place of what is being fetched.
+    /// Starts to fetch and check the module while the worker keeps running. Replaces any load in progress.
     fn load(&mut self, resource: &Arc<resource::Configurator>) {
         self.asking = None;
         self.policy = self.shared.policies.of(&resource.key().namespace);
         self.look_at_quota(resource);
         let (shared, flows) = (self.shared.clone(), self.shared_flows());
         let resource = resource.clone();
-        // What runs already need not be fetched.
+        // A running worker already has the stable module, so it need not be fetched.
         let before = self.known.stable.clone().filter(|_| self.worker.is_none());
         let loading = async move {
-            // Nothing is asked in the name of a Configurator that is not allowed to run.
+            // The host sends no request on behalf of a Configurator that is not allowed to run.
             let checked = match check(&shared, &flows, &resource).await {
                 Ok(checked) => checked,
                 Err(refusal) => {
@@ -619,7 +621,8 @@ impl Keeper {
         self.voice.speak_soon();
     }
 
-    /// Runs what was loaded; where only the module is another, without an end to what runs. When it cannot be run, what ran goes on.
+    /// Runs the loaded Configurator. If only the module changed, the worker is not stopped. If the result cannot run, the current worker
+    /// continues, unless the refusal is a denial.
     async fn on_loaded(&mut self, arrived: Arrived) {
         let Arrived {
             resource,
@@ -632,7 +635,7 @@ impl Keeper {
             None => ModeStatus::Chain,
             Some(_) => ModeStatus::Machine,
         });
-        // A source that knows no versions is not asked for them.
+        // A source that does not report versions is not polled.
         self.ask_source = None;
         if !matches!(version, Ok(None)) {
             self.ask_again();
@@ -643,7 +646,7 @@ impl Keeper {
                 self.parameters = loaded.parameters.take();
                 self.failures = 0;
                 self.known.refusal = None;
-                // Of a copy it is not known which version it is: the module is fetched as soon as the source can be asked.
+                // The version of a stored copy is unknown, so the module is fetched again as soon as the source responds.
                 if loaded.copied.is_some() {
                     self.source = None;
                 }
@@ -707,14 +710,14 @@ impl Keeper {
         }
     }
 
-    /// Says what is known of it, unless that is about to change.
+    /// Writes the status, unless a load in progress is about to change it.
     async fn say(&mut self) {
         if self.loading.is_none() {
             self.write_status().await;
         }
     }
 
-    /// Says what is known of it; of one that is being deleted nothing is said.
+    /// Writes the status, unless the Configurator is being deleted.
     async fn write_status(&mut self) {
         let resource = self.desired.borrow().clone();
         if resource.metadata.deletion_timestamp.is_some() {
@@ -732,7 +735,7 @@ impl Keeper {
     }
 }
 
-/// What another host, or this one before it was started again, has left in the status.
+/// Restores the state that another host, or this host before a restart, left in the status.
 fn known_before(resource: &resource::Configurator) -> Known {
     let status = resource.status.clone().unwrap_or_default();
     Known {
@@ -743,7 +746,7 @@ fn known_before(resource: &resource::Configurator) -> Known {
     }
 }
 
-/// What comes of what is under way; never where nothing is.
+/// Waits for the future in progress and clears it. Stays pending if the slot is empty.
 async fn next_of<T>(under_way: &mut Option<BoxFuture<'static, T>>) -> T {
     let Some(future) = under_way else {
         return std::future::pending().await;
@@ -762,7 +765,7 @@ async fn next_report(worker: Option<&mut WorkerHandle>) -> WorkerReport {
     std::future::pending().await
 }
 
-/// Starts a keeper once the one `before` it has ended. When `leaving` is cancelled, the keeper ends its runs and releases the claim.
+/// Starts a reconciler once the one `before` it has ended. When `leaving` is canceled, the reconciler ends its runs and releases the claim.
 pub(crate) fn start(
     shared: &Arc<Shared>,
     tasks: &Tasks,
@@ -773,7 +776,7 @@ pub(crate) fn start(
     before: Option<KeeperLife>,
 ) -> KeeperLife {
     let (life, lives) = watch::channel(());
-    // A future holds what it is given twice, so it is given a box.
+    // A future stores its arguments twice, so pass a box.
     let keeper = Box::new(Keeper::new(
         shared.clone(),
         tasks.clone(),

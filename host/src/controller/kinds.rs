@@ -1,4 +1,4 @@
-//! Watches a kind with namespaces together with its counterpart for the cluster: Configurator and ClusterConfigurator, Flow and ClusterFlow.
+//! Watches a namespaced kind together with its cluster-scoped counterpart: Configurator and ClusterConfigurator, Flow and ClusterFlow.
 
 use std::fmt::Debug;
 
@@ -12,19 +12,19 @@ use serde::de::DeserializeOwned;
 
 use crate::cluster::WatchBackoff;
 
-/// Which of the two kinds an event is of.
+/// The kind that an event belongs to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Scope {
-    /// The one for the cluster.
+    /// The cluster-scoped kind.
     Cluster,
-    /// The one with namespaces.
+    /// The namespaced kind.
     Namespace,
 }
 
 impl Scope {
     pub(super) const ALL: [Self; 2] = [Self::Cluster, Self::Namespace];
 
-    /// The scope of an object.
+    /// Returns the scope of an object with this namespace.
     pub(super) fn of(namespace: &str) -> Self {
         match namespace {
             "" => Self::Cluster,
@@ -33,7 +33,7 @@ impl Scope {
     }
 }
 
-/// An event of one of the two kinds. Objects of the kind for the cluster are converted; they have no namespace.
+/// An event of either kind. Cluster-scoped objects are converted to the namespaced type, without a namespace.
 pub(super) type KindEvent<N> = (Scope, watcher::Result<Event<DeserializeGuard<N>>>);
 
 /// Watches both kinds in the whole cluster.

@@ -1,4 +1,4 @@
-//! Carries out for one object what the machine of its Configurator decides, until nothing is left to be done for now.
+//! Executes the actions of one object's machine until it has nothing left to do for now.
 
 mod checkpoint;
 mod entries;
@@ -54,19 +54,19 @@ use crate::objects;
 use crate::shards::Permit;
 use crate::watched::is_marked_cancelled;
 
-/// For how long the newest revision may be unknown to the config store while steps follow one another.
+/// How long the config store may lag behind the newest state revision while steps run back to back.
 const BOOK_AFTER: Duration = Duration::from_secs(1);
 
-/// No name of a node has it.
+/// The suffix of a remedy's results key. It cannot occur in a node name.
 const REMEDY: &str = "\0";
 
 type Results = Vec<(String, ResultEntry)>;
 
-/// What all machines of one Configurator share.
+/// The state that all machines of one Configurator share.
 pub(crate) struct MachineContext {
     pub(crate) store: StateStore,
     earlier: Earlier,
-    /// By their text.
+    /// The compiled conditions, by source text.
     conditions: BTreeMap<String, Result<Condition, ConditionError>>,
 }
 
@@ -91,23 +91,23 @@ impl MachineContext {
     }
 }
 
-/// What came of something that was under way.
+/// The outcome of one concurrent operation of a turn.
 enum LeafEnd {
     /// An entry.
     Entry(Box<RunOutcome<Run>>),
-    /// A check that a handler makes.
+    /// A check that is evaluated by a handler.
     Check(u64, Box<RunOutcome<Run>>),
     /// The upkeep of the phase.
     Upkeep(Box<RunOutcome<Run>>),
-    /// A look at the set, which may have failed.
+    /// An inspection of the set, with its failure if it failed.
     Inspected(Option<Box<Failure>>),
 }
 
-/// Why a turn is over.
+/// The reason why a turn ended.
 enum TurnEnd {
-    /// It has come to this.
+    /// The turn ended with this result.
     Ended(RunEnd),
-    /// Somebody else has written the state: what is known of it counts no more.
+    /// Another writer has changed the stored state, so the copy in memory is invalid.
     Foreign,
 }
 
@@ -117,18 +117,18 @@ impl From<Finish> for TurnEnd {
     }
 }
 
-/// What a turn is made of.
+/// The inputs of a turn.
 pub(crate) struct TurnParts {
     pub(crate) context: Arc<RunContext>,
     pub(crate) own: Arc<MachineContext>,
     pub(crate) start: RunStart,
     pub(crate) inbox: Arc<Inbox>,
-    /// What was kept of the turn before.
+    /// The in-memory state from the previous turn.
     pub(crate) standing: Option<Box<Standing>>,
     pub(crate) permit: Option<Arc<Permit>>,
     /// Shared by the runs of its entries.
     pub(crate) place: Arc<Place>,
-    /// Cancelled when nothing new is to begin: what is under way is finished and stored.
+    /// Canceled when no new work may start. Work in progress is finished and stored.
     pub(crate) stop: CancellationToken,
 }
 
@@ -149,33 +149,33 @@ struct MachineRun {
     aborts: HashMap<u64, AbortHandle>,
     gate: SendingGate,
     sending: mpsc::Receiver<(u64, oneshot::Sender<()>)>,
-    /// Whether nothing has happened to the object since it was read.
+    /// True if nothing has happened to the object since it was read.
     is_fresh: bool,
-    /// The object as handlers see it, as long as it is the same.
+    /// The object as handlers see it, cached until the object changes.
     shown: Option<Document>,
-    /// Whether the object goes.
+    /// True if the object is being deleted.
     is_going: bool,
-    /// Whether the upkeep of the phase has begun since anything has happened to the object.
+    /// True if the phase's upkeep has started since the last event on the object.
     is_kept_up: bool,
     book_due: Timestamp,
     checkpoint: Checkpoint,
-    /// Objects that have changed while entries were under way, which may yet wait for them.
+    /// Objects that changed while entries were in progress. Those entries may still start to wait for them.
     changed: Vec<Seen>,
     written: Written,
 }
 
-/// What the runs of a turn have written.
+/// The writes that the runs of a turn have made.
 #[derive(Default)]
 struct Written {
-    /// Whether anything changed at any server.
+    /// True if anything changed on any server.
     has_written: bool,
     /// Versions of the host's own writes to members.
     own_writes: Vec<(ObjectRef, u64)>,
 }
 
-/// Gives one object a turn.
+/// Runs one turn of an object's machine.
 ///
-/// Every await may be the last: what must not be lost is stored before what depends on it is done.
+/// The future may be dropped at any await. State that must not be lost is stored before any action that depends on it.
 pub(crate) async fn take_turn(parts: TurnParts) -> RunReport {
     let start = parts.start.clone();
     let own = parts.own.clone();
@@ -216,7 +216,7 @@ pub(crate) async fn take_turn(parts: TurnParts) -> RunReport {
     }
 }
 
-/// Returns what comes of this, while entries that are under way go on.
+/// Awaits `doing` while the entries in progress keep running.
 async fn beside<T>(
     leaves: &mut FuturesUnordered<BoxFuture<'static, Option<LeafEnd>>>,
     ended: &mut VecDeque<LeafEnd>,
@@ -232,7 +232,7 @@ async fn beside<T>(
     }
 }
 
-/// Returns how a turn ends by a fault in the host's own doing.
+/// Returns how a turn ends after a fault in one of the host's own operations.
 fn end_by(start: &RunStart, fault: Fault) -> RunEnd {
     let reaction = fault.kind.reaction();
     end_by_failure(start, host_failure(fault, reaction))
@@ -265,7 +265,7 @@ fn end_by_failure(start: &RunStart, failure: Failure) -> RunEnd {
     }
 }
 
-/// A state that is not run, until a person has it begin anew.
+/// Returns the failure for an untrusted state. The machine does not run until a user restarts it.
 fn untrusted(start: &RunStart, why: &str) -> Finish {
     let message = format!(
         "the stored state is not trusted, so nothing is done: {why}. A Command with verb Restart begins anew, at the initial phase"
@@ -331,7 +331,7 @@ impl MachineRun {
         } else {
             let is_cancelled = is_marked_cancelled(standing.held.object.get("metadata"));
             events.push_back(Event::Observed {
-                // One that is met for the first time has not changed.
+                // An object that is seen for the first time does not count as changed.
                 is_changed: member.event == WatchEvent::Modified,
                 is_cancelled,
             });
@@ -378,7 +378,7 @@ impl MachineRun {
         Ok(run)
     }
 
-    /// Goes on with the entries whose time has come, and with those that wait for members: one of these may have changed.
+    /// Resumes the entries that are due, and the entries that wait for members, because a member may have changed.
     fn resume_parked(&mut self) {
         let now = self.context.clock.now();
         let goes_on = |parked: &mut Parked| {
@@ -408,10 +408,10 @@ impl MachineRun {
         {
             self.standing.pending.push_front(Action::Persist);
         }
-        // What was to be sent but once and waits to be is not sent.
+        // At-most-once requests that still wait for permission are not sent.
         self.sending.close();
         while self.sending.try_recv().is_ok() {}
-        // What is under way is not lost: the next turn begins with its ends.
+        // Keep the outcomes of the work in progress. The next turn processes them first.
         while let Some(end) = self.leaves.next().await {
             self.standing.ended.extend(end);
         }
@@ -421,7 +421,7 @@ impl MachineRun {
         (end, is_kept.then_some(self.standing), self.written)
     }
 
-    /// Does what is next.
+    /// Executes the next step of the turn.
     async fn step(&mut self) -> Result<(), TurnEnd> {
         if let Some(action) = self.standing.pending.pop_front() {
             return self.carry_out(action).await;
@@ -448,7 +448,7 @@ impl MachineRun {
         self.wait(now).await
     }
 
-    /// What has happened and was not told yet.
+    /// Returns the next event that the machine has not received yet.
     fn next_event(&mut self, now: Timestamp) -> Result<Option<Event>, TurnEnd> {
         if let Some(event) = self.events.pop_front() {
             return Ok(Some(event));
@@ -472,7 +472,7 @@ impl MachineRun {
                 return Ok(event);
             }
         }
-        // What has just been parked may be stale.
+        // An entry that was just parked may be stale, which queues an event.
         if let Some(event) = self.events.pop_front() {
             return Ok(Some(event));
         }
@@ -536,7 +536,7 @@ impl MachineRun {
         Ok(())
     }
 
-    /// Nothing is left to be done.
+    /// Handles an idle machine: runs any remaining housekeeping, or else ends the turn.
     async fn rest(&mut self, now: Timestamp) -> Result<(), TurnEnd> {
         if !self.standing.pending.is_empty() {
             return Ok(());
@@ -585,13 +585,13 @@ impl MachineRun {
             Action::Abandon { token } => self.abandon(token),
             Action::Persist => {
                 if let Err(end) = self.persist().await {
-                    // A state that could not be stored is stored by the next turn.
+                    // The next turn retries storing the state.
                     self.standing.pending.push_front(Action::Persist);
                     return Err(end);
                 }
             }
             Action::Tell(notice) => self.tell(&notice).await,
-            // Whoever comes next takes them for broken off, and begins with them. What is under way beside them is finished first.
+            // The next turn treats these actions as interrupted and starts with them. Concurrent work in progress is finished first.
             Action::Enter(_) | Action::Check { .. } if self.stop.is_cancelled() => {}
             Action::Enter(entry) => {
                 self.end_upkeep();
@@ -617,12 +617,12 @@ impl MachineRun {
         Ok(())
     }
 
-    /// Returns how the turn ends by a fault in the host's own doing.
+    /// Returns how the turn ends after a fault in one of the host's own operations.
     fn end_by(&self, fault: Fault) -> TurnEnd {
         TurnEnd::Ended(end_by(&self.start, fault))
     }
 
-    /// The turn is over until an entry that was refused for now can be tried again.
+    /// Ends the turn until a temporarily refused entry can be retried.
     fn end_by_refusal(&self, entry: &Run, failure: &Failure, after: Duration) -> TurnEnd {
         let tries = Tries {
             refusals: entry.tries().refusals,

@@ -4,8 +4,8 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use tokio::sync::Notify;
 
-/// Messages for one task, which takes all of them at a time. Unlike a channel, it allocates nothing while it is empty: every Configurator has some
-/// of these.
+/// Messages for one task, which takes all of them at once. Unlike a channel, an empty mailbox allocates nothing. That matters because every
+/// Configurator has several.
 pub(super) struct Mailbox<T> {
     messages: Mutex<Vec<T>>,
     changed: Notify,
@@ -27,7 +27,7 @@ impl<T> Mailbox<T> {
         self.changed.notify_one();
     }
 
-    /// Takes the messages that are there, in order.
+    /// Takes all queued messages, in order.
     pub(super) fn take(&self) -> Vec<T> {
         std::mem::take(&mut *self.messages())
     }

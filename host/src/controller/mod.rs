@@ -1,9 +1,9 @@
 //! Watches objects and drives their runs.
 //!
-//! A [`supervisor`] watches the Configurators and gives each a [`keeper`]; the keeper loads the module, keeps one
-//! [`worker`] running and has its [`voice`] write the status; the worker watches the objects, asks the queue of `configurator-core`
-//! whose turn it is, and has the [`driver`] take each run through its phases. In a machine, a run is a turn of one object's
-//! machine: `machine_run` carries out what it decides, and has the driver take each entry of a handler through.
+//! A [`supervisor`] watches the Configurators and starts a reconciler ([`keeper`]) for each. The reconciler loads the module, keeps one
+//! [`worker`] running, and writes the status through its status reporter ([`voice`]). The worker watches the objects and takes the next one
+//! from the queue of `configurator-core`. The [`driver`] takes each run through its phases. In a machine, a run is a turn of one object's
+//! machine: `machine_run` executes the machine's actions and uses the driver for each handler entry.
 
 mod awaited;
 pub mod call_mode;

@@ -20,7 +20,7 @@ impl Default for NamespaceChanges {
 impl NamespaceChanges {
     /// Notifies the receivers of a namespace. An empty namespace stands for all.
     pub(crate) fn notify(&self, namespace: &str) {
-        // An error means that there are no receivers.
+        // An error only means that the channel has no receivers.
         let _ = self.0.send(namespace.into());
     }
 

@@ -74,7 +74,7 @@ pub struct SelectedNamespaces {
 }
 
 impl SelectedNamespaces {
-    /// Whether the selector selects this namespace.
+    /// Returns whether the selector selects this namespace.
     pub(crate) fn contains(&self, name: &str) -> bool {
         self.names.contains(name)
     }

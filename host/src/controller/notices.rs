@@ -1,4 +1,4 @@
-//! What a machine has to tell, as Events of its object.
+//! Converts a machine's notices into Events on its object.
 
 use configurator_core::configurator::Configurator;
 use configurator_core::machine::action::Notice;
@@ -7,7 +7,7 @@ use configurator_core::run::Member;
 
 use crate::events::{HostEvent, Subject};
 
-/// The Event; what happens with every step makes none.
+/// Returns the Event for a notice, or `None` for routine notices that occur at every step.
 pub(crate) fn event_of(
     configurator: &Configurator,
     member: &Member,
@@ -23,7 +23,7 @@ pub(crate) fn event_of(
     })
 }
 
-/// The phase, flow, step or person that it is about.
+/// Returns the phase, flow, step or Command that the notice is about.
 fn about(notice: &Notice) -> &str {
     match notice {
         Notice::PhaseEntered { to: phase, .. }

@@ -140,7 +140,7 @@ impl SourcedParameters {
     /// Reads the parameters. A later source overrides an earlier one.
     ///
     /// # Errors
-    /// When a policy does not allow it, or when an object or key is missing that is not optional.
+    /// Fails if a policy forbids a source, or if a required object or key is missing.
     pub(crate) async fn read(
         client: &Client,
         ceiling: &Ceiling,
@@ -205,7 +205,7 @@ impl SourcedParameters {
         all.into()
     }
 
-    /// Returns the values from Secrets, in the form of answers of the secret store.
+    /// Returns the values from Secrets, in the format of secret store responses.
     pub(crate) fn secrets(&self) -> Vec<Document> {
         if self.secrets.is_empty() {
             return Vec::new();
@@ -236,7 +236,7 @@ pub(crate) struct ParameterSources {
 }
 
 impl ParameterSources {
-    /// Waits until a source differs from what was read.
+    /// Waits until a source differs from the version that was read.
     pub(crate) async fn changed(&mut self) {
         while let Some((source, version)) = self.streams.next().await {
             let read = self.versions.insert(source, version.clone());

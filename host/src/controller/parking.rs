@@ -1,4 +1,4 @@
-//! Watches over the servers behind the sinks, and says which are unavailable.
+//! Monitors the servers behind the sinks, and reports which are unavailable.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -19,7 +19,7 @@ use crate::metrics::Metrics;
 use crate::sinks::{Scope, Sink, Sinks};
 use crate::tasks::Tasks;
 
-/// What is known of the servers. Shared by everything that sends.
+/// The availability of the servers, shared by all senders.
 pub struct Availability {
     parking: Mutex<Parking>,
     /// Wakes the prober.
@@ -30,8 +30,8 @@ pub struct Availability {
 }
 
 impl Availability {
-    /// Every server is available. `seed` decides the jitter of probes; a server that asks to be left alone for longer than
-    /// `max_retry_after` is probed after that.
+    /// Creates a tracker in which every server is available. `seed` determines the jitter of probes. If a server requests a delay longer
+    /// than `max_retry_after`, it is probed after `max_retry_after`.
     #[must_use]
     pub fn new(
         seed: u64,
@@ -48,13 +48,13 @@ impl Availability {
         })
     }
 
-    /// The servers that are unavailable, from now on.
+    /// Subscribes to the set of unavailable servers.
     #[must_use]
     pub fn unavailable(&self) -> watch::Receiver<BTreeMap<Server, Unavailable>> {
         self.unavailable.subscribe()
     }
 
-    /// The same sinks; what their servers answer is observed.
+    /// Wraps the sinks, so that the responses of their servers update the availability.
     #[must_use]
     pub fn observe(self: &Arc<Self>, sinks: Sinks) -> Sinks {
         let observed = |inner| -> Arc<dyn Sink> {
@@ -72,7 +72,7 @@ impl Availability {
         }
     }
 
-    /// The host itself could not reach the server behind this sink: it is probed.
+    /// Schedules a probe of the server behind this sink, because one of the host's own requests could not reach it.
     pub fn suspect(&self, sink: SinkName) {
         let now = self.clock.now();
         self.parking().suspect(sink, now);
@@ -90,7 +90,7 @@ impl Availability {
         let server = Server::of(operation);
         let refused = match answer {
             Err(fault) if fault.kind.reaction() == Reaction::Park => fault,
-            // A server that refuses a request for good is there.
+            // A server that rejects a request permanently is available.
             Err(Fault {
                 status: Some(_), ..
             })
@@ -144,7 +144,7 @@ impl Availability {
     }
 }
 
-/// A sink whose answers tell whether its servers are available.
+/// A sink whose responses update the availability of its servers.
 struct Observed {
     inner: Arc<dyn Sink>,
     availability: Arc<Availability>,
@@ -167,16 +167,16 @@ impl Sink for Observed {
     }
 }
 
-/// Probes the servers that may be unavailable, and announces what changes.
+/// Probes the servers that may be unavailable, and publishes changes.
 pub struct Prober {
-    /// Probed.
+    /// The sinks to probe.
     pub sinks: Sinks,
-    /// What is known.
+    /// The availability to update.
     pub availability: Arc<Availability>,
 }
 
 impl Prober {
-    /// Works until the host drains. Servers are probed side by side, so that one that does not answer delays no other.
+    /// Runs until the host drains. Probes run concurrently, so that an unresponsive server does not delay the others.
     pub async fn run(self, tasks: Tasks) {
         let Self {
             sinks,

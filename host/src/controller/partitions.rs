@@ -19,10 +19,10 @@ use crate::kubernetes_faults::fault_of;
 use crate::shards::{Permit, Shards, changed};
 use crate::sinks::configstore::segments_below;
 
-/// The wait before partitions are looked for again after a removal. A request that was sent before can take effect later. After failures the wait
-/// doubles each time.
+/// The delay between a removal and the next scan for partitions, because a request sent before the removal can take effect after it. The
+/// delay doubles with each failure.
 const AGAIN: Duration = Duration::from_secs(15);
-/// How often it doubles at most: to about an hour.
+/// The maximum number of doublings, which caps the delay at about an hour.
 const MAX_DOUBLINGS: u32 = 8;
 
 /// A namespace by its name and uid.
@@ -32,7 +32,7 @@ type Named = (String, String);
 pub(crate) async fn run(shared: Arc<Shared>) {
     let clock = &shared.clock;
     let mut namespaces = shared.namespaces.subscribe();
-    // They may have been listed before.
+    // The namespaces may already be listed.
     namespaces.mark_changed();
     let mut changes = shared.shards.as_ref().map(|shards| shards.changes());
     let mut before: Option<Arc<NamespaceSet>> = None;
@@ -87,7 +87,7 @@ async fn remove_gone(
     Ok(has_removed)
 }
 
-/// Removes a partition, unless that is the task of another host. Returns whether it was this host's.
+/// Removes a partition unless another host is responsible for it. Returns whether this host was responsible.
 async fn remove(shared: &Shared, (name, uid): &Named) -> Result<bool, Fault> {
     let Ok(permit) = Shards::permit(shared.shards.as_ref(), uid) else {
         return Ok(false);
@@ -118,7 +118,7 @@ async fn remove_left(shared: &Shared) -> Result<bool, Fault> {
     if kept.is_empty() {
         return Ok(false);
     }
-    // They are listed after the partitions: a namespace may have been created meanwhile.
+    // List the namespaces after the partitions, because a namespace may have been created meanwhile.
     let namespaces: Api<Namespace> = Api::all(shared.client.clone());
     let listed = namespaces.list_metadata(&ListParams::default()).await;
     let listed = listed.map_err(|error| fault_of("the Namespaces", false, &error))?;

@@ -1,6 +1,6 @@
-//! Commands that wait for their object, and finished ones that are kept for a while.
+//! Tracks Commands that wait for their object, and finished Commands until they expire.
 //!
-//! Nothing is asked of the API here: what is to be asked or said is returned.
+//! This module makes no API calls. It returns the work to do to the caller.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::Duration;
@@ -10,15 +10,15 @@ use configurator_core::time::Timestamp;
 
 use super::commands::PendingCommand;
 
-/// Finished Commands of a Configurator whose end is remembered. Further ones are found by another listing.
+/// The maximum number of finished Commands tracked per Configurator. A later listing finds the rest.
 const MAX_FINISHED: usize = 10_000;
 
 /// Limits of the Commands of one Configurator.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct CommandLimits {
-    /// Commands that may wait for their object.
+    /// The maximum number of Commands that wait for their object.
     pub max_pending: usize,
-    /// How long a finished Command is kept, and how long one may wait; zero: for ever.
+    /// How long a finished Command is kept, and how long a pending Command may wait. Zero means no limit.
     pub ttl: Duration,
 }
 
@@ -31,39 +31,39 @@ impl Default for CommandLimits {
     }
 }
 
-/// What became of a Command that should wait.
+/// The result of queuing a Command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Kept {
-    /// It waits from now on.
+    /// The Command was queued.
     New,
-    /// It waits already.
+    /// The Command was already queued.
     Known,
-    /// Too many wait.
+    /// Too many Commands are pending.
     Full,
 }
 
-/// The Commands of one Configurator that wait or have finished.
+/// The pending and finished Commands of one Configurator.
 #[derive(Debug, Default)]
 pub(crate) struct PendingCommands {
     limits: CommandLimits,
-    /// Those that wait, by their uid, each with the time when it expires.
+    /// The pending Commands by uid, each with its expiry time.
     commands: HashMap<String, (PendingCommand, Option<Timestamp>)>,
-    /// The uids of those that are for an object.
+    /// The uids of the pending Commands, by target object.
     by_target: BTreeMap<ObjectRef, Vec<String>>,
-    /// When Commands expire, with the uid of each.
+    /// The Commands, ordered by expiry time and uid.
     expiries: BTreeMap<(Timestamp, String), ObjectRef>,
-    /// Whether the end of a finished Command was not remembered.
+    /// True if a finished Command was dropped from tracking because of the limit.
     has_more: bool,
-    /// What each listing under way has shown, by namespace; empty for all.
+    /// The uids seen by each listing in progress, by namespace (empty for all namespaces).
     listing: BTreeMap<String, BTreeSet<String>>,
 }
 
-/// A Command whose time is over.
+/// An expired Command.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Expired {
-    /// It has waited for too long.
+    /// A Command that has been pending for too long.
     Pending(PendingCommand),
-    /// It was finished long ago: its name and uid.
+    /// The name and uid of a finished Command whose TTL has expired.
     Finished(ObjectRef, String),
 }
 
@@ -79,7 +79,7 @@ impl PendingCommands {
         self.limits
     }
 
-    /// Has a Command wait for its object.
+    /// Queues a Command to wait for its object.
     pub(crate) fn keep(&mut self, command: PendingCommand, now: Timestamp) -> Kept {
         let uid = command.own.uid.clone();
         if let Some((known, _)) = self.commands.get_mut(&uid) {
@@ -100,17 +100,17 @@ impl PendingCommands {
         Kept::New
     }
 
-    /// The Command of this uid, if it waits.
+    /// Returns the pending Command with this uid.
     pub(crate) fn get_mut(&mut self, uid: &str) -> Option<&mut PendingCommand> {
         self.commands.get_mut(uid).map(|(command, _)| command)
     }
 
-    /// The Commands that wait, by uid.
+    /// Returns the uids of the pending Commands.
     pub(crate) fn uids(&self) -> Vec<String> {
         self.commands.keys().cloned().collect()
     }
 
-    /// Takes out a Command.
+    /// Removes and returns a pending Command.
     pub(crate) fn remove(&mut self, uid: &str) -> Option<PendingCommand> {
         let (command, expires) = self.commands.remove(uid)?;
         if let Some(at) = expires {
@@ -125,25 +125,25 @@ impl PendingCommands {
         Some(command)
     }
 
-    /// Takes out the Commands that wait for an object of this name, in the order in which they came.
+    /// Removes and returns the Commands that wait for an object with this name, in order of arrival.
     pub(crate) fn take(&mut self, target: &ObjectRef) -> Vec<PendingCommand> {
         let uids = self.by_target.get(target).cloned().unwrap_or_default();
         uids.iter().filter_map(|uid| self.remove(uid)).collect()
     }
 
-    /// A listing of the Commands of a namespace begins, or of all when it is empty.
+    /// Starts tracking a listing of the Commands in a namespace, or in all namespaces if it is empty.
     pub(crate) fn list(&mut self, namespace: &str) {
         self.listing.insert(namespace.to_owned(), BTreeSet::new());
     }
 
-    /// A Command exists.
+    /// Records that the listing in progress contains this Command.
     pub(crate) fn see(&mut self, namespace: &str, uid: &str) {
         if let Some(seen) = self.listing.get_mut(namespace) {
             seen.insert(uid.to_owned());
         }
     }
 
-    /// The listing of a namespace is complete: Commands that it does not name are gone.
+    /// Completes the listing of a namespace, and drops the pending Commands that it did not contain.
     pub(crate) fn listed(&mut self, namespace: &str) {
         let Some(seen) = self.listing.remove(namespace) else {
             return;
@@ -158,7 +158,7 @@ impl PendingCommands {
         }
     }
 
-    /// Keeps only Commands for objects whose uids are some.
+    /// Keeps only the Commands whose target uid matches the predicate.
     pub(crate) fn retain(&mut self, is_one: impl Fn(&str) -> bool) {
         for uid in self.uids() {
             let command = self.commands.get(&uid);
@@ -168,7 +168,7 @@ impl PendingCommands {
         }
     }
 
-    /// A Command was finished at this time. It is deleted after its own time to live, but no later than after that of the host.
+    /// Records that a Command finished at this time. It is deleted after its own TTL or the host's TTL, whichever is shorter.
     pub(crate) fn finished(
         &mut self,
         own: ObjectRef,
@@ -188,12 +188,12 @@ impl PendingCommands {
         }
     }
 
-    /// When [`expire`](Self::expire) has something to say.
+    /// Returns the next time at which [`expire`](Self::expire) returns a Command.
     pub(crate) fn next_deadline(&self) -> Option<Timestamp> {
         self.expiries.keys().next().map(|(at, _)| *at)
     }
 
-    /// Takes out the Commands whose time is over.
+    /// Removes and returns the expired Commands.
     pub(crate) fn expire(&mut self, now: Timestamp) -> Vec<Expired> {
         let mut expired = Vec::new();
         while let Some(entry) = self.expiries.first_entry() {
@@ -209,7 +209,7 @@ impl PendingCommands {
         expired
     }
 
-    /// Whether the Commands are to be listed again, because not all that have finished are known.
+    /// Returns whether the Commands must be listed again because some finished Commands are untracked.
     pub(crate) fn wants_listing(&mut self) -> bool {
         self.expiries.is_empty() && std::mem::take(&mut self.has_more)
     }

@@ -1,4 +1,4 @@
-//! Places of runs, which are lent to other runs while a handler computes for long or a large answer is read.
+//! Concurrency slots (places) of runs. A run lends its place to other runs during a long call or while it reads a large response.
 
 use std::future::Future;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -15,8 +15,8 @@ use crate::clock::SharedClock;
 /// The time after which a call counts as long.
 const LONG: Duration = Duration::from_millis(20);
 
-/// The place of a run, or of a turn of a machine. A Configurator has as many as its `concurrency`. The entries of a machine share one, so it
-/// is lent while all of them that are under way would lend it.
+/// The concurrency slot of a run, or of a turn of a machine. A Configurator has `concurrency` places. The entries of a machine share one
+/// place, which is lent only while none of the running entries needs it.
 pub(crate) struct Place {
     is_suspect: bool,
     ticket: Ticket,
@@ -28,7 +28,7 @@ pub(crate) struct Place {
 struct State {
     /// Users that need the place now.
     active: usize,
-    /// Users that do not: their handler computes, or they read a large answer.
+    /// Users that do not need the place now, because their handler is computing or they are reading a large response.
     lenders: usize,
     held: Held,
 }
@@ -37,7 +37,7 @@ struct State {
 enum Held {
     #[default]
     Yes,
-    /// Others may have it.
+    /// Other runs may use the place.
     Lent,
     /// Users wait until this is granted.
     Reclaimed(Grant),
@@ -48,21 +48,22 @@ type Grant = Shared<oneshot::Receiver<()>>;
 /// A run, or the entry of a machine, that uses a place. Dropping it ends the use.
 pub(crate) struct PlaceUser(Arc<Place>);
 
-/// News of places, for the worker.
+/// The worker's mailbox for place events.
 pub(crate) type Lending = Mailbox<PlaceNews>;
 
-/// What happens to the place of a run.
+/// A change to the place of a run.
 pub(crate) enum PlaceNews {
-    /// Others may have it.
+    /// Other runs may use the place.
     Lent(Ticket),
-    /// The run needs a place again, and goes on when this is sent, or dropped.
+    /// The run needs a place again. It continues when the sender is used or dropped.
     Reclaimed(Ticket, oneshot::Sender<()>),
-    /// The run has gone on, whether or not a place was free.
+    /// The run has continued, whether or not a place was free.
     TakenBack(Ticket),
 }
 
 impl Place {
-    /// Creates the place of the run with this ticket. `is_suspect`: calls and requests of other runs of the Configurator go first.
+    /// Creates the place of the run with this ticket. If `is_suspect` is true, the calls and requests of the Configurator's other runs take
+    /// priority.
     pub(crate) fn new(ticket: Ticket, is_suspect: bool, lending: Arc<Lending>) -> Arc<Self> {
         Arc::new(Self {
             is_suspect,
@@ -72,7 +73,7 @@ impl Place {
         })
     }
 
-    /// Begins to use the place. If it is lent, it is taken back.
+    /// Starts to use the place, and takes it back if it is lent.
     pub(crate) fn enter(self: &Arc<Self>) -> PlaceUser {
         let mut state = self.state();
         state.active = state.active.saturating_add(1);
@@ -80,7 +81,7 @@ impl Place {
         PlaceUser(Arc::clone(self))
     }
 
-    /// Notes that a user does not need the place for now.
+    /// Records that a user temporarily does not need the place.
     fn lend(&self) -> LentPlace<'_> {
         let mut state = self.state();
         state.active = state.active.saturating_sub(1);
@@ -101,7 +102,7 @@ impl Place {
         }
     }
 
-    /// Users that wait for the place go on as well.
+    /// Takes the place back immediately. Users that wait for the place also continue.
     fn take_back(&self, state: &mut State) {
         if !matches!(state.held, Held::Yes) {
             state.held = Held::Yes;
@@ -109,7 +110,7 @@ impl Place {
         }
     }
 
-    /// Returns what a user waits for that needs the place again.
+    /// Requests the place back. Returns the grant to wait for, or `None` if the place is already held.
     fn reclaim(&self, state: &mut State) -> Option<Grant> {
         match &state.held {
             Held::Yes => None,
@@ -129,7 +130,7 @@ impl Place {
     }
 }
 
-/// Lasts while a user does not need its place.
+/// A guard that exists while a user does not need its place.
 struct LentPlace<'a>(&'a Place);
 
 impl LentPlace<'_> {
@@ -146,7 +147,7 @@ impl LentPlace<'_> {
         drop(self);
         let granted = place.reclaim(&mut place.state());
         if let Some(granted) = granted {
-            // A worker that ends lets all its runs go on.
+            // When a worker ends, it lets all its runs continue.
             let _ = granted.await;
             place.state().held = Held::Yes;
         }
@@ -163,13 +164,14 @@ impl Drop for LentPlace<'_> {
 }
 
 impl PlaceUser {
-    /// Returns whether calls and requests of other runs of the Configurator go first.
+    /// Returns whether the calls and requests of the Configurator's other runs take priority.
     pub(crate) fn is_suspect(&self) -> bool {
         self.0.is_suspect
     }
 
-    /// Makes a call. If it takes longer than 20 ms, the place is lent until it returns. The run then waits for a free place, unless `has_reserve`
-    /// returns true: a run with the reserve of [answers](crate::answers) must not wait for the runs that wait for the reserve.
+    /// Makes a call. If it takes longer than 20 ms, the place is lent until it returns. The run then waits for a free place, unless
+    /// `has_reserve` returns true. A run that holds the memory reserve of [answers](crate::answers) must not wait for runs that wait for
+    /// that reserve.
     pub(crate) async fn call<T>(
         &self,
         call: impl Future<Output = T>,
@@ -186,8 +188,8 @@ impl PlaceUser {
         returned
     }
 
-    /// Sends requests. If `slow` completes before they are answered, the place is lent until they are. The run then takes it back without
-    /// waiting, because others may wait for the room that its answers hold.
+    /// Sends requests. If `slow` completes first, the place is lent until the responses arrive. The run then takes the place back without
+    /// waiting, because other runs may be waiting for the memory that its responses hold.
     pub(crate) async fn send<T>(
         &self,
         sending: impl Future<Output = T>,
@@ -223,7 +225,7 @@ impl Drop for PlaceUser {
         let mut state = place.state();
         state.active = state.active.saturating_sub(1);
         place.lend_if_unused(&mut state);
-        // The last user was stopped while it did not need the place. The turn of the machine goes on.
+        // The last user was stopped while it did not need the place. The machine's turn continues and needs the place.
         if state.active == 0 && state.lenders == 0 {
             place.take_back(&mut state);
         }
@@ -246,7 +248,7 @@ mod tests {
         (place, lending)
     }
 
-    /// Returns the names of the news, and what runs wait for. Dropping that lets them go on.
+    /// Returns the names of the posted events, and the grants that runs wait for. Dropping the grants lets the runs continue.
     fn news(lending: &Lending) -> (Vec<&'static str>, Vec<oneshot::Sender<()>>) {
         let mut grants = Vec::new();
         let mut names = Vec::new();
@@ -254,7 +256,7 @@ mod tests {
             names.push(match news {
                 PlaceNews::Lent(_) => "lent",
                 PlaceNews::TakenBack(_) => {
-                    // As the worker does.
+                    // The worker does the same.
                     grants.clear();
                     "taken back"
                 }
@@ -315,7 +317,7 @@ mod tests {
         }
     }
 
-    /// What an entry of a machine does next.
+    /// The next action of a machine entry.
     #[derive(Clone, Copy)]
     enum Do {
         Enter,
@@ -323,11 +325,12 @@ mod tests {
         /// Waits for the place.
         Reclaim,
         TakeBack,
-        /// Ends, wherever it is.
+        /// Ends the entry, in any state.
         End,
     }
 
-    /// Lets entries that share a place do these things, in order. Checks the news, and which entries wait for the place at the end.
+    /// Executes these actions in order for entries that share a place. Checks the posted events, and which entries wait for the place at the
+    /// end.
     #[track_caller]
     fn check(acts: &[(usize, Do)], expected: &[&str], expected_waits: &[usize]) {
         let (place, lending) = place();
@@ -379,21 +382,21 @@ mod tests {
         let with = |acts: &[(usize, Do)]| [&both, acts].concat();
         check(&with(&[(0, Lend)]), &[], &[]);
         check(&with(&[(0, Lend), (1, Lend)]), &["lent"], &[]);
-        // The place is needed once, and granted to all that wait.
+        // The place is requested once, and granted to all waiting entries.
         let reclaimed = with(&[(0, Lend), (1, Lend), (0, Reclaim), (1, Reclaim)]);
         check(&reclaimed, &["lent", "reclaimed"], &[0, 1]);
-        // One that must not wait lets the others go on.
+        // An entry that must not wait lets the others continue.
         let taken = with(&[(0, Lend), (1, Lend), (0, Reclaim), (1, TakeBack)]);
         check(&taken, &["lent", "reclaimed", "taken back"], &[]);
-        // One that begins needs it.
+        // A new entry needs the place.
         let entered = with(&[(0, Lend), (1, Lend), (2, Enter)]);
         check(&entered, &["lent", "taken back"], &[]);
-        // The last one that needed it has ended.
+        // The last entry that needed the place has ended.
         check(&with(&[(0, Lend), (1, End)]), &["lent"], &[]);
-        // All have ended, and the turn goes on.
+        // All entries have ended, and the turn continues.
         let ended = with(&[(0, Lend), (1, Lend), (0, End), (1, End)]);
         check(&ended, &["lent", "taken back"], &[]);
-        // The one that waits is stopped. The other gets what was granted.
+        // The waiting entry is stopped. The other entry gets its grant.
         let stopped = with(&[(0, Lend), (1, Lend), (0, Reclaim), (0, End), (1, Reclaim)]);
         check(&stopped, &["lent", "reclaimed"], &[1]);
     }

@@ -48,17 +48,17 @@ pub enum Unselected {
 pub(crate) struct NamespacePolicy {
     /// The uid of the namespace. Empty for ClusterConfigurators, and for an unknown namespace.
     pub(crate) uid: String,
-    /// Why no Configurator of the namespace may run, if none may.
+    /// The reason why the namespace's Configurators may not run, if they are denied.
     pub(crate) denied: Option<String>,
-    /// Limits their requests.
+    /// Limits the requests of the Configurators.
     pub(crate) ceiling: Arc<Ceiling>,
     /// Limits their resource usage.
     pub(crate) limits: PolicyLimits,
-    /// Which modules they may run.
+    /// Limits the modules that they may run.
     pub(crate) modules: ModulePolicies,
-    /// Its share of the CPU time of modules, relative to other namespaces.
+    /// The namespace's share of module CPU time, relative to other namespaces.
     pub(crate) weight: u32,
-    /// Limits what its Configurators use together.
+    /// Limits the combined usage of the namespace's Configurators.
     pub(crate) quotas: Quotas,
     /// The default ServiceAccount.
     pub(crate) service_account: Option<String>,
@@ -87,10 +87,10 @@ impl NamespacePolicy {
         }
     }
 
-    /// Returns the ServiceAccount that a Configurator acts as; none if it acts as the host.
+    /// Returns the ServiceAccount that a Configurator acts as, or `None` if it acts as the host.
     ///
     /// # Errors
-    /// When the Configurator states an invalid name.
+    /// Fails if the Configurator specifies an invalid name.
     pub(crate) fn account_of(
         &self,
         resource: &Configurator,
@@ -124,14 +124,14 @@ impl NamespacePolicy {
         quota.is_some_and(|quota| older() >= quota)
     }
 
-    /// Returns the number of objects that older Configurators leave of the quota of objects; `None` without such a quota.
+    /// Returns the object quota that remains after older Configurators, or `None` if the namespace has no object quota.
     pub(crate) fn objects_left(&self, usage: &QuotaUsage, resource: &Configurator) -> Option<u64> {
         let quota = self.quotas.objects?;
         let older = usage.objects_of_older(&resource.key(), &resource.metadata);
         Some(quota.saturating_sub(older))
     }
 
-    /// Checks that it allows this operation.
+    /// Checks that the policy allows this operation.
     fn check(&self, operation: &AuthorizedOperation) -> Result<(), Fault> {
         match &self.denied {
             Some(why) => Err(Fault::new(FaultKind::ResourcePermission, why.clone())),
@@ -152,7 +152,7 @@ enum ParsedPolicy {
 /// The combined policies of all namespaces.
 #[derive(Debug, Default)]
 struct Known {
-    /// Why the policies are unknown, if they are.
+    /// The reason why the policies are unknown, if they are.
     unknown: Option<String>,
     by_namespace: BTreeMap<String, Arc<NamespacePolicy>>,
 }
@@ -374,7 +374,8 @@ pub(crate) async fn run(shared: Arc<Shared>) {
     }
 }
 
-/// Whether the API server refuses access to the policies. The host would miss changes then. A connection error is no refusal.
+/// Returns whether the API server denied access to the policies, in which case the host would miss changes. A connection error does not
+/// count.
 fn is_refusal(error: &watcher::Error) -> bool {
     matches!(watch_status(error), Some(401 | 403 | 404))
 }
@@ -411,7 +412,7 @@ impl Sink for PolicyGuard {
         scope: &Scope,
     ) -> Result<Answer, Fault> {
         let namespace = &scope.configurator.namespace;
-        // What holds for ClusterConfigurators does not change.
+        // The policy for ClusterConfigurators never changes, so it needs no check here.
         if !namespace.is_empty() {
             self.policies.of(namespace).check(operation)?;
         }

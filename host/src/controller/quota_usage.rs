@@ -1,4 +1,4 @@
-//! Records what the Configurators of each namespace use of its quotas, from the oldest to the youngest.
+//! Tracks the quota usage of the Configurators in each namespace, ordered from oldest to youngest.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -14,7 +14,7 @@ use super::namespace_changes::{NamespaceChanges, NamespaceReceiver};
 /// The longest wait for the list of all Configurators.
 const LIST_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// When a Configurator was created, and its uid, which orders those of the same second.
+/// The creation time of a Configurator, and its uid as a tiebreaker within the same second.
 type Age = (Option<Timestamp>, String);
 
 /// The usage of all namespaces. Clones share it.
@@ -76,7 +76,7 @@ impl QuotaUsage {
     pub(crate) async fn wait_until_listed(&self) {
         let mut is_listed = self.is_listed.subscribe();
         let listed = is_listed.wait_for(|is_listed| *is_listed);
-        // If this times out, later additions are notified.
+        // If this times out, later additions trigger notifications.
         let _ = tokio::time::timeout(LIST_TIMEOUT, listed).await;
     }
 

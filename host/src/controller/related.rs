@@ -1,6 +1,7 @@
-//! Turns changes of related objects (`spec.watch.related`) into the watched objects that need a run.
+//! Maps changes of related objects (`spec.watch.related`) to the watched objects that need a run.
 //!
-//! The host keeps nothing of a related object. So every listing affects all watched objects, because it cannot show what was deleted before it.
+//! The host does not cache related objects. Every listing therefore affects all watched objects, because it cannot show which related
+//! objects were deleted before it.
 
 use std::collections::BTreeSet;
 use std::task::Poll;

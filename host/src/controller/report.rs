@@ -1,4 +1,4 @@
-//! What a host says of itself, and of each Configurator.
+//! The readiness reports of a host and of each Configurator.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -6,55 +6,56 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use tokio::sync::watch;
 
-/// What a host says of itself.
+/// The readiness report of a host.
 ///
-/// That something runs is said before anything comes of it: whoever sees an effect of a run does not find the report
-/// settled until that run has ended.
+/// A run is reported before it has any effect. An observer that sees an effect of a run therefore never finds the report settled until that
+/// run has ended.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct HostReport {
-    /// Whether the Configurators are known.
+    /// True once the Configurators are listed.
     pub is_listed: bool,
-    /// The reports on the Configurators: `NAMESPACE/NAME`, or `NAME` of a ClusterConfigurator.
+    /// The report of each Configurator, keyed by `NAMESPACE/NAME`, or by `NAME` for a ClusterConfigurator.
     pub keepers: BTreeMap<String, KeeperReport>,
-    /// The Configurators that the host does not run because of its scope, named in the same way.
+    /// The Configurators that are outside the host's scope, named in the same way.
     pub outside: BTreeSet<String>,
-    /// Why the Configurators cannot be watched at the moment.
+    /// The reason why the Configurators currently cannot be watched.
     pub watch_error: Option<String>,
 }
 
-/// What a keeper says of itself.
+/// The readiness report of one Configurator's reconciler.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct KeeperReport {
-    /// Whether every object that existed at start has settled, or the Configurator cannot run.
+    /// True if every object that existed at startup has settled, or if the Configurator cannot run.
     pub is_bootstrapped: bool,
-    /// Whether nothing runs, is queued or waits to be tried again.
+    /// True if nothing is running, queued or waiting for a retry.
     pub is_settled: bool,
-    /// Whether runs wait for objects that have been read in vain for a while: see [`LONGEST_WAIT`](configurator_core::run::LONGEST_WAIT).
+    /// True if runs have been polling for a while for objects that are still not ready. See
+    /// [`LONGEST_WAIT`](configurator_core::run::LONGEST_WAIT).
     pub reads_in_vain: bool,
 }
 
 impl HostReport {
-    /// Whether every Configurator has settled every object that existed at start.
+    /// Returns whether every Configurator has settled every object that existed at startup.
     #[must_use]
     pub fn is_ready(&self) -> bool {
         self.is_listed && self.keepers.values().all(|keeper| keeper.is_bootstrapped)
     }
 
-    /// Whether nothing runs, is queued or waits to be tried again. A run that waits for objects of others, and has read them in vain for a
-    /// while, is not counted.
+    /// Returns whether nothing is running, queued or waiting for a retry. Ignores runs that have been polling for a while for external
+    /// objects that are still not ready.
     #[must_use]
     pub fn is_settled(&self) -> bool {
         self.is_listed && self.keepers.values().all(|keeper| keeper.is_settled)
     }
 
-    /// Whether runs wait for objects that have been read in vain for a while.
+    /// Returns whether runs have been polling for a while for objects that are still not ready.
     #[must_use]
     pub fn reads_in_vain(&self) -> bool {
         self.keepers.values().any(|keeper| keeper.reads_in_vain)
     }
 }
 
-/// Has the part of one keeper, until it retires.
+/// Updates one reconciler's entry in the host report, until it is retired.
 #[derive(Debug, Clone)]
 pub struct Reporter {
     reports: watch::Sender<HostReport>,
@@ -63,7 +64,7 @@ pub struct Reporter {
 }
 
 impl Reporter {
-    /// From now on the Configurator is in the report, as one that has not begun.
+    /// Adds the Configurator to the report as not yet started.
     #[must_use]
     pub fn new(reports: watch::Sender<HostReport>, name: &str) -> Self {
         let reporter = Self {
@@ -75,7 +76,7 @@ impl Reporter {
         reporter
     }
 
-    /// Takes the place of what was said before.
+    /// Replaces the Configurator's entry in the report.
     pub fn say(&self, report: KeeperReport) {
         self.reports.send_if_modified(|known| {
             !self.is_retired.load(Ordering::Relaxed)
@@ -83,7 +84,7 @@ impl Reporter {
         });
     }
 
-    /// The Configurator is in the report no longer, whatever any clone still says.
+    /// Removes the Configurator from the report. Later updates from any clone are ignored.
     pub fn retire(&self) {
         self.reports.send_if_modified(|known| {
             let was_retired = self.is_retired.swap(true, Ordering::Relaxed);

@@ -1,4 +1,4 @@
-//! Whether the API server checks who creates a Command.
+//! Detects whether the API server verifies the requester of a Command.
 
 use std::fmt::Debug;
 use std::time::Duration;
@@ -18,14 +18,14 @@ use crate::clock::SharedClock;
 use crate::resource::admission::{commands_binding, commands_policy};
 use crate::resource::command::{Command, RequesterStatus};
 
-/// How long an answer of the API counts.
+/// How long the result of a check is cached.
 const ASK_AGAIN: Duration = Duration::from_secs(10);
-/// The longest wait for an answer of the API. Without one, requesters count as unverified.
+/// The timeout for the check. After a timeout, requesters count as unverified.
 const PATIENCE: Duration = Duration::from_secs(2);
-/// The time until all API servers know a policy that was created.
+/// The time for a new policy to reach all API servers.
 const SETTLES_WITHIN: Duration = Duration::from_secs(10);
 
-/// Finds out whether the admission policy for Commands is in place.
+/// Detects whether the admission policy for Commands is installed.
 pub(crate) struct Requesters {
     client: Client,
     clock: SharedClock,
@@ -35,7 +35,7 @@ pub(crate) struct Requesters {
 #[derive(Clone, Copy)]
 struct Known {
     asked: Timestamp,
-    /// Since when the policy is in place; `None` if it is not.
+    /// The time when the policy was installed, or `None` if it is missing.
     since: Option<Timestamp>,
 }
 
@@ -48,7 +48,8 @@ impl Requesters {
         }
     }
 
-    /// Returns whether the API server checked the requester of the Command. What a host has written into its status counts.
+    /// Returns whether the API server verified the requester of the Command. A result that a host already wrote to the Command's status
+    /// takes precedence.
     pub(crate) async fn are_verified(&self, command: &Command) -> bool {
         let status = command.status.as_ref();
         if let Some(known) = status.and_then(|status| status.requester) {
@@ -77,7 +78,7 @@ impl Requesters {
         since
     }
 
-    /// Since when a policy that is the wanted one, whatever its name, is bound.
+    /// Returns the time since which a policy with the expected spec, under any name, has been bound.
     async fn ask(&self) -> Option<Timestamp> {
         let wanted = commands_policy();
         let policies = self.all::<ValidatingAdmissionPolicy>().await?;
@@ -96,7 +97,7 @@ impl Requesters {
         in_place.min()
     }
 
-    /// All objects of a kind that are not being deleted; `None` if they cannot be listed.
+    /// Returns all objects of a kind that are not being deleted, or `None` if they cannot be listed.
     async fn all<K>(&self) -> Option<Vec<Stored>>
     where
         K: Resource<DynamicType = ()> + Clone + Debug + DeserializeOwned + Serialize,
@@ -133,7 +134,8 @@ fn timestamp(time: &k8s_openapi::apimachinery::pkg::apis::meta::v1::Time) -> Opt
     time.0.to_string().parse().ok()
 }
 
-/// Whether a stored value is the wanted one. An API server adds defaults, which change nothing; any other field may weaken the policy.
+/// Returns whether a stored value equals the expected one. Ignores the defaults that an API server adds. Any other extra field may weaken
+/// the policy.
 fn is_same(stored: &Value, wanted: &Value) -> bool {
     match (stored, wanted) {
         (Value::Object(stored), Value::Object(wanted)) => {
@@ -151,7 +153,7 @@ fn is_same(stored: &Value, wanted: &Value) -> bool {
     }
 }
 
-/// Whether an API server adds this field itself.
+/// Returns whether this field is a default that the API server adds.
 fn is_default(name: &str, value: &Value) -> bool {
     match (name, value) {
         ("matchPolicy", value) => value == "Equivalent",

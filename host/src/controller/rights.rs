@@ -1,8 +1,7 @@
-//! Asks the cluster whether it will refuse what a Configurator needs.
+//! Checks whether the cluster grants the rights that a Configurator needs.
 //!
-//! A keeper asks beside its worker: nothing waits for the answer, and nothing is stopped by it. It is for people, who so
-//! learn of a missing right before an object fails for it; and for the objects that were given up, which are tried again
-//! once it is there.
+//! The reconciler runs the review concurrently with its worker, which never waits for the result. The review shows users a missing right
+//! before an object fails because of it. Once the right is granted, permanently failed objects are retried.
 
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -29,25 +28,25 @@ use crate::objects;
 use crate::resource::FailureStatus;
 use crate::rights::{Right, Rights, Watched};
 
-/// Questions under way at the same time.
+/// The maximum number of concurrent access checks in one review.
 const CONCURRENCY: usize = 8;
-/// Reviews of a host under way at the same time. A change of one role can concern all of its Configurators.
+/// The maximum number of concurrent reviews on a host. A change to one role can affect all of the host's Configurators.
 pub const MAX_REVIEWS: usize = 4;
-/// Questions of one review; what a Configurator needs beyond that is not asked for.
+/// The maximum number of access checks in one review. Further rights are not checked.
 pub const MAX_QUESTIONS: usize = 256;
-/// Refused rights that the condition names.
+/// The maximum number of denied rights that the condition lists.
 const NAMED: usize = 10;
-/// The wait before the next review.
+/// The interval between reviews.
 const AGAIN: Duration = Duration::from_secs(300);
-/// The wait while something is refused, or the cluster cannot be asked.
+/// The interval between reviews while a right is denied or the cluster cannot be queried.
 const REFUSED_AGAIN: Duration = Duration::from_secs(20);
 
-/// A right, and who needs it.
+/// A right, and the identity that needs it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NeededRight {
-    /// What is needed.
+    /// The required right.
     pub right: Right,
-    /// `None`: the host.
+    /// The ServiceAccount that needs the right, or `None` for the host.
     pub account: Option<ServiceAccount>,
 }
 
@@ -61,33 +60,33 @@ impl fmt::Display for NeededRight {
     }
 }
 
-/// The wait after a change of rights, which often come several at a time.
+/// The delay between an RBAC change and the next review. RBAC changes often arrive in bursts.
 const CHANGED_AGAIN: Duration = Duration::from_secs(1);
 
-/// What came of asking the cluster.
+/// The result of a review.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Verdict {
-    /// All that was asked for is allowed.
+    /// All checked rights are granted.
     Allowed {
-        /// Rights that are needed.
+        /// The number of required rights.
         needed: usize,
     },
-    /// Something is not.
+    /// At least one right is denied.
     Refused {
-        /// What.
+        /// The denied rights.
         rights: Vec<NeededRight>,
-        /// Rights that are needed.
+        /// The number of required rights.
         needed: usize,
     },
-    /// The cluster could not be asked.
+    /// The cluster could not be queried.
     CannotAsk {
-        /// Why.
+        /// The error message.
         message: String,
     },
 }
 
 impl Verdict {
-    /// Status, reason and message of the condition.
+    /// Returns the status, reason and message of the condition.
     #[must_use]
     pub fn condition(&self) -> (&'static str, &'static str, String) {
         match self {
@@ -131,21 +130,21 @@ fn asked(needed: usize) -> String {
     }
 }
 
-/// What a review has changed.
+/// The changes since the previous review.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Reviewed {
-    /// Whether something is allowed now that was refused before.
+    /// True if a previously denied right is now granted.
     pub has_granted: bool,
-    /// Whether the verdict is another one.
+    /// True if the verdict has changed.
     pub is_news: bool,
 }
 
-/// Whose rights are asked for.
+/// The Configurator whose rights are reviewed.
 #[derive(Clone)]
 struct Subject {
     configurator: Arc<Configurator>,
     watched: Watched,
-    /// Whether a status was refused. Which handlers write one is only known when they do.
+    /// True if a status write was denied. The host learns that a handler writes statuses only when it does so.
     writes_statuses: bool,
 }
 
@@ -158,21 +157,21 @@ pub struct RightsReview {
     seed: u64,
     subject: Option<Subject>,
     verdict: Option<Verdict>,
-    /// What was refused when the cluster could last be asked.
+    /// The rights that were denied in the last review that reached the cluster.
     refused: Vec<NeededRight>,
-    /// In a mutex that is never locked, since such a future cannot be shared between threads, and a keeper is.
+    /// The review in progress. The mutex is never locked. It only makes the future `Sync`, which the reconciler must be.
     under_way: Option<Mutex<BoxFuture<'static, Verdict>>>,
     due: Option<Timestamp>,
-    /// Whether rights have changed since the one under way began.
+    /// True if rights have changed since the review in progress started.
     is_outdated: bool,
-    /// When the last one ended.
+    /// The time when the last review ended.
     last: Timestamp,
-    /// Objects that were given up for a missing right, as far as they are known.
+    /// The number of objects known to have failed permanently because of a missing right.
     given_up: usize,
 }
 
 impl RightsReview {
-    /// Nothing is asked for until it begins.
+    /// Creates an idle reviewer. No review runs until `begin` is called.
     #[must_use]
     pub fn new(client: Client, turns: Arc<Semaphore>, clock: SharedClock, seed: u64) -> Self {
         Self {
@@ -191,7 +190,7 @@ impl RightsReview {
         }
     }
 
-    /// This generation runs: its rights are asked for at once.
+    /// Starts reviews for a newly running generation. The first review is due immediately.
     pub fn begin(&mut self, configurator: Arc<Configurator>, watched: Watched) {
         self.subject = Some(Subject {
             configurator,
@@ -203,7 +202,7 @@ impl RightsReview {
         self.given_up = 0;
     }
 
-    /// It does not run any more.
+    /// Stops the reviews, because the Configurator no longer runs.
     pub fn end(&mut self) {
         self.subject = None;
         self.refused.clear();
@@ -212,19 +211,19 @@ impl RightsReview {
         self.due = None;
     }
 
-    /// What came of the last review.
+    /// Returns the result of the last review.
     #[must_use]
     pub fn verdict(&self) -> Option<&Verdict> {
         self.verdict.as_ref()
     }
 
-    /// Looks at what the worker has given up: a right may have gone since it was asked for.
+    /// Schedules an earlier review if more objects have failed with permission errors. A right may have been revoked since the last review.
     pub fn look_at(&mut self, report: &WorkerReport) {
         let Some(subject) = &mut self.subject else {
             return;
         };
         let refused = || report.failures.iter().filter(|failed| is_refusal(failed));
-        // The run names its own write of statuses so.
+        // A run names its own status write `status`.
         subject.writes_statuses |= refused().any(|failed| failed.request == "status");
         let given_up = refused().count();
         let is_more = given_up > std::mem::replace(&mut self.given_up, given_up);
@@ -234,14 +233,15 @@ impl RightsReview {
         }
     }
 
-    /// Rights may have changed: they are asked for again, at most every second.
+    /// Schedules a review because rights may have changed. Such reviews run at most once a second.
     pub fn look_again(&mut self) {
         self.is_outdated = self.under_way.is_some();
         let soon = self.last.after(CHANGED_AGAIN).max(self.clock.now());
         self.due = self.due.map(|due| due.min(soon));
     }
 
-    /// Whether the ServiceAccount may not read the watched objects any more. Of the host itself this is never said: its watch ends by itself.
+    /// Returns whether the ServiceAccount has lost the right to read the watched objects. Never true for the host's own identity, whose
+    /// watch ends on its own.
     #[must_use]
     pub fn refuse_watching(&self) -> bool {
         let Some(subject) = &self.subject else {
@@ -255,7 +255,7 @@ impl RightsReview {
         self.refused.iter().any(is_read)
     }
 
-    /// Returns when a review has ended. What was under way when this is dropped goes on with the next call.
+    /// Waits until a review ends. If this future is dropped, the next call resumes the review in progress.
     pub async fn next(&mut self) -> Reviewed {
         let verdict = loop {
             match (&mut self.under_way, &self.subject) {
@@ -282,10 +282,10 @@ impl RightsReview {
         let (wait, refused) = match &verdict {
             Verdict::Allowed { .. } => (AGAIN, Vec::new()),
             Verdict::Refused { rights, .. } => (REFUSED_AGAIN, rights.clone()),
-            // Nothing is known to be granted.
+            // No right is known to have been granted, so keep the previous denials.
             Verdict::CannotAsk { .. } => (REFUSED_AGAIN, self.refused.clone()),
         };
-        // Many Configurators, and many hosts of one cluster, must not ask at the same moment.
+        // Add jitter, so that the Configurators and hosts of a cluster do not all query at the same moment.
         let jitter = self.seed ^ self.last.as_millis().unsigned_abs();
         let wait = match std::mem::take(&mut self.is_outdated) {
             true => CHANGED_AGAIN,
@@ -303,7 +303,8 @@ impl RightsReview {
     }
 }
 
-/// Whether objects wait for a right: among those that are shown, or perhaps among those that are not.
+/// Returns whether failed objects may be waiting for a right. That is the case if a listed failure is a permission error, or if some
+/// failures are not listed.
 #[must_use]
 pub fn wait_for_rights(report: &WorkerReport) -> bool {
     report.failures.iter().any(is_refusal) || report.counts.failed > MAX_LISTED
@@ -313,7 +314,7 @@ fn is_refusal(failed: &FailureStatus) -> bool {
     failed.kind == FaultKind::ResourcePermission.name()
 }
 
-/// What is asked for: what the host needs for itself, then what watching needs, then what the capabilities list.
+/// Returns the rights to check, in order: the host's own rights, the rights for watching, and the rights from the capabilities.
 fn needed(subject: &Subject) -> Vec<NeededRight> {
     let Subject {
         configurator,
@@ -363,7 +364,7 @@ async fn review(client: Client, subject: Subject) -> Verdict {
             Ok::<_, kube::Error>((!is_allowed).then_some(right))
         }
     });
-    // In their order, so that the same refusals read the same.
+    // Keep the order, so that the same denials produce the same message.
     let refused: Result<Vec<Option<NeededRight>>, _> =
         asking.buffered(CONCURRENCY).try_collect().await;
     match refused {
@@ -380,7 +381,7 @@ async fn review(client: Client, subject: Subject) -> Verdict {
     }
 }
 
-/// Asks the API server whether it allows this to the user of the client.
+/// Asks the API server whether the client's user has this right.
 pub(super) async fn is_allowed(client: &Client, right: &Right) -> Result<bool, kube::Error> {
     let some = |text: &str| (!text.is_empty()).then(|| text.to_owned());
     let review = SelfSubjectAccessReview {

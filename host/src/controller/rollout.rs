@@ -1,4 +1,5 @@
-//! The modules of a Configurator: the stable one, and a canary for a fraction of the objects. They are swapped while runs are under way.
+//! The modules of a Configurator: the stable module, and a canary for a fraction of the objects. They can be swapped while runs are in
+//! progress.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 
@@ -57,7 +58,7 @@ impl Rollout {
         }
     }
 
-    /// Returns the module that was chosen for a run; the stable one if none was.
+    /// Returns the module that was chosen for a run, or the stable module as a fallback.
     #[must_use]
     pub fn chosen(&self, module: &RunModule) -> Arc<Module> {
         module.get().unwrap_or_else(|| self.stable())
@@ -98,7 +99,7 @@ impl Rollout {
         modules.rolled_back.as_deref() == Some(digest)
     }
 
-    /// Makes this module the stable one, and ends the canary. Each run that starts from now on is of it.
+    /// Makes this module the stable one and ends the canary. All new runs use it.
     pub fn swap(&self, module: Arc<Module>) {
         self.set(|modules| {
             modules.stable = ModuleHandle::new(module);
@@ -108,7 +109,7 @@ impl Rollout {
         });
     }
 
-    /// Starts a canary: each run of these objects that starts from now on is of this module.
+    /// Starts a canary. New runs of the objects in `fraction` use this module.
     pub fn start_canary(&self, fraction: Fraction, module: Arc<Module>) {
         self.set(|modules| {
             let canary = ModuleHandle::new(module);
@@ -118,7 +119,7 @@ impl Rollout {
         });
     }
 
-    /// Rolls the canary back: each run that starts from now on is of the stable module.
+    /// Rolls the canary back. All new runs use the stable module.
     pub fn roll_back(&self) {
         self.set(|modules| {
             if let Some((_, canary)) = modules.canary.take() {
@@ -133,7 +134,7 @@ impl Rollout {
         *self.runs() = RunCounts::default();
     }
 
-    /// Counts a finished run if it was of the canary.
+    /// Counts a finished run if it used the canary.
     pub fn record(&self, module: &RunModule, finish: &Finish, departed: &[Departed]) {
         let modules = self.modules.read();
         let modules = modules.unwrap_or_else(PoisonError::into_inner);
@@ -143,7 +144,7 @@ impl Rollout {
         }
     }
 
-    /// Returns the finished runs of the canary if it has this digest; otherwise none.
+    /// Returns the run counts of the canary if it has this digest, and zero counts otherwise.
     #[must_use]
     pub fn canary_runs(&self, digest: &str) -> RunCounts {
         let modules = self.modules.read();

@@ -2,11 +2,11 @@
 
 use std::task::{Context, Poll};
 
-/// Polls one source. Where it has no item, it has the context woken when it gets one.
+/// Polls one source. A source without an item wakes the context when it gets one.
 pub type Source<'a, T> = &'a mut (dyn FnMut(&mut Context<'_>) -> Poll<T> + Send);
 
-/// Polls sources in turn, each time beginning after the one that was ready last. So a source that is always ready
-/// delays every other one by at most one item of each, and the order depends on nothing but what is ready.
+/// Polls sources in turn, starting after the source that was last ready. A source that is always ready therefore delays each item of another
+/// source by at most one item. The order depends only on which sources are ready.
 #[derive(Debug, Default)]
 pub struct RoundRobin {
     first: usize,
@@ -38,7 +38,7 @@ mod tests {
 
     use super::*;
 
-    /// The items of `count` polls, where the sources named in `ready` are always ready.
+    /// Returns the items of `count` polls, where the sources marked in `ready` are always ready.
     fn polled(ready: [bool; 3], count: usize) -> String {
         let mut turns = RoundRobin::default();
         let source = |at: usize, name: char| {

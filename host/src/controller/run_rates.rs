@@ -1,4 +1,4 @@
-//! Limits how often runs of a namespace begin: the quota `runsPerSecond`.
+//! Limits how often runs start in a namespace, which enforces the quota `runsPerSecond`.
 
 use std::collections::HashMap;
 use std::fmt;
@@ -11,7 +11,7 @@ use configurator_core::time::Timestamp;
 use super::policies::Policies;
 use crate::shards::Shards;
 
-/// How much of the quota may be used at once after a pause.
+/// The burst size: how much of the quota may be used at once after an idle period.
 const BURST: Duration = Duration::from_secs(1);
 
 /// The run rates of all namespaces on this host. Clones share them.
@@ -31,7 +31,7 @@ impl RunRates {
         }
     }
 
-    /// Reserves the next free time for a run of the namespace. A time in the past means that the run may begin at once.
+    /// Reserves the next free start time for a run of the namespace. A time in the past means that the run may start immediately.
     fn reserve(&self, namespace: &str, per_second: u32, now: Timestamp) -> Timestamp {
         let interval = 1_000_000 / i64::from(per_second.max(1));
         let interval = match &self.shards {
@@ -56,7 +56,7 @@ impl RunRates {
     }
 }
 
-/// The pace of one Configurator, by the current policies for its namespace.
+/// The rate limit of one Configurator, according to the current policies for its namespace.
 pub(crate) struct NamespacePace {
     pub(crate) rates: RunRates,
     pub(crate) policies: Policies,
@@ -98,7 +98,7 @@ mod tests {
         assert_eq!((at_once, reserved[99]), (10, millis(1_009_000)));
         // Another namespace does not wait for them.
         assert!(rates.reserve("team-b", 10, now) <= now);
-        // What was not used in a pause is not saved up.
+        // Quota that was not used during an idle period does not accumulate.
         let later = millis(2_000_000);
         let reserved = (0..100).map(|_| rates.reserve("team-a", 10, later));
         assert_eq!(reserved.filter(|at| *at <= later).count(), 10);

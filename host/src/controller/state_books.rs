@@ -1,8 +1,8 @@
-//! Records of the states of one Configurator's objects, in the config store: an [`Entry`] for each, states that are too large for the
-//! object, and the trees that flows began with.
+//! The config store records (the books) for the machine states of one Configurator's objects. They hold an [`Entry`] for each object, the
+//! states that are too large for their object, and the trees that flows started with.
 //!
-//! They belong to the name of the Configurator, so that one that is made again goes on with its machines. The books of a name that has
-//! no Configurator are kept for a while (`retired/<name>` says since when).
+//! The records are keyed by the Configurator's name, so that a recreated Configurator continues its machines. When a Configurator is
+//! deleted, its records are retained for a while. `retired/<name>` holds the start of that period.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -27,27 +27,27 @@ const STATES: &str = "states/";
 const TREES: &str = "trees/";
 const RETIRED: &str = "retired/";
 
-/// The record of one object's state. It decides which states are accepted: the booked one, and those that were stored after it and
-/// name it as their base.
+/// The record of one object's state. It determines which states are accepted: the recorded (booked) state, and later states that name it as
+/// their base.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Entry {
     #[serde(default, skip_serializing_if = "String::is_empty")]
     namespace: String,
     name: String,
-    /// The newest revision that is booked.
+    /// The newest booked revision.
     revision: u64,
-    /// The seal of the state with that revision. A random number where none was stored yet.
+    /// The seal of the state with that revision, or a random value if no state was stored yet.
     seal: String,
-    /// The entry as it is stored.
+    /// The serialized entry, as stored.
     #[serde(skip)]
     text: String,
 }
 
 impl Entry {
-    /// An entry for a state that is yet to be stored: nothing that was stored before follows it.
+    /// Creates an entry for a state that is not stored yet. No previously stored state is accepted as its successor.
     ///
     /// # Errors
-    /// When the operating system has no random bytes.
+    /// Fails if the operating system cannot supply random bytes.
     pub(crate) fn begin(object: &ObjectRef, revision: u64) -> Result<Self, Fault> {
         let seal = URL_SAFE_NO_PAD.encode(random::<16>()?);
         Ok(Self {
@@ -60,7 +60,7 @@ impl Entry {
         .written())
     }
 
-    /// The entry of a state that was stored later.
+    /// Returns the entry for a state that was stored later.
     pub(crate) fn follow(&self, revision: u64, seal: &str) -> Self {
         Self {
             revision,
@@ -75,38 +75,38 @@ impl Entry {
         Some(Self { text, ..entry })
     }
 
-    /// With the text that is stored for it.
+    /// Fills in the serialized text.
     fn written(self) -> Self {
-        // Texts and a number are always JSON.
+        // Serializing strings and a number cannot fail.
         let text = serde_json::to_string(&self).unwrap_or_default();
         Self { text, ..self }
     }
 
-    /// The newest revision that is booked; 0 where none was stored yet.
+    /// Returns the newest booked revision, or 0 if no state was stored yet.
     pub(crate) const fn revision(&self) -> u64 {
         self.revision
     }
 
-    /// Returns the base that later states name.
+    /// Returns the seal, which later states name as their base.
     pub(crate) fn seal(&self) -> &str {
         &self.seal
     }
 }
 
-/// The books of one Configurator.
+/// The state records of one Configurator.
 pub(crate) struct StateBooks {
     config: Arc<dyn ConfigStore>,
-    /// The Configurator: see [`segment_of`].
+    /// The key segment of the Configurator. See [`segment_of`].
     owner: String,
 }
 
 impl StateBooks {
-    /// The books of a Configurator.
+    /// Opens the records of a Configurator.
     pub(crate) fn new(config: Arc<dyn ConfigStore>, configurator: &ObjectRef) -> Self {
         Self::of_owner(config, &segment_of(configurator))
     }
 
-    /// The books of the Configurator with this segment: see [`segment_of`].
+    /// Opens the records of the Configurator with this key segment. See [`segment_of`].
     pub(crate) fn of_owner(config: Arc<dyn ConfigStore>, owner: &str) -> Self {
         Self {
             config,
@@ -114,10 +114,10 @@ impl StateBooks {
         }
     }
 
-    /// Returns the owners of all books: see [`segment_of`].
+    /// Returns the key segments of all Configurators that have records. See [`segment_of`].
     ///
     /// # Errors
-    /// When the config store cannot be read.
+    /// Fails if the config store cannot be read.
     pub(crate) async fn owners(config: &dyn ConfigStore) -> Result<BTreeSet<String>, Fault> {
         let mut owners = BTreeSet::new();
         for prefix in [REVISIONS, STATES, TREES] {
@@ -126,10 +126,10 @@ impl StateBooks {
         Ok(owners)
     }
 
-    /// Returns the owners whose books are retired, and since when they are.
+    /// Returns the owners whose records are retired, each with its retirement time.
     ///
     /// # Errors
-    /// When the config store cannot be read.
+    /// Fails if the config store cannot be read.
     pub(crate) async fn retired(
         config: &dyn ConfigStore,
     ) -> Result<BTreeMap<String, Timestamp>, Fault> {
@@ -142,29 +142,29 @@ impl StateBooks {
         Ok(retired.collect())
     }
 
-    /// Notes that there is no Configurator of this name since then.
+    /// Marks the records as retired: no Configurator with this name has existed since `since`.
     ///
     /// # Errors
-    /// When the config store cannot be written.
+    /// Fails if the config store cannot be written.
     pub(crate) async fn retire(&self, since: Timestamp, fences: &[Fence]) -> Result<(), Fault> {
         let since = since.as_millis().to_string();
         let write = Write::Put(self.retired_key(), since);
         self.config.write(vec![write], fences).await
     }
 
-    /// Notes that there is a Configurator of this name again.
+    /// Clears the retirement mark, because a Configurator with this name exists again.
     ///
     /// # Errors
-    /// When the config store cannot be written.
+    /// Fails if the config store cannot be written.
     pub(crate) async fn resume(&self, fences: &[Fence]) -> Result<(), Fault> {
         let write = Write::Delete(self.retired_key());
         self.config.write(vec![write], fences).await
     }
 
-    /// Removes the books, if they are retired since then. No state that they know is accepted from now on.
+    /// Removes the records if their retirement time is still `since`. The states that they cover are no longer accepted afterwards.
     ///
     /// # Errors
-    /// When the config store cannot be written.
+    /// Fails if the config store cannot be written.
     pub(crate) async fn close(&self, since: Timestamp, fences: &[Fence]) -> Result<(), Fault> {
         let key = self.retired_key();
         let is_retired = [Condition::is(key.as_str(), since.as_millis().to_string())];
@@ -175,10 +175,10 @@ impl StateBooks {
         closed.await.map(drop)
     }
 
-    /// The objects that are in the books, with their uids.
+    /// Returns the recorded objects, with their uids.
     ///
     /// # Errors
-    /// When the config store cannot be read.
+    /// Fails if the config store cannot be read.
     pub(crate) async fn objects(&self) -> Result<Vec<(ObjectRef, String)>, Fault> {
         let prefix = self.revision_key("");
         let keys = self.config.scan(&prefix).await?.into_iter();
@@ -192,10 +192,10 @@ impl StateBooks {
         Ok(objects.collect())
     }
 
-    /// Removes an object that has gone.
+    /// Removes the records of a deleted object.
     ///
     /// # Errors
-    /// When the config store cannot be written.
+    /// Fails if the config store cannot be written.
     pub(crate) async fn forget(&self, uid: &str, fences: &[Fence]) -> Result<(), Fault> {
         let states = Write::DeletePrefix(self.moved_prefix(uid));
         let revision = Write::Delete(self.revision_key(uid));
@@ -205,17 +205,17 @@ impl StateBooks {
     /// Returns the entry of the object's state.
     ///
     /// # Errors
-    /// When the config store cannot be read.
+    /// Fails if the config store cannot be read.
     pub(crate) async fn entry(&self, uid: &str) -> Result<Option<Entry>, Fault> {
         let entry = self.config.get(&self.revision_key(uid)).await?;
         Ok(entry.and_then(Entry::read))
     }
 
-    /// Replaces what is known of the object's state, with these writes in the same transaction. `false`: somebody else has
-    /// replaced it, and nothing is written.
+    /// Replaces the entry `known` with `entry`, and applies `writes` in the same transaction. Returns `false` and writes nothing if another
+    /// writer has replaced the entry.
     ///
     /// # Errors
-    /// When the config store cannot be written.
+    /// Fails if the config store cannot be written.
     pub(crate) async fn book(
         &self,
         uid: &str,
@@ -233,14 +233,14 @@ impl StateBooks {
         if self.config.write_if(writes, &[is_known], fences).await? {
             return Ok(true);
         }
-        // An earlier attempt was carried out, and its answer lost.
+        // An earlier attempt may have succeeded although its response was lost.
         Ok(self.entry(uid).await?.as_ref() == Some(entry))
     }
 
-    /// The nodes and the engine's part of a state that is kept here.
+    /// Returns the nodes and the engine part of a state that is kept in the config store.
     ///
     /// # Errors
-    /// When the config store cannot be read.
+    /// Fails if the config store cannot be read.
     pub(crate) async fn moved(
         &self,
         uid: &str,
@@ -255,10 +255,10 @@ impl StateBooks {
         Ok(Some((nodes.unwrap_or_default(), engine)))
     }
 
-    /// Keeps the nodes and the engine's part of a state.
+    /// Stores the nodes and the engine part of a state in the config store.
     ///
     /// # Errors
-    /// When the config store cannot be written.
+    /// Fails if the config store cannot be written.
     pub(crate) async fn move_out(
         &self,
         uid: &str,
@@ -270,18 +270,18 @@ impl StateBooks {
         self.config.write(vec![write], fences).await
     }
 
-    /// Returns the write that keeps them.
+    /// Returns the write that stores the nodes and the engine part of a state.
     pub(crate) fn moving(&self, uid: &str, revision: u64, memento: &Memento) -> Write {
         let moved = json!({"nodes": memento.nodes, "engine": memento.engine.as_str()});
         Write::Put(self.moved_key(uid, revision), moved.to_string())
     }
 
-    /// The write that removes a state which a newer one replaces.
+    /// Returns the write that removes a superseded state.
     pub(crate) fn dropping(&self, uid: &str, revision: u64) -> Write {
         Write::Delete(self.moved_key(uid, revision))
     }
 
-    /// Removes a state that a newer one has replaced. A failure is harmless.
+    /// Removes a superseded state. A failure is harmless.
     pub(crate) async fn drop_moved(&self, uid: &str, revision: u64, fences: &[Fence]) {
         let write = self.dropping(uid, revision);
         if let Err(fault) = self.config.write(vec![write], fences).await {
@@ -289,32 +289,32 @@ impl StateBooks {
         }
     }
 
-    /// The phase and the memento of a state whose place is the config store, as JSON.
+    /// Returns the phase and the memento, as JSON, of a state whose place is the config store.
     ///
     /// # Errors
-    /// When the config store cannot be read.
+    /// Fails if the config store cannot be read.
     pub(crate) async fn pointer(&self, uid: &str) -> Result<Option<Value>, Fault> {
         let stored = self.config.get(&self.pointer_key(uid)).await?;
         Ok(stored.map(|stored| serde_json::from_str(&stored).unwrap_or_default()))
     }
 
-    /// Returns the write of the phase and the memento.
+    /// Returns the write that stores the phase and the memento.
     pub(crate) fn pointing(&self, uid: &str, pointer: &Value) -> Write {
         Write::Put(self.pointer_key(uid), pointer.to_string())
     }
 
-    /// The text of a tree.
+    /// Returns the text of the tree with this digest.
     ///
     /// # Errors
-    /// When the config store cannot be read.
+    /// Fails if the config store cannot be read.
     pub(crate) async fn tree(&self, digest: &str) -> Result<Option<String>, Fault> {
         self.config.get(&self.tree_key(digest)).await
     }
 
-    /// Keeps trees, by their digests.
+    /// Stores trees under their digests.
     ///
     /// # Errors
-    /// When the config store cannot be written.
+    /// Fails if the config store cannot be written.
     pub(crate) async fn keep_trees(
         &self,
         trees: impl Iterator<Item = (String, String)>,

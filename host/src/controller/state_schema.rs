@@ -1,5 +1,5 @@
-//! Whether the schema of a kind keeps what a machine writes to the status. What a schema does not have, the API server prunes without
-//! a word, and a state that is pruned is a state that is lost.
+//! Checks that the schema of a kind preserves the fields that a machine writes to the status. The API server silently prunes fields that the
+//! schema lacks, and a pruned state is lost.
 
 use std::collections::BTreeMap;
 
@@ -46,10 +46,10 @@ struct Node {
     additional_properties: Option<Box<RawValue>>,
 }
 
-/// Holds a CustomResourceDefinition against the place of states.
+/// Checks that a CustomResourceDefinition preserves the fields where states are stored.
 ///
 /// # Errors
-/// What is missing in it, and what to do.
+/// Fails with a message that names what the definition lacks and how to fix it.
 pub(crate) fn check(
     definition: &Definition,
     version: &str,

@@ -1,22 +1,22 @@
-//! Keeps the states of objects with a machine: in the object's status, in a ConfigMap or in the config store.
+//! Stores the machine states of objects in the object's status, in a ConfigMap or in the config store.
 //!
-//! What is stored is the phase and the nodes, which people and programs read, and a text that only the host reads:
-//! `2.<revision>.<base>.<seal>.<engine>`. The revision counts the writes. The seal is over the base, the object's uid, the revision, the
-//! phase, the nodes and the engine's part, so that what somebody else wrote is noticed.
+//! A stored state consists of the phase and the nodes, which people and programs read, and a text that only the host reads:
+//! `2.<revision>.<base>.<seal>.<engine>`. The revision counts the writes. The seal covers the base, the object's uid, the revision, the
+//! phase, the nodes and the engine part, so the host detects changes by other writers.
 //!
-//! A sealed state that was stored once can be put back, or copied to where another Configurator keeps its own. So the config store has an
-//! entry for each object and Configurator (`revisions/<name of the Configurator>/<uid>`): the revision and the seal of a state that was
-//! stored, the *booked* one. The base of a state is the seal of the one that was booked when it was stored. Accepted are the booked state,
-//! and later ones whose base it is. An entry begins with a random number in the place of a seal, so no state of another
-//! Configurator has a base here; and with each booking all that was stored before, or beside, is refused.
+//! A seal alone does not prevent restoring an old state, or copying a state to another Configurator. The config store therefore has an entry
+//! for each object and Configurator (`revisions/<name of the Configurator>/<uid>`). The entry holds the revision and the seal of one stored
+//! state, the *booked* state. The base of a state is the seal of the state that was booked when it was stored. The host accepts the booked
+//! state, and later states that have it as their base. A new entry starts with a random value instead of a seal, so a state of another
+//! Configurator never has a matching base. Each booking invalidates all states that were stored earlier or concurrently.
 //!
-//! Not every step is booked. A step that must not be repeated is booked before it is carried out.
+//! Not every step is booked. A step that must not be repeated is booked before it executes.
 //!
-//! A state of more than [`MAX_IN_OBJECT`] bytes is kept in the config store, under `states/<name of the Configurator>/<uid>/<revision>`;
-//! its place then has the phase and a memento without an engine's part.
+//! A state larger than [`MAX_IN_OBJECT`] bytes is kept in the config store, under `states/<name of the Configurator>/<uid>/<revision>`. The
+//! object or ConfigMap then holds only the phase and a memento without the engine part.
 //!
-//! A flow goes on with the tree that it has begun with, whatever is declared meanwhile: before the first state is stored, the trees with
-//! flows are, under `trees/<name of the Configurator>/<digest>`. They stay as long as the other books.
+//! A flow continues with the tree that it started with, even if the declaration changes. Before the host stores the first state, it stores
+//! the trees that contain flows under `trees/<name of the Configurator>/<digest>`. They are kept as long as the other records.
 
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -41,20 +41,20 @@ use crate::objects;
 use crate::seal::HostKey;
 use crate::sinks::configstore::{ConfigStore, Fence};
 
-/// What an object or ConfigMap carries at most, in bytes.
+/// The maximum size of a state in an object or ConfigMap, in bytes.
 const MAX_IN_OBJECT: usize = 256 * 1024;
-/// The form of the memento's text.
+/// The format version of the memento text.
 const FORM: &str = "2";
-/// How often a write is tried again because somebody else wrote to the object meanwhile.
+/// The retry limit for a write that conflicts with another write to the object.
 const CONFLICTS: usize = 10;
 
-/// Keeps the states of one Configurator's objects.
+/// Stores the states of one Configurator's objects.
 pub(crate) struct StateStore {
     client: Client,
     resource: ApiResource,
-    /// With the trees of earlier declarations that were met.
+    /// The machine, including the trees of earlier declarations that were encountered.
     machine: Mutex<Arc<Machine>>,
-    /// Whether the trees are stored.
+    /// Set once the trees are stored.
     kept: OnceCell<()>,
     place: StatePlace,
     configurator: ObjectRef,
@@ -62,35 +62,36 @@ pub(crate) struct StateStore {
     key: Arc<HostKey>,
 }
 
-/// An object, and what is known of its stored state.
+/// An object, and the metadata of its stored state.
 #[derive(Debug, Clone)]
 pub(crate) struct Held {
     key: ObjectRef,
     uid: String,
-    /// The object, the newest that was seen.
+    /// The newest observed version of the object.
     pub(crate) object: Value,
-    /// Of what carries the state: the object or its ConfigMap. Empty where nothing does yet.
+    /// The resource version of the object or ConfigMap that holds the state. Empty if that does not exist yet.
     version: String,
     revision: u64,
-    /// The memento that is stored.
+    /// The stored memento.
     stored: Option<String>,
-    /// Its seal.
+    /// The seal of the stored memento.
     seal: String,
-    /// One whose write was not answered.
+    /// A memento whose write received no response.
     attempted: Option<String>,
     /// The entry in the config store.
     booked: Option<Entry>,
-    /// Whether the stored state is not trusted, so that no state may follow it.
+    /// True if the stored state is untrusted, so that no new state may use it as its base.
     begins_anew: bool,
 }
 
 impl Held {
-    /// Whether a state is stored that anybody can see.
+    /// Returns whether a state is stored, and thus visible to others.
     pub(crate) const fn is_stored(&self) -> bool {
         self.stored.is_some()
     }
 
-    /// Whether what is known with this is still so, where `found` is what is stored: it is what this has stored, or tried to.
+    /// Returns whether this value is still valid, given the stored state `found`. That is the case if `found` is the state that this value
+    /// last stored or tried to store.
     pub(crate) fn goes_on_as(&self, found: &Self) -> bool {
         self.uid == found.uid
             && (self.stored == found.stored
@@ -98,24 +99,24 @@ impl Held {
     }
 }
 
-/// What was found of a state.
+/// The result of loading a state.
 pub(crate) enum Found {
-    /// The object has gone.
+    /// The object was deleted.
     Gone,
-    /// The state; the default where there is none yet.
+    /// The stored state, or the default state if nothing is stored yet.
     State(Box<Held>, Box<State>),
-    /// What is there was not written by a host, or is an older state; and why.
+    /// The stored state was not written by a host, or is an older state. The string gives the reason.
     Untrusted(Box<Held>, String),
 }
 
-/// What a write came to.
+/// The result of storing a state.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Saved {
-    /// It is stored.
+    /// The state is stored.
     Stored,
-    /// The object has gone.
+    /// The object was deleted.
     Gone,
-    /// Somebody else has written a state meanwhile.
+    /// Another writer has stored a state meanwhile.
     Foreign,
 }
 
@@ -149,10 +150,10 @@ impl StateStore {
         })
     }
 
-    /// The object as it is now, and its state.
+    /// Loads the current object and its state.
     ///
     /// # Errors
-    /// When a server that has a part of it cannot be asked.
+    /// Fails if a server that holds a part of the state cannot be queried.
     pub(crate) async fn load(&self, key: &ObjectRef, uid: &str) -> Result<Found, Fault> {
         let seals = self.key.get().await?;
         let Some(object) = self.object(key, uid).await? else {
@@ -245,13 +246,13 @@ impl StateStore {
         Ok(Found::State(held, Box::new(state)))
     }
 
-    /// The machine as declared, with the trees of earlier declarations that were met.
+    /// Returns the declared machine, including the trees of earlier declarations that were encountered.
     pub(crate) fn machine(&self) -> Arc<Machine> {
         let machine = self.machine.lock();
         machine.unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Makes a tree of an earlier declaration known. `false`: it is not there as a host has stored it.
+    /// Loads a tree of an earlier declaration. Returns `false` if the tree is missing or differs from what a host stored.
     async fn recall(&self, digest: &str) -> Result<bool, Fault> {
         let tree = self.books.tree(digest).await?;
         let Some(tree) = tree.and_then(|tree| Node::restored(digest, &tree)) else {
@@ -262,7 +263,7 @@ impl StateStore {
         Ok(true)
     }
 
-    /// Stores the trees with flows that are declared.
+    /// Stores the declared trees that contain flows.
     async fn keep_trees(&self, fences: &[Fence]) -> Result<(), Fault> {
         let machine = self.machine();
         let trees = machine
@@ -271,10 +272,10 @@ impl StateStore {
         self.books.keep_trees(trees, fences).await
     }
 
-    /// Stores the state. On success, `held` is what is stored now.
+    /// Stores the state. On success, updates `held` to match the stored state.
     ///
     /// # Errors
-    /// When a server cannot be asked. Whether the state is stored is then not known; to store it again is safe.
+    /// Fails if a request to a server fails. The state may or may not be stored then, and storing it again is safe.
     pub(crate) async fn save(
         &self,
         held: &mut Held,
@@ -372,7 +373,7 @@ impl StateStore {
         Ok(Saved::Stored)
     }
 
-    /// Books that a state is about to be stored that follows no stored one. From then on, removing it is noticed.
+    /// Books a new entry for a state that has no stored predecessor. From then on, the host detects a removal of the state.
     async fn begin(&self, held: &mut Held, fences: &[Fence]) -> Result<Entry, Fault> {
         let entry = Entry::begin(&held.key, held.revision)?;
         self.replace(held, entry.clone(), fences).await?;
@@ -380,10 +381,10 @@ impl StateStore {
         Ok(entry)
     }
 
-    /// Books the state that is stored.
+    /// Books the stored state.
     ///
     /// # Errors
-    /// When the config store cannot be written, or somebody else has booked a state of the object.
+    /// Fails if the config store cannot be written, or if another writer has booked a state of the object.
     pub(crate) async fn book(&self, held: &mut Held, fences: &[Fence]) -> Result<(), Fault> {
         let Some(booked) = &held.booked else {
             return Ok(());
@@ -416,10 +417,10 @@ impl StateStore {
         &self.books
     }
 
-    /// The object as it is now; `None`: it has gone.
+    /// Returns the current object, or `None` if it was deleted.
     ///
     /// # Errors
-    /// When the API cannot be asked.
+    /// Fails if the API request fails.
     pub(crate) async fn object(&self, key: &ObjectRef, uid: &str) -> Result<Option<Value>, Fault> {
         let api = objects::of(self.client.clone(), &self.resource, &key.namespace);
         let object = objects::get_json::<Value>(&api, &key.name).await;
@@ -428,10 +429,10 @@ impl StateStore {
         Ok(object.filter(|object| objects::text(object, "/metadata/uid") == uid))
     }
 
-    /// The uid of the object of this name; `None` if there is none.
+    /// Returns the uid of the object with this name, or `None` if it does not exist.
     ///
     /// # Errors
-    /// When the API cannot be asked.
+    /// Fails if the API request fails.
     pub(crate) async fn uid(&self, key: &ObjectRef) -> Result<Option<String>, Fault> {
         let api = objects::of(self.client.clone(), &self.resource, &key.namespace);
         let object = api.get_metadata_opt(&key.name).await;
@@ -440,15 +441,15 @@ impl StateStore {
         Ok(object.and_then(|object| object.metadata.uid))
     }
 
-    /// The kind of the objects.
+    /// Returns the kind of the objects.
     pub(crate) fn kind(&self) -> &str {
         &self.resource.kind
     }
 
-    /// Reads the object again. `false`: it has gone.
+    /// Reads the object again. Returns `false` if it was deleted.
     ///
     /// # Errors
-    /// When the API cannot be asked.
+    /// Fails if the API request fails.
     pub(crate) async fn refresh(&self, held: &mut Held) -> Result<bool, Fault> {
         let Some(object) = self.object(&held.key, &held.uid).await? else {
             return Ok(false);
@@ -458,8 +459,8 @@ impl StateStore {
         Ok(true)
     }
 
-    /// Takes the version of a newer object, so that the next write of the state has no conflict. Ignores an object that carries another state:
-    /// the write must then notice that.
+    /// Adopts the resource version of a newer object, so that the next state write does not conflict. Ignores an object that holds a
+    /// different state, because the write must detect that.
     pub(crate) fn note_version(&self, held: &mut Held, object: &Value) {
         if let StatePlace::Status { memento, .. } = &self.place
             && at(object, memento).and_then(Value::as_str) == held.stored.as_deref()
@@ -468,15 +469,15 @@ impl StateStore {
         }
     }
 
-    /// Whether the object is known anew with each write of its state.
+    /// Returns whether each state write also returns the current object.
     pub(crate) fn shows_objects(&self) -> bool {
         matches!(self.place, StatePlace::Status { .. })
     }
 
-    /// The object as handlers see it: the declared fields, without the memento.
+    /// Returns the object as handlers see it: the declared fields, without the memento.
     ///
     /// # Errors
-    /// When it is nested too deep.
+    /// Fails if the object is nested too deeply.
     pub(crate) fn shown(
         &self,
         held: &Held,
@@ -632,8 +633,8 @@ impl StateStore {
     }
 }
 
-/// The ConfigMap with the state of an object, in the namespace of the object. Other Configurators, of either kind, may keep a state of the
-/// same object.
+/// Returns the name of the ConfigMap that holds an object's state, in the object's namespace. The name identifies the Configurator and its
+/// kind, because other Configurators may keep a state for the same object.
 pub(crate) fn config_map_name(configurator: &ObjectRef, uid: &str) -> String {
     let kind = match configurator.namespace.as_str() {
         "" => "ccfgr",
@@ -642,10 +643,10 @@ pub(crate) fn config_map_name(configurator: &ObjectRef, uid: &str) -> String {
     format!("{kind}-{}-{uid}", configurator.name)
 }
 
-/// The state that an object or its ConfigMap carries, whoever wrote it; for those who only look.
+/// Returns the state in an object or its ConfigMap without verifying who wrote it. Use this only for inspection.
 ///
 /// # Errors
-/// When it is none, or is kept elsewhere.
+/// Fails if the content is not a valid state, or if the state is kept in the config store.
 pub(crate) fn read_unverified(place: &StatePlace, carrier: &Value) -> Result<State, String> {
     let carried = carried_by(place, carrier);
     let Some(text) = carried.memento else {
@@ -695,7 +696,7 @@ fn text_of(value: Option<&Value>) -> Option<String> {
     value.and_then(Value::as_str).map(str::to_owned)
 }
 
-/// What a seal is over.
+/// Returns the fields that a seal covers.
 fn sealed<'a>(
     base: &'a str,
     uid: &'a str,
@@ -707,7 +708,7 @@ fn sealed<'a>(
     [FORM, base, uid, revision, phase, nodes.as_str(), engine].map(str::as_bytes)
 }
 
-/// Revision, base, seal and engine's part.
+/// Splits a memento text into revision, base, seal and engine part.
 fn parts(text: &str) -> Option<(u64, &str, &str, &str)> {
     let mut parts = text.splitn(5, '.');
     let form = parts.next()?;
@@ -716,7 +717,7 @@ fn parts(text: &str) -> Option<(u64, &str, &str, &str)> {
     (form == FORM).then_some((revision, base, seal, engine))
 }
 
-/// Checks that a sealed state is the booked one or follows it; otherwise returns why it is refused.
+/// Checks that a sealed state is the booked state or a successor of it. Otherwise returns the reason for rejecting it.
 fn follows(booked: Option<&Entry>, revision: u64, base: &str, seal: &str) -> Result<(), String> {
     let Some(booked) = booked else {
         return Err("the config store has no record of it: it is a state of another Configurator, or the record was removed".to_owned());
@@ -736,7 +737,7 @@ fn follows(booked: Option<&Entry>, revision: u64, base: &str, seal: &str) -> Res
     })
 }
 
-/// In bytes, as text.
+/// Returns the serialized size of the nodes, in bytes.
 fn nodes_size(nodes: &Value) -> usize {
     serde_json::to_vec(nodes).map_or(usize::MAX, |text| text.len())
 }

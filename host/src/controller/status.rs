@@ -1,4 +1,4 @@
-//! The status of a Configurator: conditions, numbers, failures.
+//! The status of a Configurator: conditions, counts and failures.
 
 mod published;
 
@@ -23,7 +23,7 @@ use crate::resource::{
 /// The field manager of the status of Configurators.
 pub const MANAGER: &str = "configurator-host";
 
-/// The largest size of a list of objects in a status, in bytes. Servers refuse objects above 1.5 MiB or so.
+/// The maximum size of a list of objects in a status, in bytes. Servers reject objects above about 1.5 MiB.
 const MAX_LIST_SIZE: usize = 64 << 10;
 
 /// The largest size of the lists of objects of all hosts together, in bytes.
@@ -36,19 +36,19 @@ const SHORT_DIGEST: usize = 12;
 pub mod conditions {
     /// The newest generation runs, and its objects are listed.
     pub const READY: &str = "Ready";
-    /// The host works towards the newest generation.
+    /// The host is working toward running the newest generation.
     pub const RECONCILING: &str = "Reconciling";
-    /// The newest generation cannot run until someone changes it.
+    /// The newest generation cannot run until a user changes the Configurator or the rule that forbids it.
     pub const STALLED: &str = "Stalled";
     /// The module of this generation was fetched, checked and described.
     pub const MODULE_LOADED: &str = "ModuleLoaded";
     /// Every object that existed at start has settled.
     pub const BOOTSTRAPPED: &str = "Bootstrapped";
-    /// Something is wrong that does not stop it.
+    /// Something is wrong, but the Configurator keeps running.
     pub const DEGRADED: &str = "Degraded";
-    /// The cluster allows what it needs.
+    /// The cluster grants the rights that the Configurator needs.
     pub const PERMITTED: &str = "Permitted";
-    /// Each of them.
+    /// All condition names.
     pub const ALL: [&str; 7] = [
         READY,
         RECONCILING,
@@ -60,21 +60,21 @@ pub mod conditions {
     ];
 }
 
-/// Why the newest generation of a Configurator does not run.
+/// The reason why the newest generation of a Configurator does not run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Refusal {
     /// The reason, in CamelCase.
     pub reason: &'static str,
-    /// What is wrong, and what to do.
+    /// A description of the problem and how to fix it.
     pub message: String,
-    /// Whether the cause may disappear without a change of the Configurator, so that the host retries.
+    /// True if the cause may disappear without a change to the Configurator. The host then retries.
     pub may_change: bool,
-    /// Whether somebody else does not allow it, so that an earlier generation may not go on either.
+    /// True if an external rule forbids the Configurator, so that an earlier generation must stop as well.
     pub is_denial: bool,
 }
 
 impl Refusal {
-    /// Makes one that only a change of the Configurator ends.
+    /// Creates a refusal that only a change to the Configurator resolves.
     pub(crate) fn new(reason: &'static str, message: String) -> Self {
         Self {
             reason,
@@ -84,7 +84,7 @@ impl Refusal {
         }
     }
 
-    /// Makes one that the host retries, while an earlier generation goes on.
+    /// Creates a temporary refusal. The host retries, and an earlier generation keeps running.
     pub(crate) fn for_now(reason: &'static str, message: String) -> Self {
         Self {
             may_change: true,
@@ -92,7 +92,7 @@ impl Refusal {
         }
     }
 
-    /// Makes one by which somebody else does not allow the Configurator: the host stops an earlier generation, and retries.
+    /// Creates a refusal for a Configurator that an external rule forbids. The host stops an earlier generation, and retries.
     pub(crate) fn denied(reason: &'static str, message: String) -> Self {
         Self {
             is_denial: true,
@@ -100,13 +100,13 @@ impl Refusal {
         }
     }
 
-    /// Whether it holds until somebody changes something. The host retries all the same if it may not be the Configurator that is changed.
+    /// Returns whether the refusal lasts until a user changes something. The host still retries if the fix may be outside the Configurator.
     fn is_final(&self) -> bool {
         self.is_denial || !self.may_change
     }
 }
 
-/// What is known of a Configurator.
+/// The observed state of a Configurator, from which its status is built.
 #[derive(Debug, Clone, Default)]
 pub struct Known {
     /// The newest generation.
@@ -115,11 +115,11 @@ pub struct Known {
     pub mode: Option<ModeStatus>,
     /// The generation that runs, with its module's digest.
     pub running: Option<(i64, String)>,
-    /// Whether no new runs begin.
+    /// True if the Configurator is suspended, so that no new runs start.
     pub is_suspended: bool,
-    /// Why the newest one does not.
+    /// The reason why the newest generation does not run.
     pub refusal: Option<Refusal>,
-    /// The digest of the module that most objects have, or had before the host began.
+    /// The digest of the stable module, or of the module that was stable before the host started.
     pub stable: Option<String>,
     /// The digest of the module that ran before.
     pub previous: Option<String>,
@@ -129,17 +129,17 @@ pub struct Known {
     pub own_canary: Option<HostCanaryStatus>,
     /// The canary that was rolled back last.
     pub rolled_back: Option<RolledBackStatus>,
-    /// Why the module that runs may be older than what its source has.
+    /// The reason why the running module may be older than the module at its source.
     pub old_module: Option<String>,
-    /// What the worker says.
+    /// The worker's latest report.
     pub report: WorkerReport,
-    /// What the cluster says of its rights.
+    /// The result of the latest rights review.
     pub permitted: Option<Verdict>,
 }
 
 impl Known {
-    /// Why the newest generation does not run. If only a newer module of the generation that runs was refused, the generation
-    /// continues with the module that it has, so there is no obstacle.
+    /// Returns the refusal that keeps the newest generation from running. Returns `None` if only a newer module of the running generation
+    /// was refused, because that generation continues with its current module.
     fn obstacle(&self) -> Option<&Refusal> {
         let runs_newest = self
             .running
@@ -149,8 +149,8 @@ impl Known {
     }
 }
 
-/// The status that says what is known here, and what `others` say that have a part of the objects. Times of conditions
-/// that did not change are taken from `before`: since when they have had their statuses.
+/// Builds the status from this host's state and from the reports of the `others`, the hosts that share the objects. Unchanged conditions
+/// keep their transition times from `before`.
 #[must_use]
 pub fn status_of(
     known: &Known,
@@ -199,7 +199,7 @@ pub fn status_of(
     }
 }
 
-/// What this host says for itself, if `hosts` hosts share the objects.
+/// Builds this host's entry in the status. `hosts` is the number of hosts that share the objects.
 #[must_use]
 pub fn host_status(known: &Known, name: &str, shards: u16, hosts: usize) -> HostStatus {
     // Each host has two lists.
@@ -234,7 +234,7 @@ fn module_digest(known: &Known) -> Option<String> {
     running.or(known.stable.as_ref()).cloned()
 }
 
-/// The first digits of a digest.
+/// Returns the first digits of a digest.
 fn short(digest: &str) -> String {
     let digits = digest.rsplit(':').next().unwrap_or_default();
     digits.chars().take(SHORT_DIGEST).collect()
@@ -267,7 +267,7 @@ fn delayed(known: &Known, others: &[HostStatus]) -> Vec<DelayStatus> {
     newest(all.collect(), |delay| &delay.time, MAX_LIST_SIZE)
 }
 
-/// The newest of these, the newest last: at most [`MAX_LISTED`], and as many as fit into `room`, in bytes.
+/// Returns the newest items, oldest first: at most [`MAX_LISTED`], and no more than fit into `room` bytes.
 fn newest<T: Serialize>(mut all: Vec<T>, time: impl Fn(&T) -> &str, mut room: usize) -> Vec<T> {
     all.sort_by(|one, other| time(one).cmp(time(other)));
     let mut fits = |one: &&T| {
@@ -315,7 +315,7 @@ fn ready(known: &Known, others: &[HostStatus]) -> (bool, &'static str, String) {
     }
 }
 
-/// As [`told`]. While it is loaded, or its objects are listed, it is unknown whether it will be ready.
+/// Converts the `Ready` condition like [`told`], but returns `Unknown` while the module is loading or the objects are being listed.
 fn told_ready(
     (is_ready, reason, message): (bool, &'static str, String),
 ) -> (&'static str, &'static str, String) {
@@ -466,7 +466,7 @@ fn permitted(known: &Known) -> (&'static str, &'static str, String) {
     }
 }
 
-/// Of what is either so or not.
+/// Converts the boolean of a condition into `True` or `False`.
 fn told(
     (is_true, reason, message): (bool, &'static str, String),
 ) -> (&'static str, &'static str, String) {
@@ -483,7 +483,7 @@ fn time(now: Timestamp) -> Time {
 /// Writes the status by server-side apply.
 ///
 /// # Errors
-/// Those of the API.
+/// Fails if the API request fails.
 pub async fn write(
     client: &Client,
     key: &ObjectRef,
@@ -492,10 +492,10 @@ pub async fn write(
     apply(client, key, MANAGER, &json!(status)).await
 }
 
-/// Writes what a host says for itself; without anything, what it said is taken away. Gone is gone.
+/// Writes a host's entry in the status, or removes the entry if `status` is `None`. Succeeds if the Configurator was deleted.
 ///
 /// # Errors
-/// Those of the API.
+/// Fails if the API request fails.
 pub async fn write_host(
     client: &Client,
     key: &ObjectRef,

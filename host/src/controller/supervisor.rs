@@ -1,4 +1,4 @@
-//! Watches the Configurators and ClusterConfigurators, and gives each a keeper.
+//! Watches the Configurators and ClusterConfigurators, and starts a reconciler for each.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -25,7 +25,7 @@ use crate::resource::{ClusterConfigurator, Configurator, HostStatus};
 use crate::shards::changed;
 use crate::tasks::Tasks;
 
-/// A copy of the resource, which `kubectl apply` adds.
+/// The annotation in which `kubectl apply` stores a copy of the resource.
 const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
 
 struct Kept {
@@ -43,21 +43,22 @@ pub(crate) struct Supervisor {
     kept: BTreeMap<ObjectRef, Kept>,
     /// Configurators that are not in the scope of this host.
     outside: BTreeMap<ObjectRef, Arc<Configurator>>,
-    /// Keepers that end: another of the same name waits for them.
+    /// The reconcilers that are shutting down. A new reconciler with the same name waits for its predecessor.
     ending: BTreeMap<ObjectRef, KeeperLife>,
     reports: watch::Sender<HostReport>,
-    /// What the listings under way have found.
+    /// The Configurators found by the listings in progress.
     listing: BTreeMap<Scope, Vec<ObjectRef>>,
     /// The kinds that have been listed.
     listed: BTreeSet<Scope>,
-    /// Why a kind cannot be watched.
+    /// The watch error of each kind that cannot be watched.
     errors: BTreeMap<Scope, String>,
-    /// Whether records of deleted Configurators may be left. `Some(true)`: also of some that were deleted while no host was there.
+    /// Set if records of deleted Configurators may remain. `Some(true)` also covers Configurators that were deleted while no host was
+    /// running.
     sweep_due: Option<bool>,
     flows: FlowSet,
-    /// What the listings of flows under way have found.
+    /// The flows found by the listings in progress.
     listing_flows: BTreeMap<Scope, BTreeSet<ObjectRef>>,
-    /// The kinds of flows that have been listed, or cannot be.
+    /// The flow kinds whose listing has completed or failed.
     listed_flows: BTreeSet<Scope>,
 }
 
@@ -84,7 +85,7 @@ impl Supervisor {
         }
     }
 
-    /// Works until the host drains.
+    /// Runs until the host drains.
     pub(crate) async fn run(mut self) {
         let (client, seed) = (&self.shared.client, self.shared.seed);
         let mut events = watch_both::<Configurator, ClusterConfigurator>(client, seed).boxed();
@@ -109,7 +110,7 @@ impl Supervisor {
                 () = &mut sweeping, if !sweeping.is_terminated() => {}
                 () = changed(changes.as_mut()) => {
                     let before = std::mem::replace(&mut held, self.held());
-                    // Before, another host had to remove what belongs to them.
+                    // Until now, another host was responsible for cleaning up the new shards.
                     if held.difference(&before).next().is_some() {
                         self.sweep_due = Some(true);
                     }
@@ -198,7 +199,7 @@ impl Supervisor {
                 return self.say_watched();
             }
         };
-        // Listing again is yet to succeed.
+        // `Init` only means that a new listing starts, so it does not clear the error.
         if !matches!(event, Event::Init) && self.errors.remove(&scope).is_some() {
             self.say_watched();
         }
@@ -216,7 +217,7 @@ impl Supervisor {
         }
     }
 
-    /// All objects of one of the kinds are known.
+    /// Handles the end of the listing of one kind.
     fn on_listed(&mut self, scope: Scope) {
         let listed = self.listing.remove(&scope).unwrap_or_default();
         let is_gone =
@@ -242,7 +243,7 @@ impl Supervisor {
         }
     }
 
-    /// Ends the keeper of a deleted Configurator.
+    /// Ends the reconciler of a deleted Configurator.
     fn let_go(&mut self, key: &ObjectRef) {
         self.forget_outside(key);
         if self.end(key, false) {
@@ -250,7 +251,8 @@ impl Supervisor {
         }
     }
 
-    /// Ends the keeper of a Configurator, and returns whether there was one. With `leaves`, the Configurator exists but is out of scope.
+    /// Ends the reconciler of a Configurator, and returns whether it had one. `leaves` means that the Configurator still exists but is out
+    /// of scope.
     fn end(&mut self, key: &ObjectRef, leaves: bool) -> bool {
         let Some(kept) = self.kept.remove(key) else {
             return false;
@@ -272,7 +274,7 @@ impl Supervisor {
         scope.contains(key, resource.labels(), namespaces.as_deref())
     }
 
-    /// Ends the keepers of Configurators that have left the scope, and starts keepers for those that have entered it.
+    /// Ends the reconcilers of Configurators that have left the scope, and starts reconcilers for Configurators that have entered it.
     fn apply_scope(&mut self) {
         let kept = self.kept.iter();
         let left: Vec<(ObjectRef, Arc<Configurator>)> = kept
@@ -287,7 +289,7 @@ impl Supervisor {
         }
     }
 
-    /// Ends the keeper of a Configurator that is out of scope, if it has one, and remembers the Configurator: it may enter the scope.
+    /// Ends the reconciler of an out-of-scope Configurator, if it has one. Remembers the Configurator, because it may enter the scope later.
     fn leave_outside(&mut self, key: ObjectRef, resource: Arc<Configurator>) {
         self.end(&key, true);
         let name = key.to_string();
@@ -308,7 +310,7 @@ impl Supervisor {
         let key = key_of(&object);
         let resource = match object.0 {
             Ok(mut resource) => {
-                // They are as long as the rest, and nobody reads them.
+                // These fields are as large as the rest of the resource, and the host never reads them.
                 resource.metadata.managed_fields = None;
                 resource.annotations_mut().remove(LAST_APPLIED);
                 Arc::new(resource.resolved())
@@ -345,7 +347,7 @@ impl Supervisor {
                     }
                     is_news
                 });
-                // A status of one's own is no news.
+                // Ignore changes that affect only the status, such as the host's own writes.
                 kept.desired.send_if_modified(|known| {
                     let is_news = known.meta().generation != resource.meta().generation
                         || known.meta().deletion_timestamp != resource.meta().deletion_timestamp

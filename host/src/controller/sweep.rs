@@ -1,9 +1,9 @@
-//! Removes what the host keeps for Configurators that are gone.
+//! Removes the host's records of deleted Configurators.
 //!
-//! The ledger and the causes of HTTP requests belong to the uid of a Configurator and are removed with it. The books of states belong to
-//! its name and outlive it, as the states in objects do: a Configurator that is created again goes on with its machines, and still
-//! refuses states that are older than those it knew. If it is not created again in time, the books are removed, and every state that they
-//! knew is refused from then on.
+//! The ledger and the causes of HTTP requests are keyed by the Configurator's uid and are removed with it. The state records (the books) are
+//! keyed by its name and outlive it, like the states in the objects. A recreated Configurator therefore continues its machines, and still
+//! rejects states older than the recorded ones. If it is not recreated in time, the state records are removed, and every state that they
+//! covered is rejected from then on.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -22,18 +22,18 @@ use crate::objects;
 use crate::resource::{ClusterConfigurator, Configurator, segment_of};
 use crate::shards::{Permit, Shards};
 
-/// The owners of books and the uids of Configurators.
+/// The owners of state records, and the uids of Configurators.
 #[derive(Default)]
 struct Names {
     owners: BTreeSet<String>,
     uids: BTreeSet<String>,
 }
 
-/// Removes the ledger of the Configurator that had this uid, and the causes of its HTTP requests. Where hosts share objects, the one that
-/// has the shard of the uid does.
+/// Removes the ledger and the causes of HTTP requests of the Configurator that had this uid. If hosts share objects, only the host that
+/// holds the uid's shard does this.
 ///
 /// # Errors
-/// When the config store cannot be written.
+/// Fails if the config store cannot be written.
 pub(super) async fn remove_records(shared: &Shared, uid: &str) -> Result<(), Fault> {
     let Ok(permit) = Shards::permit(shared.shards.as_ref(), uid) else {
         return Ok(());
@@ -44,10 +44,10 @@ pub(super) async fn remove_records(shared: &Shared, uid: &str) -> Result<(), Fau
     Effects::close(shared.config_store.as_ref(), uid, fences).await
 }
 
-/// Notes that this Configurator is gone, and removes its books of states once they have been kept long enough.
+/// Marks the state records of a deleted Configurator as retired. They are removed when the retention period ends.
 ///
 /// # Errors
-/// When the config store cannot be written.
+/// Fails if the config store cannot be written.
 pub(super) async fn retire_books(shared: &Shared, key: &ObjectRef) -> Result<(), Fault> {
     retire(shared, &segment_of(key)).await
 }
@@ -66,8 +66,8 @@ async fn retire(shared: &Shared, owner: &str) -> Result<(), Fault> {
     }
 }
 
-/// Removes the records of deleted Configurators. With `is_thorough`, also of those that were deleted while no host was running; every
-/// record is read for that.
+/// Removes the records of deleted Configurators. With `is_thorough`, reads every record to also find Configurators that were deleted while
+/// no host was running.
 pub(super) async fn sweep(shared: Arc<Shared>, is_thorough: bool) {
     let sweeping = async {
         let store = shared.config_store.as_ref();
@@ -90,7 +90,7 @@ pub(super) async fn sweep(shared: Arc<Shared>, is_thorough: bool) {
         if kept.owners.is_empty() && kept.uids.is_empty() && claimed.is_empty() {
             return Ok(());
         }
-        // They are listed after the books and the claims: another host may have begun some meanwhile.
+        // List the Configurators after the records and the claims, because another host may have started a new one meanwhile.
         let there = configurators(&shared).await?;
         if let Some(claims) = claims {
             let swept = claims.remove_others(claimed, &there.uids).await;

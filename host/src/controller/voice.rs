@@ -1,4 +1,4 @@
-//! What is said of a Configurator in its status: by each host for itself, and by one of them for all.
+//! Writes the status of a Configurator. Each host writes its own entry, and one host writes the combined status.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,12 +14,12 @@ use crate::host::Shared;
 use crate::resource::{Configurator, HostStatus};
 use crate::shards::{ConfiguratorClaim, Shards};
 
-/// At most this often something is said.
+/// The minimum interval between status writes.
 const INTERVAL: Duration = Duration::from_secs(1);
-/// The wait before what could not be written is written again.
+/// The delay before a failed write is retried.
 const AGAIN: Duration = Duration::from_secs(5);
 
-/// What the hosts that share the objects say, each for itself.
+/// The status entries of the hosts that share the objects.
 pub type Said = watch::Receiver<Vec<HostStatus>>;
 
 pub(super) struct Voice {
@@ -30,9 +30,9 @@ pub(super) struct Voice {
     key: ObjectRef,
     uid: String,
     said: Said,
-    /// What was said for all.
+    /// The last published combined status.
     written: Option<Published>,
-    /// What this host has said for itself.
+    /// The last published entry of this host.
     own: Option<Box<HostStatus>>,
     due: Option<Timestamp>,
 }
@@ -58,30 +58,31 @@ impl Voice {
         }
     }
 
-    /// When there is something to say.
+    /// Returns when the next status write is due.
     pub(super) fn due(&self) -> Option<Timestamp> {
         self.due
     }
 
-    /// Something has changed; what comes within the interval is said with it.
+    /// Schedules a status write. Further changes within the interval join the same write.
     pub(super) fn speak_soon(&mut self) {
         self.due.get_or_insert(self.clock.now().after(INTERVAL));
     }
 
-    /// Returns when a host has said something.
+    /// Waits until the status entry of any host changes.
     pub(super) async fn hear(&mut self) {
         if self.said.changed().await.is_err() {
             std::future::pending().await
         }
     }
 
-    /// Whether this host speaks for all: always, unless hosts share the objects; then one of the group that has claimed the Configurator does.
+    /// Returns whether this host writes the combined status. If hosts share the objects, one host of the group that claimed the Configurator
+    /// writes it. Otherwise always true.
     pub(super) fn speaks(&self) -> bool {
         let claim = self.claim.as_ref();
         claim.is_none_or(|claim| claim.speaks_for(&self.uid))
     }
 
-    /// What the other hosts say that live.
+    /// Returns the status entries of the other live hosts.
     pub(super) fn others(&self) -> Vec<HostStatus> {
         let Some(shards) = &self.shards else {
             return Vec::new();
@@ -90,7 +91,7 @@ impl Voice {
         others
     }
 
-    /// What was said by hosts that are gone, and by others that live.
+    /// Returns the status entries of the other hosts in two lists: departed hosts and live hosts.
     fn heard(&self, shards: &Shards) -> (Vec<HostStatus>, Vec<HostStatus>) {
         let members = shards.members();
         let said = self.said.borrow();
@@ -100,8 +101,8 @@ impl Voice {
             .partition(|host| !members.contains(&host.name))
     }
 
-    /// Says what is known, where it is news; what cannot be written is tried again. The resource is the newest that is
-    /// known.
+    /// Writes the status if it has changed, and schedules a retry if the write fails. `configurator` is the newest known version of the
+    /// resource.
     pub(super) async fn say(&mut self, configurator: &Configurator, known: &Known) {
         self.due = None;
         if self.claim.as_ref().is_some_and(|claim| !claim.is_open()) {
@@ -136,7 +137,7 @@ impl Voice {
         }
     }
 
-    /// Says what is known here, and takes away what was said by hosts that are gone.
+    /// Writes this host's entry, and removes the entries of departed hosts.
     async fn say_own(&mut self, shards: &Shards, known: &Known) {
         let held = u16::try_from(shards.held().len()).unwrap_or(u16::MAX);
         let own = status::host_status(known, shards.identity(), held, self.others().len() + 1);
@@ -158,7 +159,7 @@ impl Voice {
         }
     }
 
-    /// This host says nothing more for itself. Where that cannot be written, another takes it away in time.
+    /// Removes this host's entry. If the write fails, another host eventually removes it.
     pub(super) async fn fall_silent(&mut self) {
         self.due = None;
         let (Some(shards), true) = (&self.shards, self.own.is_some()) else {

@@ -1,4 +1,4 @@
-//! Watches the objects of one Configurator and gives each its runs.
+//! Watches the objects of one Configurator and starts their runs.
 
 mod commands;
 mod handle;
@@ -59,30 +59,30 @@ use crate::sets::{self, MemberEvent, MemberWatches, Sets, WatchOptions};
 use crate::shards::{ConfiguratorClaim, Permit, changed};
 use crate::tasks::{TaskKind, Tasks, if_some};
 
-/// The largest number of objects in a list of the status: of those that failed, and of those that are delayed.
+/// The maximum length of the lists of failed and of delayed objects in the status.
 pub const MAX_LISTED: usize = 50;
-/// The most characters of a message in the status.
+/// The maximum length of a message in the status, in characters.
 const MAX_MESSAGE: usize = 1024;
-/// At most this often the worker says something of itself: counting takes time.
+/// The minimum interval between the worker's reports, because counting objects takes time.
 const REPORT_INTERVAL: Duration = Duration::from_millis(200);
-/// Objects whose machine has something in memory between two of its turns. More begin their next turn with what is stored.
+/// The maximum number of machines that keep in-memory state between turns. Further machines start their next turn from the stored state.
 const STANDINGS: usize = 1024;
 
-/// What a worker is made of.
+/// The inputs of a worker.
 pub struct WorkerParts {
     /// The declaration.
     pub configurator: Arc<Configurator>,
-    /// What others allow at most.
+    /// The policies that limit the Configurator.
     pub(crate) policies: Policies,
-    /// What its runs share.
+    /// The state that the worker's runs share.
     pub context: Arc<RunContext>,
     /// The watched kind.
     pub resource: ApiResource,
-    /// Whether its objects have namespaces.
+    /// True if the watched kind is namespaced.
     pub is_namespaced: bool,
     /// Other kinds whose changes start runs.
     pub(crate) related: Vec<RelatedWatch>,
-    /// Limits how often runs of its namespace begin.
+    /// Limits how often runs start in the namespace.
     pub(crate) run_rates: RunRates,
     /// The namespaces whose objects are selected; `None`: all.
     pub namespaces: Option<Box<SelectedNamespaces>>,
@@ -96,19 +96,19 @@ pub struct WorkerParts {
     pub declarative: DeclarativeRequests,
     /// Publishes Events.
     pub publisher: Publisher,
-    /// Which servers are unavailable.
+    /// The availability of the servers.
     pub availability: Arc<Availability>,
     /// With a machine: limits of its Commands.
     pub command_limits: CommandLimits,
-    /// With a machine: finds out whether the API server checks who creates Commands.
+    /// With a machine: detects whether the API server verifies the requesters of Commands.
     pub(crate) requesters: Arc<Requesters>,
     /// Spawns runs.
     pub tasks: Tasks,
-    /// Decides the jitter.
+    /// The seed for jitter.
     pub seed: u64,
-    /// Where hosts share the objects: whether this host runs the Configurator, and for which objects.
+    /// If hosts share the objects: the claim that determines whether this host runs the Configurator, and for which objects.
     pub(crate) claim: Option<ConfiguratorClaim>,
-    /// Told at once.
+    /// Updates the host report immediately.
     pub reporter: Reporter,
 }
 
@@ -132,7 +132,7 @@ pub fn start(parts: WorkerParts) -> WorkerHandle {
     let queue = Queue::new(parts.configurator.clone(), parts.seed)
         .sharded(parts.claim.as_ref().map_or(1, ConfiguratorClaim::number))
         .paced(Arc::new(pace));
-    // A future holds what it is given twice, so it is given a box.
+    // A future stores its arguments twice, so pass a box.
     let worker = Box::new(Worker {
         queue,
         stop: stop.clone(),
@@ -197,12 +197,12 @@ pub fn start(parts: WorkerParts) -> WorkerHandle {
     }
 }
 
-/// A run that is no longer under way.
+/// A run that has ended.
 struct EndedRun {
     ticket: Ticket,
-    /// What came of it; nothing when it broke off.
+    /// The result, or `None` if the run was aborted.
     report: Option<RunReport>,
-    /// As long as it is there, no other host begins a run of these objects.
+    /// While this permit is held, no other host starts a run of these objects.
     permit: Option<Arc<Permit>>,
 }
 
@@ -214,7 +214,7 @@ struct Worker {
     renewals: Arc<Mailbox<Renewal>>,
     reports: watch::Sender<WorkerReport>,
     runs: FuturesUnordered<BoxFuture<'static, EndedRun>>,
-    /// Whose turn it is among runs and watches.
+    /// Alternates fairly between ended runs and watch events.
     turns: RoundRobin,
     members: HashMap<Ticket, Vec<Member>>,
     lending: Arc<Lending>,
@@ -224,15 +224,15 @@ struct Worker {
     looping: BTreeSet<ObjectRef>,
     /// The servers that are unavailable.
     unavailable: watch::Receiver<BTreeMap<Server, Unavailable>>,
-    /// Why a run was refused last, by sink, since its server was last unavailable.
+    /// The last refusal message of each sink. Cleared when the sink's server becomes available again.
     refused: BTreeMap<SinkName, String>,
-    /// Why what was handled before cannot be read.
+    /// The reason why the record of previously handled objects cannot be read.
     unread: Option<(SinkName, String)>,
-    /// Watches whose first listing is not complete.
+    /// The number of watches whose first listing is incomplete.
     unlisted: usize,
-    /// Whether they were complete once.
+    /// True once all listings have been complete at least once.
     is_listed: bool,
-    /// The shards whose objects it has, where hosts share them.
+    /// The shards that this worker handles, if hosts share the objects.
     held: BTreeSet<u16>,
     watch_error: Option<String>,
     is_bootstrapped: bool,
@@ -240,77 +240,77 @@ struct Worker {
     is_unreported: bool,
     has_said_settled: bool,
     cleanups: Option<Cleanups>,
-    /// With a machine: what objects that are in a run, or will be next, are told.
+    /// With a machine: the mailboxes of objects that are in a run or about to start one.
     inboxes: HashMap<ObjectRef, Arc<Inbox>>,
-    /// With a machine: what their machines have in memory.
+    /// With a machine: the in-memory state of each object's machine.
     standings: HashMap<ObjectRef, Box<Standing>>,
     /// With a machine: Commands that wait for their object or have finished.
     pending: PendingCommands,
-    /// What is asked and told about them.
+    /// The API requests for those Commands.
     errands: Errands,
-    /// Whether what went while no host was there is out of the books of states.
+    /// True once the state records of objects that were deleted while no host was running have been swept.
     has_swept: bool,
     /// The watches of the objects.
     streams: SelectAll<ObjectStream>,
     /// The watches of related kinds, if there are any.
     related: Option<RelatedStream>,
-    /// With a machine: what people tell it to do.
+    /// With a machine: the watch of Commands.
     orders: OrderStream,
-    /// Where hosts share the objects: whether their shards have changed.
+    /// If hosts share the objects: notifies of shard changes.
     changes: Option<watch::Receiver<()>>,
-    /// What was handled before, until the first listings are complete.
+    /// The previously handled objects, kept until the first listings are complete.
     recorded: Vec<(ObjectRef, String)>,
-    /// With a machine: what the machines of objects wait for.
+    /// With a machine: the objects that the machines wait for.
     awaited: Option<Box<Awaited>>,
     /// With sets: the watches of their members.
     member_watches: Option<Box<MemberWatches>>,
-    /// With sets: objects in a run whose members have changed meanwhile.
+    /// With sets: the objects whose members changed during their current run.
     members_changed: BTreeSet<ObjectRef>,
-    /// With sets: the owners of members in the stores that others have changed.
+    /// With sets: yields the owners of store members that were changed externally.
     drifts: Option<BoxStream<'static, ObjectRef>>,
 }
 
-/// The next thing that a worker deals with.
+/// The next event for the worker.
 enum News<E> {
-    /// The worker is to stop.
+    /// The worker must stop.
     Stop,
     /// The shards of this host have changed.
     Shards,
-    /// Other namespaces are selected.
+    /// The selected namespaces have changed.
     Namespaces,
     /// Servers have become available or unavailable.
     Availability,
-    /// Every object that was given up is to be tried again.
+    /// A retry of every permanently failed object was requested.
     Retry,
-    /// The keeper has another module or canary for the runs to come.
+    /// The reconciler has changed the module or the canary for future runs.
     Renewals(Vec<Renewal>),
     /// Runs have lent or taken back their places.
     Places(Vec<PlaceNews>),
-    /// Whether the object of this Command exists.
+    /// The result of an existence check: the Command's uid, and whether its target exists.
     Asked(String, bool),
     /// A run has ended.
     Ended(E),
-    /// A watch of these objects has an event.
+    /// A watch of the watched objects has an event.
     Object(Box<ScopedEvent>),
     /// Related objects have changed.
     Related(RelatedChanges),
     /// The watch of Commands has an event.
     Order(Box<CommandEvent>),
-    /// What this object's machine waits for has changed.
+    /// An object that this machine waits for has changed.
     Awaited(ObjectRef, Seen),
     /// A watch of members of sets has an event.
     Member(Box<MemberEvent>),
-    /// Members of other kinds are to be watched.
+    /// The member kinds to watch have changed.
     MemberKinds,
     /// A member in a store has changed.
     Drift(ObjectRef),
 }
 
-/// Sources that are left alone while the worker drains.
+/// The event sources that are not polled while the worker drains.
 struct Watches<'a> {
     streams: &'a mut SelectAll<ObjectStream>,
     related: Option<&'a mut RelatedStream>,
-    /// `None` while no more Commands can be taken in.
+    /// `None` while the worker accepts no more Commands.
     orders: Option<&'a mut OrderStream>,
     awaited: Option<&'a mut Awaited>,
     member_watches: Option<&'a mut MemberWatches>,
@@ -319,11 +319,11 @@ struct Watches<'a> {
 type OrderStream = BoxStream<'static, CommandEvent>;
 type RelatedStream = BoxStream<'static, RelatedChanges>;
 type ObjectStream = BoxStream<'static, ScopedEvent>;
-/// An event, with the namespace that is watched; empty: all of them.
+/// An event, with the watched namespace (empty for all namespaces).
 type ScopedEvent = (String, ObjectEvent);
 
 impl Worker {
-    /// Each piece of news is dealt with in a box, so that a worker without work is small.
+    /// Runs the worker's loop. The future that handles each event is boxed, so that an idle worker stays small.
     async fn run(mut self: Box<Self>) {
         Box::pin(self.begin()).await;
         loop {
@@ -338,7 +338,7 @@ impl Worker {
             if self.pending.wants_listing() {
                 self.orders = orders(&self.parts);
             }
-            // That something runs is said before anything comes of it.
+            // Report a run before it has any effect.
             let is_news = self.has_said_settled && !self.queue.is_quiet();
             if is_news || now >= self.report_due {
                 self.report();
@@ -348,7 +348,7 @@ impl Worker {
             let is_draining = self.stop.is_cancelled();
             if is_draining {
                 self.queue.drain();
-                // Runs under way end, wherever their places are.
+                // Let the runs in progress finish without waiting for a place.
                 self.reclaiming.clear();
                 if self.queue.is_quiet() {
                     break;
@@ -360,7 +360,7 @@ impl Worker {
             }
         }
         self.stop_watching();
-        // Cleanups that are under way are finished, so that they are not repeated after a restart.
+        // Finish the cleanups in progress, so that they are not repeated after a restart.
         if let Some(cleanups) = self.cleanups.take() {
             cleanups.end().await;
         }
@@ -375,13 +375,13 @@ impl Worker {
         }
     }
 
-    /// What a run that begins now may do at most.
+    /// Returns the maximum capabilities of a run that starts now.
     fn ceiling(&self) -> Arc<Ceiling> {
         let namespace = &self.parts.configurator.key.namespace;
         self.parts.policies.of(namespace).ceiling.clone()
     }
 
-    /// Waits for news. Returns none when a time has come at which there is something to do.
+    /// Waits for the next event. Returns `None` when a deadline is reached.
     async fn next(&mut self, is_draining: bool) -> Option<News<EndedRun>> {
         let report_due = self.is_unreported.then_some(self.report_due);
         let next = [
@@ -401,7 +401,7 @@ impl Worker {
         };
         let sets = self.parts.context.sets.as_deref();
         let watches = (!is_draining).then_some(watches);
-        // `select!` keeps twice what it is given, and a worker waits here nearly always, so it is given references.
+        // `select!` stores its futures twice, and a worker waits here nearly all the time. Passing references saves memory.
         let deadline = pin!(deadline);
         let stop = pin!(self.stop.cancelled());
         let shards = pin!(changed(self.changes.as_mut()));
@@ -442,11 +442,11 @@ impl Worker {
             News::Shards => {
                 if let Some(claim) = self.parts.claim.clone() {
                     self.share(&claim).await;
-                    // Commands for objects that were another host's were passed over.
+                    // List the Commands again, because those for another host's objects were skipped.
                     self.orders = orders(&self.parts);
                 }
             }
-            // Objects that are no longer selected are not listed, so they are gone.
+            // Objects that are no longer selected are missing from the new listing, so they count as deleted.
             News::Namespaces => self.list().await,
             News::Availability => self.on_availability().await,
             News::Retry => {
@@ -495,7 +495,7 @@ impl Worker {
         self.parts.context.clock.now()
     }
 
-    /// Tells an object's machine something. One that has no turn gets one.
+    /// Delivers an event to an object's machine, and schedules a turn unless one is running.
     async fn tell(&mut self, key: &ObjectRef, wake: Wake) {
         self.inboxes.entry(key.clone()).or_default().put(wake);
         let now = self.now();
@@ -503,7 +503,7 @@ impl Worker {
         self.act(actions).await;
     }
 
-    /// Servers have become available or unavailable.
+    /// Handles a change in the availability of servers.
     async fn on_availability(&mut self) {
         let before = self.parked();
         let unavailable = self.unavailable.borrow_and_update().clone();
@@ -519,7 +519,7 @@ impl Worker {
         let now = self.now();
         let (changed, canary) = renewal.apply(&self.parts.context.rollout);
         self.queue.set_canary(canary, now);
-        // What a canary has left undeleted is deleted when it is promoted, although its objects keep their module.
+        // Deletions that a canary deferred execute when it is promoted, so its objects need a run although their module is unchanged.
         let is_left = self.parts.context.sets.is_some() && canary.is_none();
         let is_changed = |uid: &str| is_left || changed.contains(uid);
         let mode = self.parts.configurator.machine.as_ref();
@@ -535,14 +535,14 @@ impl Worker {
     }
 }
 
-/// The next thing that happens. With many short runs one has always ended, so runs and watches take turns: otherwise no
-/// change or deletion would be seen until the queue is empty.
+/// Returns the next event. Runs and watches are polled in turn. With many short runs, some run has always just ended, which would otherwise
+/// hide all changes and deletions until the queue is empty.
 async fn next_news<E>(
     turns: &mut RoundRobin,
     runs: &mut (impl Stream<Item = E> + Unpin + Send),
     mut watches: Option<Watches<'_>>,
 ) -> News<E> {
-    /// A stream that has ended, or is empty, has nothing any more.
+    /// Treats a stream that has ended, or is empty, as pending.
     fn item<T>(polled: Poll<Option<T>>) -> Poll<T> {
         match polled {
             Poll::Ready(Some(item)) => Poll::Ready(item),
@@ -608,8 +608,8 @@ fn watch_options(parts: &WorkerParts) -> WatchOptions {
     }
 }
 
-/// Returns the owners of members in the stores that others have changed. Also drops idle sets from memory. Sets of machines stay, because a
-/// phase without an upkeep could not restore them. `None`: the Configurator has no sets.
+/// Returns a stream of the owners whose store members were changed externally, or `None` if the Configurator has no sets. The stream also
+/// evicts idle sets from memory. Sets of machines are not evicted, because a phase without an upkeep could not restore them.
 fn drifts(parts: &WorkerParts) -> Option<BoxStream<'static, ObjectRef>> {
     let (sets, clock) = (parts.context.sets.clone()?, &parts.context.clock);
     let options = parts.configurator.sets.as_ref()?;
@@ -622,7 +622,7 @@ fn drifts(parts: &WorkerParts) -> Option<BoxStream<'static, ObjectRef>> {
     Some(stream::select(drifts, summaries).boxed())
 }
 
-/// Whether deletions of this Configurator's objects must be noticed although nobody watched.
+/// Returns whether the Configurator needs a ledger to detect objects that were deleted while no host was watching.
 #[must_use]
 pub fn needs_ledger(configurator: &Configurator) -> bool {
     configurator.deletion.by == DeletionBy::Ledger && configurator.deletion.is_handled()

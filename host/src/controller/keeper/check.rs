@@ -1,4 +1,4 @@
-//! Checks a Configurator before anything is fetched in its name.
+//! Checks a Configurator before anything is fetched on its behalf.
 
 use std::sync::Arc;
 
@@ -22,7 +22,7 @@ use crate::objects;
 use crate::resource;
 use crate::sinks::partitions::namespace_uid;
 
-/// A Configurator whose policies and ServiceAccount allow that its module is fetched.
+/// A Configurator whose policies and ServiceAccount allow fetching its module.
 pub(super) struct Checked {
     pub(super) configurator: Configurator,
     pub(super) policy: Arc<NamespacePolicy>,
@@ -32,8 +32,8 @@ pub(super) struct Checked {
     pub(super) parameters: Option<SourcedParameters>,
 }
 
-/// Checks the declaration, the policies for the namespace, the quota of Configurators, the ServiceAccount and the sets that remain, and reads
-/// the parameters.
+/// Checks the declaration, the namespace's policies, the quota of Configurators, the ServiceAccount and any remaining sets. Then reads the
+/// parameters.
 pub(super) async fn check(
     shared: &Shared,
     flows: &FlowSet,

@@ -8,7 +8,7 @@ use crate::observer::Notice;
 use crate::shards::{ClaimFault, ConfiguratorClaim};
 
 impl Keeper {
-    /// Starts an attempt to claim if one is due: at the start, and after the host gained shards while it had none.
+    /// Starts a claim attempt if one is due: at startup, and when a host without shards gains some.
     pub(super) fn look_at_claim(&mut self) {
         let is_due = self.claim.as_ref().is_some_and(ConfiguratorClaim::is_due);
         if is_due && self.claim_again.is_none() {
@@ -16,7 +16,7 @@ impl Keeper {
         }
     }
 
-    /// Starts an attempt to claim, unless one is under way.
+    /// Starts a claim attempt, unless one is in progress.
     pub(super) fn try_claim(&mut self) {
         self.claim_again = None;
         let (Some(claim), Some(claims)) = (&self.claim, &self.shared.claims) else {
@@ -78,11 +78,11 @@ impl Keeper {
         tracing::info!(configurator = %key, "stopped: the Configurator is no longer in the scope of this host");
     }
 
-    /// Removes this host from the claim. Retries until it succeeds or the host drains. When a host has drained, its Leases are gone, so other
-    /// groups do not wait for it.
+    /// Removes this host from the claim. Retries until it succeeds or the host drains. A drained host has no Leases, so other groups do not
+    /// wait for it.
     pub(super) async fn release_claim(&mut self, uid: &str) {
         if let Some(claiming) = self.claiming.take() {
-            // It must not add the host to the claim after the release.
+            // Wait for the attempt, so that it cannot add the host to the claim after the release.
             let _ = claiming.await;
         }
         let (Some(claim), Some(claims)) = (&self.claim, &self.shared.claims) else {

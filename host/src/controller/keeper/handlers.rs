@@ -9,8 +9,8 @@ use configurator_guest::module::Module;
 use crate::controller::status::Refusal;
 use crate::declaration;
 
-/// Checks that the module has the handlers that the Configurator names, and that the capabilities which they declare are granted.
-/// `key` is that of the module in `spec.modules`.
+/// Checks that the module has the handlers that the Configurator names, and that the capabilities they declare are granted. `key` is the
+/// module's key in `spec.modules`.
 pub(super) fn check_handlers(
     configurator: &Configurator,
     ceiling: Option<&Ceiling>,
@@ -69,7 +69,7 @@ fn check_capabilities(
     })?;
     let own = &configurator.key.namespace;
     if !own.is_empty() {
-        // All namespaces that a Configurator has are its own.
+        // For a namespaced Configurator, "all namespaces" means its own namespace.
         for rule in &mut wanted.kubernetes {
             if rule.namespaces == ["*"] {
                 rule.namespaces = vec![own.clone()];

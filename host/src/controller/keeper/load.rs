@@ -33,9 +33,9 @@ use crate::rights::Watched;
 
 /// A Configurator that can run.
 pub(super) struct Loaded {
-    /// Why the module is a copy of an earlier version of its source, if it is one.
+    /// If the module is a stored copy of an earlier version of its source, the reason for using the copy.
     pub(super) copied: Option<String>,
-    /// The module that ran before the host started, if the loaded one is to be a canary.
+    /// The module that ran before the host started, if the loaded module will be a canary.
     pub(super) stable: Option<Arc<Module>>,
     pub(super) configurator: Configurator,
     pub(super) module: Arc<Module>,
@@ -44,7 +44,7 @@ pub(super) struct Loaded {
     pub(super) related: Vec<RelatedWatch>,
     /// The namespaces that `spec.watch.namespaceSelector` selects. `None`: all.
     pub(super) namespaces: Option<SelectedNamespaces>,
-    /// Watches `spec.parametersFrom`, if there are any.
+    /// Watches the sources in `spec.parametersFrom`, if there are any.
     pub(super) parameters: Option<ParameterSources>,
 }
 
@@ -141,7 +141,7 @@ pub(super) async fn watched_kinds(
     Ok((resource, watched, related))
 }
 
-/// Asks the API how it serves a kind.
+/// Looks up a kind through API discovery.
 pub(super) async fn discover(
     shared: &Shared,
     kind: &GroupVersionKind,
@@ -243,7 +243,7 @@ pub(super) fn check_watch(
         })
 }
 
-/// Checks that the kind keeps the states of a machine in the status of its objects.
+/// Checks that the kind can store machine states in the status of its objects.
 pub(super) async fn check_state(
     client: &Client,
     configurator: &Configurator,
@@ -288,7 +288,7 @@ pub(super) fn recorder(shared: &Shared, configurator: &Configurator) -> Option<A
     is_wanted.then_some(recorder)
 }
 
-/// Refuses a module that may not, or not yet, handle all objects, when no module is known for the other objects.
+/// Returns the refusal for a module that may not (or not yet) handle all objects, when the other objects have no known module.
 pub(super) fn without_before(
     resource: &resource::Configurator,
     candidate: &str,
@@ -302,7 +302,7 @@ pub(super) fn without_before(
     Refusal::for_now("PredecessorMissing", message)
 }
 
-/// Checks that a call of the Configurator fits into the memory that the guests of the host have in all, in bytes.
+/// Checks that one call of the Configurator fits into `memory`, the total guest memory of the host in bytes.
 pub(crate) fn check_memory(configurator: &Configurator, memory: u64) -> Result<(), Refusal> {
     let wanted = configurator.limits.memory;
     if wanted <= memory {

@@ -19,7 +19,7 @@ use crate::module_source::{Fetched, PolicyOwner, SourceError};
 use crate::recording::Recorder;
 use crate::resource::{ConfiguratorSpec, DeclaredModule};
 
-/// Loads modules in the name of one Configurator.
+/// Loads modules on behalf of one Configurator.
 pub(super) struct ModuleLoader<'a> {
     pub(super) shared: &'a Shared,
     pub(super) policy: &'a NamespacePolicy,
@@ -31,7 +31,7 @@ pub(super) struct ModuleLoader<'a> {
 pub(super) struct LoadedModules {
     pub(super) main: Arc<Module>,
     pub(super) further: BTreeMap<String, RunModule>,
-    /// Why one of them is a copy of an earlier version of its source.
+    /// If one of the modules is a stored copy of an earlier version of its source, the reason for using the copy.
     pub(super) copied: Option<String>,
 }
 
@@ -139,7 +139,7 @@ fn check_digest(declared: DeclaredModule<'_>, digest: &Digest) -> Result<(), Ref
     }
 }
 
-/// A denial by a policy of the namespace also ends an earlier generation.
+/// Converts a fetch error into a refusal. A denial by a namespace policy also stops an earlier generation.
 fn not_fetched(error: &SourceError) -> Refusal {
     let message = error.to_string();
     match error {

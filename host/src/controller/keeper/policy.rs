@@ -6,7 +6,7 @@ use crate::controller::policies::NamespacePolicy;
 use crate::controller::status::Refusal;
 use crate::resource;
 
-/// Checks the Configurator against the policies for its namespace, and sets the ServiceAccount that it acts as and its weight.
+/// Checks the Configurator against the policies for its namespace, and sets its ServiceAccount and its weight.
 pub(super) fn check_policy(
     policy: &NamespacePolicy,
     configurator: &mut Configurator,

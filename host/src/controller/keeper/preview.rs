@@ -68,7 +68,7 @@ pub(crate) async fn load(
     {
         modules.main = shared.guest.loaded(stable).ok_or_else(|| Refusal::new("ModuleNotFound", format!("this host has not loaded the stable module {stable}; name a module with --module")))?;
     }
-    // The change may be the repair of a source that cannot be read.
+    // Tolerate a failed read, because the previewed change may repair an unreadable source.
     let replaced = SourcedParameters::read(&client, &policy.ceiling, &stored.parameters_from).await;
     configurator.modules = modules.further;
     // One request at a time gives a stable order. A fresh instance keeps assumed inputs away from real runs.

@@ -11,9 +11,9 @@ use crate::impersonation::acting_as;
 use crate::objects;
 use crate::resource;
 
-/// The reason if a quota is used up.
+/// The refusal reason for an exhausted quota.
 pub(super) const QUOTA_EXCEEDED: &str = "QuotaExceeded";
-/// The number of objects per page when they are counted.
+/// The page size for counting objects.
 const PAGE_SIZE: u32 = 500;
 
 /// Checks the quota of Configurators.
@@ -37,7 +37,7 @@ pub(super) async fn check_configurators(
     }
 }
 
-/// Checks the quota of objects: counts the objects that the Configurator selects, up to a page more than the quota leaves.
+/// Checks the quota of objects. Counts the objects that the Configurator selects, and stops at most one page beyond the remaining quota.
 pub(super) async fn check_objects(
     shared: &Shared,
     policy: &NamespacePolicy,
@@ -70,7 +70,7 @@ pub(super) async fn check_objects(
         })?;
         objects = objects.saturating_add(page.items.len() as u64);
         if objects > left {
-            // Younger Configurators do not take what is left.
+            // Record the count, so that younger Configurators do not take the remaining quota.
             usage.set_objects(&key, &resource.metadata, objects);
             let quota = policy.quotas.objects.unwrap_or_default();
             return Err(Refusal::denied(
@@ -98,7 +98,8 @@ impl Keeper {
         self.is_over_quota
     }
 
-    /// Returns whether it runs, and has more objects than the quota leaves. While it is loaded, this is about to be checked.
+    /// Returns whether the Configurator is running with more objects than the remaining quota allows. Returns false during a load, which
+    /// checks the quota itself.
     pub(super) fn has_too_many_objects(&self, resource: &resource::Configurator) -> bool {
         let left = self.policy.objects_left(&self.shared.quota_usage, resource);
         let has_more = left.is_some_and(|left| self.objects() > left);

@@ -1,4 +1,4 @@
-//! Removes the finalizers that a Configurator placed. A finalizer of its own holds the Configurator until then.
+//! Removes the finalizers that a Configurator placed. Until then, a finalizer on the Configurator delays its own deletion.
 
 use std::time::Duration;
 
@@ -23,9 +23,9 @@ use crate::resource;
 use crate::resource::SetsDeletionSpec;
 use crate::resource::object_set::ObjectSet;
 
-/// The finalizer that holds a Configurator until its own finalizers are removed from all objects.
+/// The finalizer that delays the deletion of a Configurator until its finalizers are removed from all objects.
 const OWN_FINALIZER: &str = "configurator.dev/release";
-/// The wait before the removal of finalizers is retried.
+/// The delay before a failed removal of finalizers is retried.
 const RELEASE_AGAIN: Duration = Duration::from_secs(5);
 /// The time between two checks whether other hosts still run a Configurator that is being deleted.
 const OTHERS_AGAIN: Duration = Duration::from_secs(1);
@@ -52,7 +52,7 @@ impl Keeper {
         }
     }
 
-    /// Removes the finalizer from every object of the kind, and then from the Configurator. Without a kind there are no objects.
+    /// Removes the finalizer from every object of the kind, and then from the Configurator. Skips the objects if `kind` is `None`.
     async fn release_objects(
         &mut self,
         resource: &resource::Configurator,
@@ -70,7 +70,7 @@ impl Keeper {
             .map_err(|error| error.to_string())
     }
 
-    /// Whether a Configurator that is being deleted must wait, because it still has sets. Then it is looked at again.
+    /// Returns whether the deletion of a Configurator must wait because it still has sets. In that case, schedules another check.
     pub(super) async fn is_blocked(&mut self, resource: &resource::Configurator) -> bool {
         let found = match remaining_set(&self.shared.client, resource).await {
             Ok(found) => found,
@@ -88,7 +88,7 @@ impl Keeper {
         found.is_some()
     }
 
-    /// Says in an Event why a Configurator stays, once for each value of `spec.deletion.sets`.
+    /// Publishes an Event that explains why the deletion is blocked, once for each value of `spec.deletion.sets`.
     fn tell_of_sets(&mut self, resource: &resource::Configurator, set: &ObjectSet) {
         let policy = resource.spec.deletion.sets;
         if !self.voice.speaks() || self.told_of_sets.replace(policy) == Some(policy) {
@@ -143,7 +143,7 @@ impl Keeper {
                 .ok(),
             None => None,
         };
-        // A Configurator with a namespace has no objects without one.
+        // A namespaced Configurator has no cluster-scoped objects.
         let is_possible =
             |scope: &Scope| resource.key().namespace.is_empty() || *scope == Scope::Namespaced;
         let kind = kind.filter(|(_, capabilities)| is_possible(&capabilities.scope));
@@ -159,7 +159,8 @@ impl Keeper {
     }
 }
 
-/// Removes the finalizer as its ServiceAccount, or else as the host: if a namespace is deleted, the rights of the ServiceAccount can go first.
+/// Removes the finalizer as the Configurator's ServiceAccount, and falls back to the host's identity. When a namespace is deleted, the
+/// ServiceAccount can lose its rights first.
 async fn release_of_kind(
     host: &Client,
     account: Option<&ServiceAccount>,
@@ -178,7 +179,7 @@ async fn release_of_kind(
     }
 }
 
-/// Whether a finalizer of the host is on the Configurator.
+/// Returns whether the Configurator has the host's finalizer.
 pub(super) fn is_held(resource: &resource::Configurator) -> bool {
     resource
         .finalizers()

@@ -11,12 +11,12 @@ use crate::objects;
 use crate::resource;
 use crate::resource::object_set::ObjectSet;
 
-/// Returns one of the sets of a Configurator. `None`: it has none.
+/// Returns one of the sets of a Configurator, or `None` if it has no sets.
 pub(super) async fn remaining_set(
     client: &Client,
     resource: &resource::Configurator,
 ) -> Result<Option<ObjectSet>, kube::Error> {
-    // A Configurator is held before it has a set.
+    // A Configurator gets its finalizer before its first set.
     if !is_held(resource) {
         return Ok(None);
     }
@@ -30,7 +30,7 @@ pub(super) async fn remaining_set(
         .limit(1);
     match api.list(&its).await {
         Ok(found) => Ok(found.items.into_iter().next()),
-        // A host that was never meant to keep sets may have neither the kind nor the right.
+        // A host that is not set up for sets may lack both the kind and the right to list it.
         Err(kube::Error::Api(status))
             if resource.spec.sets.is_none() && matches!(status.code, 403 | 404) =>
         {
@@ -40,8 +40,8 @@ pub(super) async fn remaining_set(
     }
 }
 
-/// Refuses a Configurator without `spec.sets` that still has sets. The earlier generation goes on, so that the owners of these sets can be
-/// deleted.
+/// Refuses a Configurator without `spec.sets` that still has sets. The earlier generation keeps running, so that the owners of these sets
+/// can be deleted.
 pub(super) async fn check_sets(
     shared: &Shared,
     resource: &resource::Configurator,

@@ -1,4 +1,4 @@
-//! Replaces what runs.
+//! Replaces the running worker.
 
 use std::sync::Arc;
 
@@ -25,7 +25,7 @@ use crate::sets::{InventoryStore, ServedKinds, Sets};
 use crate::suspect_requests::SuspectRequests;
 
 impl Keeper {
-    /// Whether what runs differs from this in nothing but its module.
+    /// Returns whether the running Configurator differs from `loaded` at most in its module.
     pub(super) fn is_of_same(&self, loaded: &Loaded) -> bool {
         let Some(worker) = &self.worker else {
             return false;
@@ -39,7 +39,7 @@ impl Keeper {
                 }
     }
 
-    /// The old worker ends before the new one begins, so that no object is in two runs.
+    /// Replaces the worker. The old worker ends before the new one starts, so that an object is never in two runs at once.
     pub(super) async fn replace(&mut self, loaded: Loaded) {
         let Loaded {
             configurator,

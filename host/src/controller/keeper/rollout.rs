@@ -1,4 +1,4 @@
-//! How a loaded module takes over: for all objects at once, or as a canary.
+//! Rolls out a loaded module, either to all objects at once or as a canary.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,7 +20,7 @@ use crate::resource::{self, RolledBackStatus};
 const DECIDE_AGAIN: Duration = Duration::from_secs(1);
 
 impl Keeper {
-    /// Adds the stable module to what was loaded if the loaded module is to be a canary, and if the stable module fits the current Configurator.
+    /// Adds the stable module to `loaded` if the loaded module will be a canary and the stable module fits the current Configurator.
     ///
     /// A canary that was rolled back handles no object, even if no other module is available.
     pub(super) fn beside(
@@ -61,7 +61,7 @@ impl Keeper {
         Ok(loaded)
     }
 
-    /// Runs what was loaded: for all objects at once, or as a canary if the rollout says so.
+    /// Runs the loaded module for all objects at once, or as a canary if the rollout specifies one.
     pub(super) async fn roll_out(&mut self, resource: &resource::Configurator, mut loaded: Loaded) {
         let candidate = loaded.module.clone();
         let is_same = self.is_of_same(&loaded);
@@ -133,7 +133,7 @@ impl Keeper {
         self.voice.speak_soon();
     }
 
-    /// Ends the canary, if there is one. `rolled_back` says why it was rolled back, if it was.
+    /// Ends the canary, if there is one. `rolled_back` holds the reason if it was rolled back.
     fn end_canary(&mut self, rolled_back: Option<RolledBackStatus>) {
         self.known.canary = None;
         self.known.own_canary = None;
@@ -148,7 +148,7 @@ impl Keeper {
         self.voice.speak_soon();
     }
 
-    /// Promotes the canary, rolls it back, or lets it go on. If hosts share the objects, the one that writes the status decides for all, and the
+    /// Promotes the canary, rolls it back, or lets it continue. If hosts share the objects, the host that writes the status decides, and the
     /// others follow.
     pub(super) fn decide_canary(&mut self) {
         self.decide_at = None;
@@ -263,7 +263,7 @@ impl Keeper {
             subject,
             is_warning: false,
             reason: "ModuleSwapped".to_owned(),
-            // Each swap is an Event of its own.
+            // Each swap gets its own Event.
             action: format!("Swap to {digest}"),
             message,
         });

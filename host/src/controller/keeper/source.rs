@@ -1,4 +1,4 @@
-//! Asks the source of a module for new versions.
+//! Polls the source of a module for new versions.
 
 use futures::FutureExt as _;
 use kube::ResourceExt as _;
@@ -8,7 +8,7 @@ use crate::events::{HostEvent, Subject};
 use crate::module_source::{ModulePolicies, ModuleSource, SourceError};
 use crate::resource::ConfiguratorSpec;
 
-/// Returns a text that changes when any module of a Configurator does. `None`: no source has versions.
+/// Returns a string that changes whenever any module of a Configurator changes, or `None` if no source reports versions.
 pub(super) async fn version(
     source: &dyn ModuleSource,
     spec: &ConfiguratorSpec,
@@ -22,7 +22,7 @@ pub(super) async fn version(
 }
 
 impl Keeper {
-    /// Has the source asked whether it has another module than it had when one was last fetched.
+    /// Polls the source for a change since the last fetch.
     pub(super) fn ask_source(&mut self) {
         self.ask_source = None;
         let resource = self.desired.borrow().clone();
@@ -52,7 +52,7 @@ impl Keeper {
 
     pub(super) fn ask_again(&mut self) {
         let resource = self.desired.borrow().clone();
-        // A file beside an artifact must not make the host poll the registry every second.
+        // Use the longest interval, so that a file module does not make the host poll the registry of another module every second.
         let intervals = resource
             .spec
             .all_modules()
@@ -61,7 +61,7 @@ impl Keeper {
         self.ask_source = Some(self.shared.clock.now().after(interval));
     }
 
-    /// Says, once, that the source cannot be asked, and that what runs may be old.
+    /// Reports once that the source is unavailable and that the running module may be outdated. `None` clears the report.
     pub(super) fn say_of_source(&mut self, trouble: Option<String>) {
         if self.known.old_module == trouble {
             return;

@@ -1,4 +1,4 @@
-//! Decides when a machine with `checkpointInterval` may go on without storing its state.
+//! Decides when a machine with `checkpointInterval` may continue without storing its state.
 
 use std::time::Duration;
 
@@ -26,7 +26,7 @@ impl Checkpoint {
         }
     }
 
-    /// Returns whether no write may be deferred now. That includes an interval of zero, and a clock that was set back.
+    /// Returns whether writes must no longer be deferred. Also returns true if the interval is zero or the clock was set back.
     pub(crate) fn is_due(&self, now: Timestamp) -> bool {
         now >= self.due || self.due.since(now) > self.interval
     }
@@ -44,7 +44,7 @@ impl Checkpoint {
         !self.is_due(now) && (output.outcome == Outcome::Done || output.outcome.continues_at_once())
     }
 
-    /// Removes the write from the actions if they go on with an entry.
+    /// Removes the write from the actions if they continue with an entry.
     pub(super) fn defer(&mut self, actions: &mut Vec<Action>) {
         if matches!(actions.last(), Some(Action::Enter(_))) {
             actions.retain(|action| *action != Action::Persist);

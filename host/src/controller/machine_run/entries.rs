@@ -1,4 +1,4 @@
-//! Entries of handlers, and checks that handlers make: they begin, and what comes of them is told to the machine.
+//! Starts handler entries and checks, and reports their outcomes to the machine.
 
 use std::time::Duration;
 
@@ -22,7 +22,7 @@ use super::{LeafEnd, MachineRun, REMEDY, TurnEnd, beside};
 use crate::controller::driver::{OfMachine, drive};
 
 impl MachineRun {
-    /// Notes which module the phase begins with, where its entries are to stay on it. On one that was rolled back they do not.
+    /// Records the module that the phase starts with, if its entries are pinned to it. Replaces a pin to a module that was rolled back.
     pub(super) fn pin(&mut self) {
         let mode = self.start.configurator.machine.as_ref();
         let is_pinned = mode.is_some_and(|mode| mode.pins_modules);
@@ -40,7 +40,7 @@ impl MachineRun {
         }
     }
 
-    /// The module that an entry is of: by default that which runs now, and where its phase is pinned to one, that.
+    /// Returns the module for an entry: the pinned module of its phase if there is one, otherwise the current module.
     pub(super) async fn module_of_entry(&mut self) -> Result<RunModule, String> {
         self.pin();
         let Self {
@@ -65,7 +65,7 @@ impl MachineRun {
         })
     }
 
-    /// An entry has failed before its handler was called.
+    /// Fails an entry before its handler is called.
     pub(super) fn not_entered(&mut self, entry: &Entry, why: String, is_fatal: bool) {
         let failure = LeafFailure {
             error: NodeError::new(why),
@@ -89,7 +89,7 @@ impl MachineRun {
             .get(&self.results_key(&entry.path, &entry.handler));
         let is_after = matches!(entry.cause, Cause::Again | Cause::Retry);
         if is_after && own_results.is_none() {
-            // What the entry before asked for was known to a host that is no more, or to this one too long ago.
+            // The results of the previous entry are lost: the host that had them has stopped, or this host has evicted them.
             entry.cause = Cause::Recovered;
         }
         if let Some((last, results)) = entry.last.as_mut().zip(own_results) {
@@ -128,7 +128,7 @@ impl MachineRun {
                     None => Ok(false),
                 };
                 let is_so = holds.unwrap_or_else(|error| {
-                    // A field that is not there yet is the usual reason.
+                    // The usual reason is a field that does not exist yet.
                     tracing::debug!(object = %self.member.key, phase = phase.name, expression = text, %error, "a check has no answer");
                     false
                 });
@@ -177,7 +177,8 @@ impl MachineRun {
         self.leaves.push(end.boxed());
     }
 
-    /// Returns the claim of an entry to the set of the object. `None`: the entry is none of a node, or there are no sets.
+    /// Returns an entry's claim to the object's set. Returns `None` if the entry does not belong to a node, or if the Configurator has no
+    /// sets.
     fn set_claim(&self, run: &Run) -> Option<SetClaim> {
         let has_sets = self.context.sets.is_some();
         let tree = self.tree(&self.standing.state.phase).filter(|_| has_sets)?;
@@ -190,7 +191,7 @@ impl MachineRun {
         })
     }
 
-    /// The end of an entry; nothing where it rests.
+    /// Returns the event for an entry that ended, or `None` if the entry is paused.
     pub(super) fn ended(&mut self, outcome: RunOutcome<Run>) -> Option<Event> {
         let (mut run, pause) = self.seen(outcome);
         let token = run.token()?;
@@ -206,9 +207,9 @@ impl MachineRun {
         Some(Event::Ended { token, end })
     }
 
-    /// Keeps an entry until it goes on.
+    /// Keeps a paused entry until it resumes.
     pub(super) fn park(&mut self, run: Run, why: Rest, after: Option<Duration>) {
-        // The first phase is stored with the end of its first entry, which may be far away.
+        // Store the first phase now. Otherwise it is stored only when its first entry ends, which may take long.
         if !self.standing.held.is_stored() {
             self.standing.pending.push_back(Action::Persist);
         }
@@ -216,7 +217,7 @@ impl MachineRun {
         self.standing.parked.push(Parked { run, why, due });
     }
 
-    /// Has the handlers entered again whose entries wait for objects, and began before the object or the module changed. These objects may
+    /// Re-enters the handlers of entries that wait for objects and started before the object or the module changed. The awaited objects may
     /// never become ready.
     pub(super) fn renew_stale(&mut self) {
         let mode = self.start.configurator.machine.as_ref();
@@ -231,7 +232,7 @@ impl MachineRun {
         };
         for parked in self.standing.parked.extract_if(.., is_stale) {
             match parked.run.token() {
-                // It is made again at the end of the turn.
+                // The upkeep runs again at the end of the turn.
                 Some(UPKEEP) | None => {}
                 Some(token) => self.events.push_back(Event::Renewed { token }),
             }
@@ -257,11 +258,11 @@ impl MachineRun {
             Some(Pause::Park { after, failure, .. }) => {
                 return Err(self.end_by_refusal(&run, &failure, after));
             }
-            // The check begins again.
+            // The check restarts.
             Some(unready @ Pause::Unready { .. }) => {
                 return Err(TurnEnd::Ended(RunEnd::Paused(unready)));
             }
-            // It may return no set.
+            // A check is not allowed to return a set.
             Some(Pause::Resend { .. } | Pause::Members { .. }) | None => {}
         }
         let is_done = |output: &LeafOutput| output.outcome == Outcome::Done;
@@ -269,7 +270,7 @@ impl MachineRun {
         Ok(Event::Checked { token, is_so })
     }
 
-    /// Takes note of what a run has done.
+    /// Records the writes and secrets of a run. Returns the run, and its pause if it paused.
     pub(super) fn seen(&mut self, outcome: RunOutcome<Run>) -> (Run, Option<Pause>) {
         let RunOutcome {
             end,
@@ -293,7 +294,7 @@ impl MachineRun {
         (run, pause)
     }
 
-    /// Under which key the results of this handler are kept, which is that of the leaf or a remedy in its place.
+    /// Returns the key under which this handler's results are kept. The handler is either the leaf's own or a remedy that runs in its place.
     pub(super) fn results_key(&self, path: &str, handler: &HandlerRef) -> String {
         match self.handler_of(path) == Some(handler) {
             true => path.to_owned(),
@@ -301,7 +302,7 @@ impl MachineRun {
         }
     }
 
-    /// The tree of a phase: the one that it has begun with, where that is a flow's.
+    /// Returns the tree of a phase. For a flow, this is the tree that the phase started with.
     pub(super) fn tree(&self, phase: &str) -> Option<&Node> {
         let root = self.standing.state.nodes.get(phase);
         self.machine.tree_of(phase, root)
@@ -315,7 +316,7 @@ impl MachineRun {
         }
     }
 
-    /// What the run of a leaf is made of. Each entry is of one module; the next may be of another.
+    /// Returns the inputs for the run of a leaf. Each entry uses a single module, but the next entry may use a different one.
     pub(super) fn leaf_start(&mut self, module: RunModule) -> Result<RunStart, TurnEnd> {
         let object = match &self.shown {
             Some(shown) => shown.clone(),
@@ -340,7 +341,7 @@ impl MachineRun {
         })
     }
 
-    /// What the last leaves of a phase asked for is told to the first of the next.
+    /// Leaves a phase. The request results of its last leaves are passed to the first leaves of the next phase.
     pub(super) fn leave(&mut self, phase: &str) {
         self.end_upkeep();
         self.standing.claims.clear();

@@ -5,8 +5,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use configurator_core::fault::{Fault, FaultKind};
 
-/// The nodes of the current phase that have returned a set. An object has one set, and a later node replaces it; of nodes side by side,
-/// neither is later.
+/// The nodes of the current phase that have returned a set. An object has one set, and a later node replaces it. Parallel nodes have no
+/// order, so neither can replace the other's set.
 #[derive(Debug, Default)]
 pub(crate) struct SetClaims(Mutex<BTreeSet<String>>);
 
@@ -16,15 +16,15 @@ pub(crate) struct SetClaim {
     pub(super) claims: Arc<SetClaims>,
     /// The path of the node.
     pub(super) path: String,
-    /// The paths of the nodes that may have their turns at the same time.
+    /// The paths of the nodes that may run in parallel with this one.
     pub(super) beside: Vec<String>,
 }
 
 impl SetClaim {
-    /// Takes note that the node has returned a set.
+    /// Records that the node has returned a set.
     ///
     /// # Errors
-    /// When a node beside it has.
+    /// Fails if a parallel node has already returned a set.
     pub(crate) fn take(&self) -> Result<(), Fault> {
         let claims = self.claims.0.lock();
         let mut claims = claims.unwrap_or_else(PoisonError::into_inner);
@@ -43,13 +43,13 @@ impl SetClaim {
 }
 
 impl SetClaims {
-    /// Whether no node has returned a set.
+    /// Returns whether no node has returned a set.
     pub(super) fn is_empty(&self) -> bool {
         let claims = self.0.lock();
         claims.unwrap_or_else(PoisonError::into_inner).is_empty()
     }
 
-    /// Another phase begins.
+    /// Clears the claims when another phase starts.
     pub(super) fn clear(&self) {
         let claims = self.0.lock();
         claims.unwrap_or_else(PoisonError::into_inner).clear();

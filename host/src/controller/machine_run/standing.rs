@@ -1,4 +1,4 @@
-//! What is kept of a machine in memory.
+//! The in-memory state of a machine.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::Arc;
@@ -17,51 +17,51 @@ use crate::controller::commands::CommandRef;
 use crate::controller::handler_status::HandlerStatus;
 use crate::controller::state_store::Held;
 
-/// What is kept of a machine between two of its turns: what handlers are to be told, and what could not be done yet.
+/// The in-memory state of a machine between two turns: the results to pass to handlers, and the unfinished work.
 pub(crate) struct Standing {
     pub(super) held: Held,
     pub(super) state: State,
-    /// Actions that are not carried out yet.
+    /// Actions that are not executed yet.
     pub(super) pending: VecDeque<Action>,
-    /// What has ended and was not told yet.
+    /// Outcomes that the machine has not received yet.
     pub(super) ended: VecDeque<LeafEnd>,
-    /// Of the entry before, by path; those of a remedy by the path of its leaf with [`REMEDY`].
+    /// The results of each leaf's previous entry, by path. A remedy's results use the path of its leaf plus [`REMEDY`].
     pub(super) results: BTreeMap<String, Results>,
-    /// Of the last leaves of the phase before.
+    /// The results of the last leaves of the previous phase.
     pub(super) from_before: Results,
-    /// Entries that rest.
+    /// The paused entries.
     pub(super) parked: Vec<Parked>,
-    /// What the secret store has answered, and handlers may have been told.
+    /// Responses from the secret store that handlers may have received.
     pub(super) secrets: Vec<Document>,
     pub(super) status: Arc<HandlerStatus>,
-    /// Resources that commands came by, by their uid.
+    /// The Command resource behind each command, by uid.
     pub(super) commands: HashMap<String, CommandRef>,
     /// The nodes of the phase that have returned a set.
     pub(super) claims: Arc<SetClaims>,
-    /// Entries with a lower token began before the object changed last.
+    /// Entries with a lower token started before the object's last change.
     pub(super) stale_below: u64,
 }
 
-/// An entry that rests.
+/// A paused entry.
 pub(super) struct Parked {
     pub(super) run: Run,
     pub(super) why: Rest,
-    /// When it goes on at the latest. `None`: when something happens.
+    /// The latest time at which the entry resumes. With `None`, it resumes only on an event.
     pub(super) due: Option<Timestamp>,
 }
 
-/// Why an entry rests.
+/// The reason why an entry is paused.
 pub(super) enum Rest {
-    /// A server has refused it for now.
+    /// A server has refused a request temporarily.
     Refused(Failure),
     /// Requests wait for an object, which this text names.
     Unready(String),
-    /// Members of the set are not ready. It goes on with the next turn.
+    /// Members of the set are not ready. The entry resumes in the next turn.
     Members,
 }
 
 impl Rest {
-    /// Returns why an entry rests that has paused like this, and for how long at most. `None`: no entry of a machine pauses so.
+    /// Converts a pause into its reason and maximum duration. Returns `None` for a pause that does not occur in machine entries.
     pub(super) fn of(pause: Pause) -> Option<(Self, Option<Duration>)> {
         match pause {
             Pause::Park { after, failure, .. } => Some((Self::Refused(failure), Some(after))),
@@ -90,7 +90,7 @@ impl Standing {
         })
     }
 
-    /// Whether something would be lost with it that is not stored.
+    /// Returns whether dropping this value would lose something that is not stored.
     pub(super) fn is_worth_keeping(&self) -> bool {
         let mut is_due = false;
         if let Some(root) = self.state.root() {

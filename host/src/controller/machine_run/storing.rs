@@ -1,4 +1,4 @@
-//! A machine is stored before what depends on it is done.
+//! Stores a machine's state before any action that depends on it.
 
 use configurator_core::fault::Fault;
 use configurator_core::machine::action::Action;
@@ -13,7 +13,7 @@ use crate::controller::state_store::Saved;
 use crate::shards::Permit;
 
 impl MachineRun {
-    /// Stores the state, while what is under way goes on.
+    /// Stores the state while the entries in progress keep running.
     pub(super) async fn persist(&mut self) -> Result<(), TurnEnd> {
         self.pin();
         let saved = self.save().await;
@@ -78,20 +78,21 @@ impl MachineRun {
         beside(leaves, ended, saving).await
     }
 
-    /// Books the newest state.
+    /// Records the newest state revision in the config store.
     pub(super) async fn book(&mut self) -> Result<(), Fault> {
         let fences = Permit::fences_of(self.permit.as_deref());
         self.own.store.book(&mut self.standing.held, fences).await
     }
 
-    /// Books the newest state; a failure is logged. Until a state is booked, an older state that is put back is not noticed.
+    /// Records the newest state revision, and logs a failure. Until the revision is recorded, the host cannot detect that an older state was
+    /// restored.
     pub(super) async fn try_to_book(&mut self) {
         if let Err(fault) = self.book().await {
             tracing::warn!(object = %self.member.key, %fault, "which state of the object is the newest could not be noted");
         }
     }
 
-    /// Requests that may be sent but once are sent when it is stored that they are.
+    /// Stores that an entry is sending at-most-once requests, and then lets the entry send them.
     pub(super) async fn announce(
         &mut self,
         token: u64,
@@ -106,13 +107,13 @@ impl MachineRun {
         }
         self.standing.state = state;
         let announced = match self.persist().await {
-            // No state from before may be accepted once something was sent.
+            // Once a request was sent, an earlier state must never be accepted.
             Ok(()) => self.book().await.map_err(|fault| self.end_by(fault)),
             Err(end) => Err(end),
         };
         match announced {
             Ok(()) => {
-                // Who has been abandoned meanwhile sends nothing.
+                // An entry that was abandoned meanwhile sends nothing.
                 let _ = go.send(());
                 Ok(())
             }

@@ -1,4 +1,5 @@
-//! The object's set while nothing is done in its phase: the upkeep of the phase repairs it; without one, what others do to members is told.
+//! Maintains the object's set while its phase is idle. The phase's upkeep repairs the set. Without an upkeep, the host only reports external
+//! changes to members.
 
 use std::sync::Arc;
 
@@ -12,12 +13,12 @@ use super::standing::{Parked, Rest};
 use super::{LeafEnd, MachineRun, TurnEnd, end_by_failure};
 use crate::answers::RestingAnswers;
 
-/// The token of the upkeep. No entry of a machine has it.
+/// The token of the upkeep. No machine entry uses it.
 pub(super) const UPKEEP: u64 = u64::MAX;
 
 impl MachineRun {
-    /// Begins the upkeep of the phase. Without one, looks at the set as far as the host has it in memory. Both are done once in a turn, and
-    /// again after something has happened to the object. Returns whether anything has begun.
+    /// Starts the upkeep of the phase. Without an upkeep, inspects the set as far as the host has it in memory. Either happens once per
+    /// turn, and again after an event on the object. Returns whether anything started.
     pub(super) fn keep_up(&mut self) -> Result<bool, TurnEnd> {
         let is_left = self.is_kept_up || self.is_going || self.stop.is_cancelled();
         let context = self.context.clone();
@@ -50,7 +51,7 @@ impl MachineRun {
         Ok(true)
     }
 
-    /// Looks at the set, and tells what others have done to its members.
+    /// Inspects the set and reports external changes to its members.
     fn inspect(&mut self, start: RunStart) {
         let context = self.context.clone();
         let permit = self.permit.clone();
@@ -69,10 +70,10 @@ impl MachineRun {
         self.leaves.push(inspecting.map(Result::ok).boxed());
     }
 
-    /// Takes in what came of the upkeep.
+    /// Handles the outcome of the upkeep.
     pub(super) fn kept_up(&mut self, outcome: RunOutcome<Run>) -> Result<(), TurnEnd> {
         if self.aborts.remove(&UPKEEP).is_none() {
-            // It was broken off after it had ended.
+            // The upkeep was aborted after it had already ended.
             return Ok(());
         }
         let failure = match &outcome.end {
@@ -86,12 +87,12 @@ impl MachineRun {
         failure.map_or(Ok(()), |failure| Err(self.not_kept_up(failure)))
     }
 
-    /// The turn ends with this failure of the upkeep.
+    /// Returns how the turn ends after this upkeep failure.
     pub(super) fn not_kept_up(&self, failure: Failure) -> TurnEnd {
         TurnEnd::Ended(end_by_failure(&self.start, failure))
     }
 
-    /// Breaks the upkeep off, so that the set is free for what comes next.
+    /// Aborts the upkeep, so that the next entry can use the set.
     pub(super) fn end_upkeep(&mut self) {
         self.is_kept_up = false;
         self.abandon(UPKEEP);

@@ -22,7 +22,7 @@ use self::subscription::Subscription;
 use crate::tasks::Tasks;
 use crate::watched::Watched;
 
-/// An event of a watch. An error says why the watch failed; the watch retries.
+/// An event of a watch. An error describes why the watch failed, and the watch retries.
 pub(super) type ObjectEvent = Result<Event<Watched>, String>;
 
 /// The objects to watch, and the account that watches them.
@@ -84,7 +84,7 @@ struct Registration {
 }
 
 impl Registration {
-    /// Returns the same events, and ends with them.
+    /// Wraps the stream, so that the registration lasts as long as the stream.
     fn attach(
         self,
         events: impl Stream<Item = ObjectEvent> + Send + 'static,

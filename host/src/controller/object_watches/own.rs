@@ -68,7 +68,7 @@ fn selector(text: &str) -> Option<String> {
     (!text.is_empty()).then(|| text.to_owned())
 }
 
-/// Watches. Restarts with a paged listing if the server refuses to stream it.
+/// Watches the objects. Restarts with a paged listing if the server refuses a streamed listing.
 fn watched_by(
     api: Api<Watched>,
     config: watcher::Config,
@@ -80,7 +80,7 @@ fn watched_by(
     };
     let backoff = move || WatchBackoff::new(seed);
     let streamed = watch_kind(api.clone(), config).backoff(backoff()).boxed();
-    // Few need the fallback, so it is boxed.
+    // The fallback is rarely needed, so it is boxed.
     let (mut events, mut fallback) = (streamed, Some(Box::new((api, paged))));
     stream::poll_fn(move |context| {
         let polled = events.poll_next_unpin(context);
@@ -96,7 +96,7 @@ fn watched_by(
     })
 }
 
-/// Whether the server rejects the parameters of a streamed listing.
+/// Returns whether the server rejected the parameters of a streamed listing.
 fn refuses_to_stream(error: &watcher::Error) -> bool {
     matches!(error, watcher::Error::WatchStartFailed(kube::Error::Api(status)) if matches!(status.code, 400 | 422))
 }

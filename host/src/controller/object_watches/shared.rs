@@ -91,7 +91,7 @@ struct State {
 
 /// All objects of the watch, up to a size.
 struct Cache {
-    /// `None` once they are too large.
+    /// `None` once the objects exceed the size limit.
     objects: Option<BTreeMap<ObjectRef, Watched>>,
     bytes: usize,
 }

@@ -183,7 +183,7 @@ impl Shared {
         }
     }
 
-    /// Whether a change is later than the listing. True if the versions are not numbers.
+    /// Returns whether a change is newer than the listing. Returns true if the versions are not numeric.
     fn is_new(&self, object: &Watched) -> bool {
         match (object.version(), self.listed) {
             (Some(version), Some(listed)) => version > listed,

@@ -110,7 +110,7 @@ fn config_maps() -> ApiResource {
     }
 }
 
-/// The next event, as text.
+/// Returns the next event, as text.
 async fn next(events: &mut Events) -> String {
     let event = tokio::time::timeout(PATIENCE, events.next()).await;
     let name = |object: Watched| object.key().name;
@@ -124,7 +124,7 @@ async fn next(events: &mut Events) -> String {
     }
 }
 
-/// The events of the next listing.
+/// Returns the events of the next listing.
 async fn listing(events: &mut Events) -> Vec<String> {
     let mut listing = vec![next(events).await];
     while listing.last().is_some_and(|last| last != "done") {

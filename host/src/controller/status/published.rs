@@ -6,13 +6,13 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use super::conditions;
 use crate::resource::ConfiguratorStatus;
 
-/// A published status, in little memory: enough to notice that another one differs, and to keep the times of its conditions.
+/// A compact summary of a published status. It suffices to detect a changed status and to preserve the transition times of the conditions.
 pub struct Published {
     digest: String,
     transitions: Box<[Transition]>,
 }
 
-/// Since when a condition has its status.
+/// The last transition time of a condition.
 pub struct Transition {
     condition: &'static str,
     status: &'static str,
@@ -20,7 +20,7 @@ pub struct Transition {
 }
 
 impl Published {
-    /// Keeps of a status what is needed later.
+    /// Summarizes a status.
     #[must_use]
     pub fn new(status: &ConfiguratorStatus) -> Self {
         Self {
@@ -29,13 +29,13 @@ impl Published {
         }
     }
 
-    /// Whether it was this status.
+    /// Returns whether `status` equals the published status.
     #[must_use]
     pub fn is(&self, status: &ConfiguratorStatus) -> bool {
         self.digest == digest(status)
     }
 
-    /// Since when its conditions have had their statuses.
+    /// Returns the last transition time of each condition.
     #[must_use]
     pub fn transitions(&self) -> &[Transition] {
         &self.transitions
@@ -43,7 +43,7 @@ impl Published {
 }
 
 impl Transition {
-    /// When the condition got this status. `None`: it has another one.
+    /// Returns when the condition changed to this status, or `None` if it has a different status.
     pub(super) fn of<'a>(all: &'a [Self], condition: &str, status: &str) -> Option<&'a Time> {
         let found = all
             .iter()
@@ -52,7 +52,7 @@ impl Transition {
     }
 }
 
-/// Since when the conditions of a status have had theirs. Conditions that a host does not publish are left out.
+/// Returns the last transition time of each condition in a status. Omits conditions that a host does not publish.
 #[must_use]
 pub fn transitions(status: &ConfiguratorStatus) -> Box<[Transition]> {
     const STATUSES: [&str; 3] = ["True", "False", "Unknown"];

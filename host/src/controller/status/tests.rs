@@ -2,8 +2,8 @@ use expect_test::{Expect, expect};
 
 use super::*;
 
-/// What [kstatus](https://github.com/kubernetes-sigs/cli-utils/blob/master/pkg/kstatus/README.md) makes of conditions, as `kubectl wait`,
-/// Flux and Argo CD show it.
+/// Returns the state that [kstatus](https://github.com/kubernetes-sigs/cli-utils/blob/master/pkg/kstatus/README.md) derives from the
+/// conditions, as `kubectl wait`, Flux and Argo CD show it.
 fn kstatus(conditions: &[Condition]) -> &'static str {
     let is = |name: &str, status: &str| {
         conditions
@@ -21,7 +21,7 @@ fn kstatus(conditions: &[Condition]) -> &'static str {
     }
 }
 
-/// What Argo CD makes of them: of conditions as these, its check for Flux makes this.
+/// Returns the health that Argo CD derives from the conditions, following its health check for Flux resources.
 fn argo_cd(conditions: &[Condition], is_suspended: bool) -> &'static str {
     if is_suspended {
         return "Suspended";

@@ -1,4 +1,4 @@
-//! Commands: they reach the machines of objects, or wait until their objects are selected.
+//! Delivers Commands to the machines of their objects, or holds them until their objects are selected.
 
 use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
@@ -15,7 +15,7 @@ use crate::controller::pending::{Expired, Kept};
 use crate::objects;
 use crate::resource::command::{Command, CommandTarget};
 
-/// The Commands for objects with machines, from the start.
+/// Lists and then watches the Commands, if the Configurator has a machine.
 pub(super) fn orders(parts: &WorkerParts) -> OrderStream {
     if parts.context.machine.is_none() {
         return futures::stream::pending().boxed();
@@ -54,7 +54,7 @@ impl Worker {
     async fn on_command(&mut self, command: &Command) {
         let uid = command.uid().unwrap_or_default();
         let target_uid = commands::target_uid(command);
-        // As long as the object is not known, the Command itself decides which host deals with it.
+        // Until the target's uid is known, the Command's own uid determines which host handles it.
         if commands::configurator_of(command) != self.parts.configurator.key
             || !self.has(target_uid.unwrap_or(&uid))
         {
@@ -122,7 +122,7 @@ impl Worker {
         ))
     }
 
-    /// The object that a Command is for.
+    /// Returns the target object of a Command.
     fn target_of(&self, command: &Command) -> ObjectRef {
         let namespace = match self.parts.is_namespaced {
             true => command.namespace().unwrap_or_default(),
@@ -139,7 +139,7 @@ impl Worker {
         known.is_some_and(|(uid, _)| uid == command.target_uid)
     }
 
-    /// Asks whether the object of a Command exists, once every object is listed that does.
+    /// Checks whether the target of a Command exists, but only after all objects are listed.
     fn ask(&mut self, command: &PendingCommand) {
         if self.is_listed && self.unlisted == 0 {
             self.errands.push(Errand::Ask(
@@ -150,7 +150,7 @@ impl Worker {
         }
     }
 
-    /// The API has said whether the object of a Command exists.
+    /// Handles the result of the check whether a Command's target exists.
     pub(super) fn on_asked(&mut self, command: &str, exists: bool) {
         if !exists {
             if let Some(pending) = self.pending.remove(command) {
@@ -185,7 +185,8 @@ impl Worker {
         }
     }
 
-    /// The same for every object, when all are known. What still waits is asked for.
+    /// Delivers the pending Commands of all objects after a complete listing. Starts an existence check for each target that is still
+    /// unknown.
     pub(super) async fn deliver_all(&mut self) {
         for uid in self.pending.uids() {
             let Some(command) = self.pending.get_mut(&uid).cloned() else {
@@ -210,7 +211,7 @@ impl Worker {
         self.errands.push(Errand::Refuse(command, why));
     }
 
-    /// Deals with Commands whose time is over.
+    /// Deletes expired finished Commands, and refuses expired pending ones.
     pub(super) fn expire(&mut self, now: Timestamp) {
         for expired in self.pending.expire(now) {
             match expired {

@@ -1,4 +1,4 @@
-//! How a keeper steers its worker.
+//! The handle through which a reconciler controls its worker.
 
 use std::sync::Arc;
 
@@ -16,18 +16,18 @@ use crate::controller::rollout::Rollout;
 
 /// A change of the modules of a Configurator.
 pub(super) enum Renewal {
-    /// Makes this module the one of all objects.
+    /// Makes this module the stable module for all objects.
     Swap(Arc<Module>),
     /// Starts a canary for these objects.
     StartCanary(Fraction, Arc<Module>),
     /// Rolls the canary back.
     RollBack,
-    /// The modules of the selected objects have been changed already. A canary handles the objects of the fraction.
+    /// The modules of the selected objects were already changed. The fraction, if set, is the one that the canary handles.
     Done(Selection, Option<Fraction>),
 }
 
 impl Renewal {
-    /// Changes the modules. Returns the objects whose module has changed, and those that a canary handles from now on.
+    /// Changes the modules. Returns the objects whose module changed, and the fraction that the canary now handles.
     pub(super) fn apply(self, rollout: &Rollout) -> (Selection, Option<Fraction>) {
         let canary = rollout.canary();
         match self {
@@ -79,17 +79,17 @@ impl Selection {
     }
 }
 
-/// A worker under way.
+/// The handle of a running worker.
 pub struct WorkerHandle {
-    /// The declaration that it follows.
+    /// The declaration that the worker runs.
     pub configurator: Arc<Configurator>,
     /// The watched kind.
     pub resource: ApiResource,
-    /// What it says of itself.
+    /// The worker's latest report.
     pub report: watch::Receiver<WorkerReport>,
     pub(super) stop: CancellationToken,
     pub(super) retry: Arc<Notify>,
-    /// Which modules its runs are of. What was asked for last may be yet to come.
+    /// The modules that the worker's runs use. The latest requested change may not be applied yet.
     pub rollout: Arc<Rollout>,
     pub(super) stable: Arc<Module>,
     pub(super) has_canary: bool,
@@ -99,30 +99,31 @@ pub struct WorkerHandle {
 }
 
 impl WorkerHandle {
-    /// No new runs begin; returns when those under way have ended.
+    /// Stops starting new runs, and waits until the runs in progress have ended.
     pub async fn stop(self) {
         self.stop.cancel();
-        // An error means that the task was dropped, which is as good.
+        // An error means that the task was dropped, so it has also stopped.
         let _ = self.task.await;
     }
 
-    /// Runs that begin from now on are of this module, and every object has one that had another; those under way go on with theirs. In mode
-    /// Machine each entry that begins is of it, and only what was given up is tried again.
+    /// Switches new runs to this module, and queues a run for every object that used another module. Runs in progress keep their module. In
+    /// a machine, each new entry uses this module, and only permanently failed objects are retried.
     ///
-    /// In a chain the worker itself changes what runs are of, so that none begins on the new module before every object is known to need one.
+    /// In a chain, the worker applies the change itself, so that no run starts on the new module before every object is marked as needing
+    /// one.
     pub fn swap(&mut self, module: Arc<Module>) {
         self.stable = module.clone();
         self.has_canary = false;
         self.renew(Renewal::Swap(module));
     }
 
-    /// Starts a canary: as [`swap`](Self::swap), but for these objects only.
+    /// Starts a canary. Works like [`swap`](Self::swap), but only for these objects.
     pub fn start_canary(&mut self, fraction: Fraction, module: Arc<Module>) {
         self.has_canary = true;
         self.renew(Renewal::StartCanary(fraction, module));
     }
 
-    /// Rolls the canary back: its objects have one more run, of the stable module.
+    /// Rolls the canary back. Each of its objects gets one more run, with the stable module.
     pub fn roll_back(&mut self) {
         if std::mem::take(&mut self.has_canary) {
             self.renew(Renewal::RollBack);
@@ -130,7 +131,7 @@ impl WorkerHandle {
     }
 
     fn renew(&self, renewal: Renewal) {
-        // An entry that begins asks for its module itself, and is made no second time.
+        // In a machine, apply the change now. Each new entry chooses its own module and is not repeated.
         let renewal = match self.is_machine {
             true => {
                 let (changed, canary) = renewal.apply(&self.rollout);
@@ -153,9 +154,9 @@ impl WorkerHandle {
         self.has_canary
     }
 
-    /// Has every object that was given up tried again at once.
+    /// Immediately retries every object that has failed permanently.
     pub fn retry(&self) {
-        // A worker that has not yet seen the last call will do so, and one that has ended has nothing to retry.
+        // One notification suffices: a worker that has not seen the previous one still will, and an ended worker has nothing to retry.
         self.retry.notify_one();
     }
 }

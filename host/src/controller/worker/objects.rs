@@ -1,4 +1,4 @@
-//! The watched objects: events of the watches become work for the queue.
+//! Turns watch events of the watched objects into work for the queue.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,9 +25,9 @@ use crate::tasks::TaskKind;
 use crate::watched::Watched;
 
 impl Worker {
-    /// Lists and watches the objects, from the start.
+    /// Lists the objects again and restarts their watches.
     pub(super) async fn list(&mut self) {
-        // What the ledger has is known before the first run asks, so that nothing is recorded twice.
+        // Read the ledger before the first run needs it, so that nothing is recorded twice.
         self.recorded = self.read_recorded().await;
         // Dropped first: otherwise the new watches would be shared with the old ones.
         self.stop_watching();
@@ -43,7 +43,7 @@ impl Worker {
         self.related = None;
     }
 
-    /// Takes over the objects of shards that were gained, and lets go of those of shards that were lost.
+    /// Takes over the objects of gained shards, and releases the objects of lost shards.
     pub(super) async fn share(&mut self, claim: &ConfiguratorClaim) {
         let held = claim.held();
         let before = std::mem::replace(&mut self.held, held.clone());
@@ -68,12 +68,12 @@ impl Worker {
             self.stop_watching();
             self.unlisted = 0;
         } else if held.difference(&before).next().is_some() {
-            // Nothing is kept of objects that are another host's, so they are listed when they no longer are.
+            // The worker keeps nothing about another host's objects, so it must list again after gaining a shard.
             self.list().await;
         }
     }
 
-    /// Whether the object is in a namespace that the Configurator excludes or does not select.
+    /// Returns whether the object is in a namespace that the Configurator excludes or does not select.
     pub(super) fn excludes(&self, object: &Watched) -> bool {
         let namespace = object.meta().namespace.as_deref();
         let selected = self.parts.namespaces.as_ref();
@@ -83,13 +83,13 @@ impl Worker {
         })
     }
 
-    /// Whether the object with this uid is this host's.
+    /// Returns whether this host is responsible for the object with this uid.
     pub(super) fn has(&self, uid: &str) -> bool {
         let claim = self.parts.claim.as_ref();
         claim.is_none_or(|claim| self.held.contains(&claim.of(uid)))
     }
 
-    /// Watches the related kinds. Returns `None` if there are none.
+    /// Watches the related kinds. Returns `None` if the Configurator has no related kinds.
     fn related_changes(&self) -> Option<RelatedStream> {
         let kinds = self.parts.related.iter().cloned().map(|related| {
             let events = self.streams(&related.resource, related.is_namespaced, ("", ""));
@@ -217,7 +217,7 @@ impl Worker {
                 self.unlisted = self.unlisted.saturating_sub(1);
                 is_listing_over = self.unlisted == 0;
                 self.is_listed |= self.unlisted == 0;
-                // With the last listing also what was handled in namespaces that are not watched any more.
+                // The last listing also covers the objects that were handled in namespaces that are no longer watched.
                 let is_last = self.unlisted == 0;
                 let in_scope = |(key, _): &mut (ObjectRef, String)| {
                     is_last || scope.is_empty() || key.namespace == scope
@@ -241,7 +241,7 @@ impl Worker {
         }
     }
 
-    /// Removes what is stored of objects that went while no host was there.
+    /// Removes the stored records of objects that were deleted while no host was running.
     pub(super) async fn sweep(&mut self) {
         let known = match cleanup::stored_objects(&self.parts.context).await {
             Ok(known) => known,
@@ -280,7 +280,7 @@ impl Worker {
         self.parts.tasks.spawn(TaskKind::Publisher, queueing);
     }
 
-    /// Takes in a watched object. `appeared` is when it appeared, if the queue does not know it yet.
+    /// Records an observed object. `appeared` is the time when it appeared, used if the queue does not know the object yet.
     pub(super) fn observe(
         &mut self,
         object: Watched,
@@ -292,7 +292,7 @@ impl Worker {
         }
         let finalizer = finalizer_name(&self.parts.configurator.key);
         if self.parts.configurator.ending().is_some() && !object.has_finalizer(&finalizer) {
-            // It has no set.
+            // Without the finalizer, the object has no set.
             let now = self.now();
             return self.queue.displaced(&object.key(), object.uid(), now);
         }
@@ -326,8 +326,8 @@ impl Worker {
         }
     }
 
-    /// What was handled once, and may have gone or be watched no more. Until it can be read, nothing that is missing
-    /// can be noticed, so it is waited for.
+    /// Returns the previously handled objects, which may since have been deleted or deselected. Retries until the read succeeds, because
+    /// missing objects cannot be detected without this list.
     pub(super) async fn read_recorded(&mut self) -> Vec<(ObjectRef, String)> {
         let context = self.parts.context.clone();
         let mut failures = 0;

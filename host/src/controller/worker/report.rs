@@ -1,4 +1,4 @@
-//! What a worker says of itself.
+//! The status report of a worker.
 
 use std::collections::BTreeMap;
 
@@ -10,30 +10,30 @@ use crate::controller::report::KeeperReport;
 use crate::events::{HostEvent, Subject};
 use crate::resource::{DelayStatus, FailureStatus};
 
-/// What a worker says of itself.
+/// The status report of a worker.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct WorkerReport {
-    /// Whether the first listing is complete.
+    /// True once the first listing is complete.
     pub is_listed: bool,
-    /// Whether every object that existed at start has settled.
+    /// True once every object that existed at startup has settled.
     pub is_bootstrapped: bool,
-    /// Numbers of objects.
+    /// The object counts.
     pub counts: Counts,
-    /// Whether nothing runs, is queued or waits to be tried again.
+    /// True if nothing is running, queued or waiting for a retry.
     pub is_settled: bool,
-    /// Whether runs wait for objects that have been read in vain for a while.
+    /// True if runs have been polling for a while for objects that are still not ready.
     pub reads_in_vain: bool,
     /// The digest of the canary, and the number of objects that it handles.
     pub canary: Option<(String, CanaryObjects)>,
-    /// Objects that were given up, the newest last.
+    /// The objects that have failed permanently, oldest first.
     pub failures: Vec<FailureStatus>,
-    /// Objects that a server has refused for now, those that were refused last at the end.
+    /// The objects that a server has refused temporarily, most recently refused last.
     pub delayed: Vec<DelayStatus>,
     /// Objects that keep changing because of their own runs.
     pub looping: Vec<ObjectRef>,
-    /// Sinks whose server is unavailable to runs, and why.
+    /// The sinks whose server is unavailable to runs, each with the reason.
     pub parked: BTreeMap<SinkName, String>,
-    /// Why objects cannot be watched at the moment.
+    /// The reason why objects currently cannot be watched.
     pub watch_error: Option<String>,
 }
 
@@ -45,7 +45,7 @@ impl Worker {
             .publish(HostEvent::warning(subject, reason, message));
     }
 
-    /// Sinks whose server is unavailable to runs, and why.
+    /// Returns the sinks whose server is unavailable to runs, each with the reason.
     pub(super) fn parked(&self) -> BTreeMap<SinkName, String> {
         let unavailable = self.queue.unavailable();
         let refused = self.refused.iter();
@@ -61,7 +61,7 @@ impl Worker {
         let (_, module) = context.rollout.canary()?;
         let digest = module.digest().to_string();
         let objects = match self.queue.canary_objects() {
-            // The object of a machine that rests has no entry until something happens, so the canary does not await an entry of each object.
+            // An idle machine has no entry until an event occurs, so the canary does not wait for an entry of each object.
             Some(CanaryObjects { total, .. }) if context.machine.is_some() => CanaryObjects {
                 total,
                 awaited: total.saturating_sub(context.rollout.canary_runs(&digest).runs),
@@ -73,7 +73,7 @@ impl Worker {
     }
 
     pub(super) fn report(&mut self) {
-        // Other hosts have every object.
+        // Other hosts handle all objects.
         let is_idle = self.parts.claim.is_some() && self.held.is_empty();
         let counts = self.queue.counts();
         let delayed = match counts.delayed {

@@ -1,4 +1,4 @@
-//! Runs: what the queue has decided is begun, and what came of runs goes back to the queue.
+//! Starts the runs that the queue schedules, and reports their outcomes to the queue.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -35,7 +35,7 @@ impl Worker {
         } = ended;
         let now = self.now();
         let members = self.members.remove(&ticket).unwrap_or_default();
-        // A run can break off while it waits for a place.
+        // A run can be aborted while it waits for a place.
         self.reclaiming.remove(&ticket);
         let keys: Vec<ObjectRef> = members.iter().map(|member| member.key.clone()).collect();
         let outcome = match report {
@@ -69,7 +69,7 @@ impl Worker {
         }
     }
 
-    /// Members of the object's set have changed.
+    /// Handles a change to the members of the object's set.
     pub(super) async fn on_members(&mut self, key: ObjectRef) {
         if self.queue.is_running(&key) {
             self.members_changed.insert(key);
@@ -80,8 +80,8 @@ impl Worker {
         self.act(actions).await;
     }
 
-    /// A server has refused a run for now, or has not answered it. What the host itself asks of the server is not observed
-    /// elsewhere.
+    /// Handles a run that a server refused temporarily or did not respond to. The host's own requests to that server are not monitored
+    /// anywhere else.
     pub(super) fn on_refusal(&mut self, failure: &Failure) {
         if let (Reaction::Park, Some(server)) = (failure.reaction, &failure.server) {
             self.refused
@@ -92,7 +92,7 @@ impl Worker {
         }
     }
 
-    /// What was told to objects when their turn was over gives them another.
+    /// Schedules another turn for each object whose mailbox received events as its turn ended.
     pub(super) async fn hear_on(&mut self, keys: &[ObjectRef]) {
         for key in keys {
             let is_empty = self.inboxes.get(key).is_none_or(|inbox| inbox.is_empty());
@@ -114,7 +114,7 @@ impl Worker {
             let actions = match news {
                 PlaceNews::Lent(ticket) => self.queue.lend(ticket, now),
                 PlaceNews::TakenBack(ticket) => {
-                    // Entries of the same machine that wait for the place go on.
+                    // Entries of the same machine that wait for the place continue.
                     self.reclaiming.remove(&ticket);
                     self.queue.take_back(ticket, now)
                 }
@@ -131,7 +131,7 @@ impl Worker {
         self.act_with(actions, None).await;
     }
 
-    /// `permit` is that of the run whose end the actions follow from.
+    /// Executes the queue's actions. `permit` belongs to the run whose end caused them.
     async fn act_with(&mut self, actions: Vec<Action<Resting>>, permit: Option<&Arc<Permit>>) {
         for action in actions {
             match action {
@@ -151,7 +151,7 @@ impl Worker {
                     run,
                     is_suspect,
                 } => self.resume(ticket, members, run, is_suspect),
-                // Dropping the grant lets the run go on.
+                // Dropping the grant lets the run continue.
                 Action::Continue { ticket } => drop(self.reclaiming.remove(&ticket)),
                 Action::Forget { key, uid } => self.forget(key, uid, permit).await,
                 Action::Release { key, uid } => {
@@ -231,7 +231,7 @@ impl Worker {
                 self.drive(ticket, *run, step, is_suspect);
             }
             Resting::Turn(tries) => {
-                // The turn before has told of its change.
+                // The previous turn already delivered this change.
                 let seen = |member: Member| Member {
                     event: match member.event {
                         WatchEvent::Modified => WatchEvent::Resync,
@@ -261,7 +261,7 @@ impl Worker {
         });
     }
 
-    /// In a machine, the unit is a turn of one object's machine.
+    /// Starts a turn of one object's machine, which is the unit of work in a machine.
     pub(super) fn take_turn(&mut self, ticket: Ticket, start: RunStart, is_suspect: bool) {
         let context = self.parts.context.clone();
         let (Some(own), Some(member)) = (context.machine.clone(), start.members.first()) else {
@@ -300,7 +300,7 @@ impl Worker {
         let permit = match permit {
             None => None,
             Some(Some(permit)) => Some(permit),
-            // The shard has just gone, which this worker will hear next.
+            // The shard was just lost. The worker handles that event next.
             Some(None) => {
                 let ended = EndedRun {
                     ticket,
@@ -353,7 +353,7 @@ impl Worker {
             Some(permit) => Some(permit.clone()),
             None => match ConfiguratorClaim::permit(self.parts.claim.as_ref(), &uid) {
                 Ok(permit) => permit.map(Arc::new),
-                // The next host of the shard finds the object in the records.
+                // The next host to hold the shard finds the object in the records.
                 Err(Elsewhere) => return,
             },
         };
@@ -367,7 +367,7 @@ impl Worker {
         let _ = self.cleanups().send(cleanup).await;
     }
 
-    /// Returns the queue of cleanups. Most workers never need it, so it begins when it is used first.
+    /// Returns the cleanup queue. Most workers never need it, so it starts on first use.
     pub(super) fn cleanups(&mut self) -> mpsc::Sender<Box<Cleanup>> {
         let WorkerParts {
             context,
@@ -416,8 +416,8 @@ fn names(failed: &FailureStatus, key: &ObjectRef) -> bool {
     failed.namespace == key.namespace && failed.name == key.name
 }
 
-/// What stands in the place of the outcome of a run that broke off, which must not lose objects: by a bug of the host, or
-/// because another host has a shard of its objects; those that are left are run again.
+/// Returns a substitute outcome for an aborted run, so that its objects are not lost. A run is aborted by a bug in the host, or when another
+/// host takes over a shard of its objects. The remaining objects run again.
 fn broken_off(members: Vec<Member>) -> RunOutcome<Resting> {
     let fault = Fault::new(
         FaultKind::ResourceGeneric,
