@@ -12,17 +12,17 @@ use configurator_core::result::Answer;
 
 use super::{Scope, Sink, misrouted};
 
-/// How long one attempt may take when the request does not say.
+/// The timeout for one attempt, if the request sets none.
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The extensions of a host, by name. A request to another name is refused with the names that there are.
+/// The extensions of a host, by name. A request for an unknown name is refused with a list of the known names.
 #[derive(Clone, Default)]
 pub struct Extensions {
     sinks: BTreeMap<String, Arc<dyn Sink>>,
 }
 
 impl Extensions {
-    /// Adds an extension. One of the same name is replaced.
+    /// Adds an extension, replacing any with the same name.
     pub fn add(&mut self, name: impl Into<String>, sink: Arc<dyn Sink>) {
         self.sinks.insert(name.into(), sink);
     }
@@ -65,13 +65,14 @@ impl Sink for Extensions {
         }
     }
 
-    /// Succeeds: extensions are tried again by the requests to them.
+    /// Always succeeds. Extensions are not probed, because each request tries them again.
     async fn probe(&self) -> Result<(), Fault> {
         Ok(())
     }
 }
 
-/// An extension that reports another server as unavailable means its own: the host must not hold back requests to that one.
+/// Maps an extension's "unavailable" fault to the extension itself. Otherwise the host would hold back requests to the unrelated server that
+/// the fault names.
 fn of_extension(fault: Fault) -> Fault {
     let kind = match fault.kind.sink() {
         Some(_) => FaultKind::ExtensionUnavailable,

@@ -1,8 +1,7 @@
 //! The sink for HTTP endpoints.
 //!
-//! The Configurator's capabilities and the host's policy decide which hosts a request may go to. This sink adds what
-//! neither can express: every address that is connected to is checked by the [guard](crate::network), and no redirect
-//! is followed.
+//! The Configurator's capabilities and the host's policy decide which hosts a request may go to. This sink adds two rules that neither can
+//! express: the [guard](crate::network) checks every address before connecting, and redirects are never followed.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,30 +20,28 @@ use crate::network::{
     InnerHost, NameResolver, NetworkError, Reach, SystemNames, authority,
 };
 
-/// How long one attempt may take when the request does not say.
+/// The timeout for one attempt, if the request sets none.
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
-/// The most bytes of an answer's body.
+/// The maximum size of a response body, in bytes.
 const MAX_BODY: usize = 4 << 20;
 
 /// Sends requests to HTTP endpoints.
 ///
-/// Connections are reused by the requests of the Configurator that made them, and by no other: a server may tie a login
-/// to a connection.
+/// Only the Configurator that opened a connection reuses it, because a server may tie a login to a connection.
 #[derive(Clone)]
 pub struct HttpSink {
     clients: Arc<Clients>,
 }
 
-/// What the operator of a host allows, and how connections are made.
+/// The internal hosts that the operator allows, and the connection settings.
 #[derive(Debug, Clone)]
 pub struct HttpOptions {
-    /// The hosts that may have addresses that are not public, and which ones. Default: none.
+    /// The hosts that may resolve to non-public addresses, with their permitted addresses. Default: none.
     pub inner_hosts: Vec<InnerHost>,
-    /// The most servers that a Configurator keeps connections to. One more displaces the least recently used; 0 keeps none. Default:
-    /// [`DEFAULT_SERVERS`].
+    /// The maximum number of servers with pooled connections per Configurator. A further server evicts the least recently used one, and 0
+    /// disables pooling. Default: [`DEFAULT_SERVERS`].
     pub servers: usize,
-    /// The most idle connections that a Configurator keeps to one server; 0 keeps none.
-    /// Default: [`DEFAULT_IDLE_CONNECTIONS`].
+    /// The maximum number of idle connections per Configurator and server. 0 keeps none. Default: [`DEFAULT_IDLE_CONNECTIONS`].
     pub idle_connections: usize,
     /// How long an idle connection is kept. Default: [`DEFAULT_IDLE_TIMEOUT`].
     pub idle_timeout: Duration,
@@ -65,9 +62,9 @@ impl Default for HttpOptions {
 }
 
 impl HttpSink {
-    /// A sink with these options.
+    /// Creates a sink with these options.
     ///
-    /// TLS uses the cryptographic provider that the process has installed. If there is none, `ring` is installed.
+    /// TLS uses the process's default cryptographic provider. If the process has none, this installs `ring`.
     #[must_use]
     pub fn new(options: HttpOptions) -> Self {
         let clients = Clients::new(ClientOptions {
@@ -85,12 +82,12 @@ impl HttpSink {
     }
 
     async fn run(&self, request: &HttpRequest, scope: &Scope) -> Result<Answer, Fault> {
-        // No message shows more of a URL than its host: the rest may hold credentials.
+        // Messages show only the host of a URL, because the rest may hold credentials.
         let url: reqwest::Url = request
             .url
             .parse()
             .map_err(|error| generic(format!("the URL cannot be read: {error}")))?;
-        // What the capabilities were checked against must be what the connection goes to.
+        // The connection must go to the same host that was checked against the capabilities.
         let checked = host_of(&request.url).ok_or_else(|| {
             generic("the URL must be http or https, with a host and without credentials".into())
         })?;
@@ -168,7 +165,7 @@ impl HttpSink {
     }
 }
 
-/// A header as it is sent. Messages name it and never show its value.
+/// Validates a header for sending. Error messages name the header but never show its value.
 fn header(
     request: &HttpRequest,
     name: &str,
@@ -196,7 +193,7 @@ fn header(
     Ok((found, value))
 }
 
-/// Why no connection can be made. The address of a host that is not permitted is left out: it would map the inner network.
+/// Converts a connection error to a fault. A forbidden address is omitted, because it would reveal the layout of the internal network.
 fn unreachable(host: &str, error: &NetworkError) -> Fault {
     let kind = match error {
         NetworkError::NotPermitted { .. } => FaultKind::ResourcePermission,

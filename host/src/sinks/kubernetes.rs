@@ -35,26 +35,26 @@ use crate::answers::AnswerRoom;
 use crate::cluster::{Cluster, Requests};
 use crate::kubernetes_faults::{Told, classify, classify_error};
 
-/// How long one attempt may take when the request does not say.
+/// The timeout for one attempt, if the request sets none.
 pub const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
-/// How long a probe may take.
+/// The timeout for a probe.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
-/// The most bytes of one answer; of a list, of all its pages.
+/// The maximum size of one response, in bytes. For a list, the limit covers all its pages.
 pub const MAX_ANSWER: usize = 64 << 20;
 
-/// Executes requests at a Kubernetes API.
+/// Executes requests against a Kubernetes API.
 pub struct KubernetesSink {
     requests: Requests,
     throttle: Throttle,
     versions: Versions,
     subresources: Subresources,
-    /// Reads large answers.
+    /// Parses large responses.
     background: Background,
     identifies_requests: bool,
 }
 
 impl KubernetesSink {
-    /// A sink for this API.
+    /// Creates a sink for this API.
     #[must_use]
     pub fn new(cluster: &Cluster) -> Self {
         Self {
@@ -73,22 +73,22 @@ impl KubernetesSink {
         self
     }
 
-    /// Sets where large answers are read. Default: [`Background::default`].
+    /// Sets where large responses are parsed. Default: [`Background::default`].
     #[must_use]
     pub fn background(mut self, background: Background) -> Self {
         self.background = background;
         self
     }
 
-    /// The longest time for which the server is left alone when it asks for it. Default: 1 h.
+    /// Sets the longest `Retry-After` that the sink honors. Default: 1 h.
     #[must_use]
     pub fn max_retry_after(mut self, max_retry_after: Duration) -> Self {
         self.throttle = Throttle::new(max_retry_after);
         self
     }
 
-    /// Sends a request unless the server asked to be left alone, and receives the answer. `what` names the request in messages. The answer takes
-    /// room beside the `held` bytes that were read before.
+    /// Sends a request and receives the response, unless the server's `Retry-After` is still in effect. `what` names the request in
+    /// messages. The response reserves memory on top of the `held` bytes that were read earlier.
     async fn exchange(
         &self,
         what: &str,
@@ -137,7 +137,7 @@ impl KubernetesSink {
         Ok((parts, pieces))
     }
 
-    /// Reads a body: in the background, in a turn of `owner`, if it is large.
+    /// Parses a body. A large body is parsed in the background, on behalf of `owner`.
     async fn read<T: Send + 'static>(
         &self,
         what: &(impl fmt::Display + Sync + ?Sized),
@@ -152,7 +152,7 @@ impl KubernetesSink {
         read.map_err(|error| generic(format!("{what}: {error}")))?
     }
 
-    /// Reads what a server says in an answer that is no success.
+    /// Parses the error details of an unsuccessful response.
     async fn told(&self, body: Pieces, owner: Owner) -> Told {
         let told = self.background.run_for(body.size(), owner, move || {
             let text = body.into_text().ok()?;
@@ -173,7 +173,7 @@ impl KubernetesSink {
         }
         let told = self.told(body, Owner::default()).await;
         let fault = classify(WHAT, false, parts.status, &parts.headers, &told);
-        // What one request is told is about that request; what the probe is told is about the server.
+        // A `Retry-After` on a normal request applies only to that request. On a probe, it applies to the whole server.
         let status = parts.status;
         self.throttle
             .note(status.as_u16(), fault.retry_after, || told.said(status));

@@ -39,36 +39,36 @@ pub trait Sink: Send + Sync + 'static {
         scope: &Scope,
     ) -> Result<Answer, Fault>;
 
-    /// Whether the server can be reached.
+    /// Checks that the server is reachable.
     async fn probe(&self) -> Result<(), Fault>;
 }
 
-/// On whose behalf an operation is executed.
+/// The context in which an operation is executed.
 #[derive(Debug, Clone, Default)]
 pub struct Scope {
     /// The Configurator's namespace and name.
     pub configurator: ObjectRef,
-    /// The part of the stores that is its own.
+    /// The Configurator's own partition of the stores.
     pub partition: Partition,
-    /// As whom it reaches Kubernetes. `None`: as the host.
+    /// The ServiceAccount to impersonate in Kubernetes. `None` acts as the host.
     pub service_account: Option<ServiceAccount>,
     /// The Configurator as the owner of work in the background: the `owner` of its calls.
     pub owner: Owner,
     /// The request's name.
     pub request_name: String,
-    /// The object that it is made for: `namespace/name`.
+    /// The object that the request is sent for, as `namespace/name`.
     pub object: String,
-    /// The attempt of the run that it belongs to; counts from 1.
+    /// The run's attempt number, starting at 1.
     pub attempt: u32,
     /// Identifies the effect of an HTTP request, as its `Idempotency-Key`. Empty for a request without one.
     pub idempotency_key: String,
-    /// How long one attempt may take; `None`: the sink's own.
+    /// The timeout for one attempt. `None` uses the sink's default.
     pub timeout: Option<Duration>,
-    /// The room for the answer.
+    /// The memory reservation for the response.
     pub answer: AnswerRoom,
-    /// What must stand for a write to the config store to come through.
+    /// The fences that must hold for a config store write to succeed.
     pub fences: Vec<Fence>,
-    /// What is written in the same transaction of the config store.
+    /// Additional keys to write in the same config store transaction.
     pub companion: Companion,
 }
 
@@ -88,7 +88,7 @@ pub struct Sinks {
 }
 
 impl Sinks {
-    /// Puts another sink in front of each one.
+    /// Wraps each sink in another sink.
     #[must_use]
     pub fn wrap<S: Sink>(self, wrap: impl Fn(Arc<dyn Sink>) -> S) -> Self {
         Self {
@@ -100,7 +100,7 @@ impl Sinks {
         }
     }
 
-    /// The sink of this name.
+    /// Returns the sink with this name.
     #[must_use]
     pub fn get(&self, name: SinkName) -> &Arc<dyn Sink> {
         match name {
@@ -113,7 +113,7 @@ impl Sinks {
     }
 }
 
-/// A sink that the host was built without.
+/// A placeholder for a sink that the host was built without.
 #[derive(Debug, Clone, Copy)]
 pub struct AbsentSink(pub SinkName);
 
@@ -131,12 +131,12 @@ impl Sink for AbsentSink {
     }
 }
 
-/// Whether an HTTP request of this method changes nothing (RFC 9110, section 9.2.1).
+/// Returns whether an HTTP method is safe, meaning that it changes nothing (RFC 9110, section 9.2.1).
 pub(crate) fn is_safe(method: &str) -> bool {
     matches!(method, "GET" | "HEAD" | "OPTIONS" | "TRACE")
 }
 
-/// The fault of an operation that was handed to the wrong sink.
+/// Returns the fault for an operation that was routed to the wrong sink.
 pub(crate) fn misrouted(operation: &AuthorizedOperation, sink: SinkName) -> Fault {
     Fault::new(
         FaultKind::UnsupportedResourceOperation,

@@ -1,4 +1,4 @@
-//! Finds the partition of the stores that a request means.
+//! Resolves the store partition that a request refers to.
 
 use async_trait::async_trait;
 use configurator_core::fault::{Fault, FaultKind};
@@ -12,18 +12,18 @@ use crate::kubernetes_faults::fault_of;
 /// Finds the partitions of namespaces.
 #[async_trait]
 pub trait Partitions: Send + Sync + 'static {
-    /// Returns the partition of the namespace that has this name now.
+    /// Returns the partition of the namespace that currently has this name.
     ///
     /// # Errors
-    /// [`FaultKind::ResourceNotFound`] if there is no such namespace, and how asking for it failed.
+    /// Fails with [`FaultKind::ResourceNotFound`] if the namespace does not exist. Also fails if the lookup fails.
     async fn of_namespace(&self, namespace: &str) -> Result<Partition, Fault>;
 }
 
-/// Reads the uid of a namespace from a Kubernetes API, for each request: a namespace that has just been created again has another partition.
+/// Reads the namespace's uid from a Kubernetes API on each request, because a recreated namespace has a different partition.
 pub struct KubernetesPartitions(Client);
 
 impl KubernetesPartitions {
-    /// Asks this API, with the rights of the client: `get` on namespaces.
+    /// Creates a lookup that uses this client, which needs `get` on namespaces.
     #[must_use]
     pub fn new(client: Client) -> Self {
         Self(client)
@@ -40,14 +40,14 @@ impl Partitions for KubernetesPartitions {
     }
 }
 
-/// Reads the uid of a namespace from the API: a watch could lag behind, and show the uid of a deleted namespace with this name.
+/// Reads the uid of a namespace directly from the API. A watch could lag behind and show the uid of a deleted namespace with this name.
 pub(crate) async fn namespace_uid(client: &Client, name: &str) -> kube::Result<String> {
     let namespaces: Api<Namespace> = Api::all(client.clone());
     let found = namespaces.get_metadata(name).await?;
     Ok(found.metadata.uid.unwrap_or_default())
 }
 
-/// Knows no namespace.
+/// A lookup that fails for every namespace.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct NoPartitions;
 

@@ -1,14 +1,14 @@
-//! A server that has asked to be left alone is sent nothing until that is over.
+//! Holds back all requests to a server until its `Retry-After` has passed.
 //!
-//! Runs that are told wait, but others are under way already, or are told later. What goes out is held back here, where
-//! all of them pass.
+//! A run that receives a `Retry-After` waits, but other runs are already in progress or learn of it later. All requests pass through the
+//! throttle, so it holds them back here.
 
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// Until when a server is left alone, and why.
+/// The time until which requests to a server are held back, and the reason.
 #[derive(Debug)]
 pub struct Throttle {
     wish: Mutex<Option<Wish>>,
@@ -22,7 +22,7 @@ struct Wish {
 }
 
 impl Throttle {
-    /// The server has not asked for anything. A wait of more than `max_wait` counts as that.
+    /// Creates an inactive throttle. Waits are capped at `max_wait`.
     #[must_use]
     pub const fn new(max_wait: Duration) -> Self {
         Self {
@@ -31,10 +31,9 @@ impl Throttle {
         }
     }
 
-    /// The server has answered with this status, and `Retry-After` where it has given one; `why` is what else it has
-    /// said. The longest wish counts.
+    /// Records a response's status and its `Retry-After`, if any. `why` returns the server's message. The latest deadline wins.
     pub fn note(&self, status: u16, retry_after: Option<Duration>, why: impl FnOnce() -> String) {
-        // Of other statuses it is about the request alone.
+        // With other statuses, `Retry-After` applies only to that request.
         let (429 | 503, Some(wait)) = (status, retry_after) else {
             return;
         };
@@ -45,12 +44,12 @@ impl Throttle {
         }
     }
 
-    /// How long the server is still to be left alone, and why.
+    /// Returns the remaining wait and its reason.
     pub fn left(&self) -> Option<(Duration, String)> {
         let wish = self.wish.lock().unwrap_or_else(PoisonError::into_inner);
         let wish = wish.as_ref()?;
         let left = wish.until.saturating_duration_since(Instant::now());
-        // Clocks of the host count milliseconds; none is to come back too early.
+        // The host's clocks count whole milliseconds. Add one, so that no caller retries too early.
         (!left.is_zero()).then(|| (left + Duration::from_millis(1), wish.why.clone()))
     }
 }

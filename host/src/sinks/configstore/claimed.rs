@@ -1,4 +1,4 @@
-//! A config store that others can reach as well: it is claimed for this host's cluster before anything else.
+//! A wrapper for a shared config store that claims the store for this host's cluster before first use.
 
 use std::sync::Arc;
 
@@ -12,10 +12,10 @@ use tokio::sync::OnceCell;
 use super::{Condition, ConfigStore, ConfigTransaction, Fence, Transacted};
 use crate::objects;
 
-/// The namespace whose uid names a cluster: it is as old as the cluster, and cannot be deleted.
+/// The namespace whose uid identifies a cluster. It is as old as the cluster and cannot be deleted.
 const CLUSTER: &str = "kube-system";
 
-/// Nothing is read or written before the store is known to be this cluster's.
+/// A config store that reads and writes nothing until it has confirmed that the store belongs to this cluster.
 pub struct ClaimedStore {
     store: Arc<dyn ConfigStore>,
     client: Client,
@@ -23,7 +23,7 @@ pub struct ClaimedStore {
 }
 
 impl ClaimedStore {
-    /// A store that is claimed for the cluster of this client with the first request.
+    /// Wraps a store. The first request claims it for the cluster of this client.
     pub fn new(store: Arc<dyn ConfigStore>, client: Client) -> Self {
         Self {
             store,

@@ -22,18 +22,18 @@ impl EmbeddedConfigStore {
     /// Opens or creates the file.
     ///
     /// # Errors
-    /// When the file is damaged, held by another process or cannot be read.
+    /// Fails if the file is corrupt, locked by another process, or unreadable.
     pub fn open(path: &Path) -> Result<Self, OpenError> {
         Ok(Self::on(Store::open(path, StoreOptions::default())?))
     }
 
-    /// A store that is gone with its last clone.
+    /// Creates an in-memory store. Its data is lost when the last clone is dropped.
     #[must_use]
     pub fn memory() -> Self {
         Self::on(Store::memory())
     }
 
-    /// A config store on a store that is open, and has nothing else in it.
+    /// Creates a config store on an open store that holds no other data.
     #[must_use]
     pub fn on(store: Store) -> Self {
         Self { store }
@@ -44,7 +44,7 @@ impl EmbeddedConfigStore {
 impl ConfigStore for EmbeddedConfigStore {
     async fn transact(&self, transaction: ConfigTransaction) -> Result<Transacted, Fault> {
         let reads = transaction.reads()?;
-        // Most runs find everything as it should be: that is seen without a place in the writers' queue.
+        // Most runs change nothing. Detect that with a read, without entering the write queue.
         let stored = self
             .store
             .read(|view| look_up(view, &reads))

@@ -1,8 +1,8 @@
-//! A key that says who may write.
+//! Fences: keys that record which host may write.
 //!
-//! A host raises the fence before it writes: in one transaction, it replaces the value that it read *before* it gained the right to
-//! write. So it never replaces a fence that was raised after it lost that right, and relies on no clock and no version of another server.
-//! `docs/scale.md` has the argument.
+//! A host raises the fence before it writes. In one transaction, it replaces the value that it read *before* it gained the right to write.
+//! It therefore never replaces a fence that was raised after it lost that right, and it relies on no clock and no version of another server.
+//! `docs/scale.md` explains why this is safe.
 
 use std::collections::BTreeMap;
 
@@ -11,19 +11,19 @@ use configurator_core::layers::{Read, Write};
 
 use super::{Condition, ConfigStore};
 
-/// A key of the store whose value names whoever may write. The next one overwrites it, and from then on nothing of the
-/// one before comes through, however late it arrives.
+/// A store key whose value names the host that may write. The next holder overwrites it. From then on, the store rejects every write of the
+/// previous holder, however late it arrives.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Fence {
     key: String,
-    /// The number of this fence among those of its key.
+    /// The sequence number of this fence for its key.
     number: u64,
     holder: String,
-    /// How often the right to write had changed hands, as the holder knew.
+    /// The number of times the right to write had changed hands, as known to the holder.
     term: u32,
 }
 
-/// The fence that stands under a key.
+/// The current fence under a key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StandingFence {
     key: String,
@@ -34,14 +34,14 @@ impl StandingFence {
     /// Reads the fence of this name.
     ///
     /// # Errors
-    /// When the store cannot be read.
+    /// Fails if the store cannot be read.
     pub async fn read(store: &dyn ConfigStore, name: &str) -> Result<Self, Fault> {
         let key = format!("fences/{name}");
         let value = store.get(&key).await?;
         Ok(Self { key, value })
     }
 
-    /// The fence of the next holder, whose right to write has changed hands `term` times.
+    /// Returns the fence for the next holder. `term` is the number of times the right to write has changed hands.
     #[must_use]
     pub fn next(&self, holder: &str, term: u32) -> Fence {
         let (number, _, _) = self.parts();
@@ -53,8 +53,8 @@ impl StandingFence {
         }
     }
 
-    /// Whether the right to write went back to a state from before the holder of this fence had it: another host holds this fence, and
-    /// the right had changed hands as often for it as for the holder of `next`, or more often.
+    /// Returns whether the right to write was rolled back to before this fence's holder gained it. That is the case if another host holds
+    /// this fence with a term at least as high as the term of `next`.
     #[must_use]
     pub fn is_ahead_of(&self, next: &Fence) -> bool {
         let (_, holder, term) = self.parts();
@@ -72,11 +72,10 @@ impl StandingFence {
 }
 
 impl Fence {
-    /// Raises the fence in the place of the one that stood when it was read. `false`: another one stands by now, and nothing was
-    /// changed.
+    /// Raises this fence in place of `standing`. Returns `false` and changes nothing if another fence was raised since `standing` was read.
     ///
     /// # Errors
-    /// When the store cannot be written. Whether the fence is raised is then not known; to raise it again is safe.
+    /// Fails if the store cannot be written. The outcome is then unknown, but raising the fence again is safe.
     pub async fn raise(
         &self,
         store: &dyn ConfigStore,
@@ -90,13 +89,13 @@ impl Fence {
         if store.write_if(vec![write], &[stands], &[]).await? {
             return Ok(true);
         }
-        // An earlier attempt was carried out, and its answer lost.
+        // An earlier attempt may have succeeded although its response was lost.
         let name = self.key.strip_prefix("fences/").unwrap_or(&self.key);
         let found = StandingFence::read(store, name).await?;
         Ok(found.value == Some(self.value()))
     }
 
-    /// The key that it is.
+    /// Returns the fence's key.
     #[must_use]
     pub fn key(&self) -> &str {
         &self.key
@@ -106,12 +105,12 @@ impl Fence {
         format!("{} {} {}", self.number, self.holder, self.term)
     }
 
-    /// What shows whether it stands.
+    /// Returns the read that shows whether the fence still holds.
     pub(super) fn read(&self) -> Read {
         Read::Key(self.key.clone())
     }
 
-    /// Fails unless every fence stands in what was read.
+    /// Fails unless every fence matches the stored values.
     pub(super) fn check(fences: &[Self], stored: &BTreeMap<String, String>) -> Result<(), Fault> {
         let stands = |fence: &&Self| stored.get(&fence.key) != Some(&fence.value());
         match fences.iter().find(stands) {

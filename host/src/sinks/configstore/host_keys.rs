@@ -1,4 +1,4 @@
-//! The keys of the config store that are the host's own.
+//! The config store keys that are reserved for the host.
 
 use configurator_core::partition;
 
@@ -15,7 +15,7 @@ const PREFIXES: [&str; 9] = [
     "trees/",
 ];
 
-/// Whether a key is the host's own: no request reads or writes it.
+/// Returns whether a key is reserved for the host. Requests cannot read or write such keys.
 #[must_use]
 pub fn is_host_key(key: &str) -> bool {
     let key = partition::within(key);

@@ -1,4 +1,4 @@
-//! The config store: a trait, its implementations, and the sink above it.
+//! The config store: its trait, implementations and sink.
 
 mod claimed;
 mod embedded;
@@ -28,35 +28,35 @@ pub use self::transaction::{Companion, ConfigTransaction};
 use super::partitions::{NoPartitions, Partitions, partition};
 use super::{Scope, Sink, misrouted};
 
-/// Keeps configuration.
+/// A key-value store for configuration.
 ///
 /// # Guarantees
-/// - [`transact`](Self::transact): all of the operations, or none, under the layout of [`configurator_core::layers`]; what was there
-///   already is not written again.
-/// - A write that was acknowledged survives a crash.
-/// - Nothing is written unless every [`Fence`] stands, as seen by the transaction that writes.
+/// - [`transact`](Self::transact) applies all operations or none, in the layout of [`configurator_core::layers`]. It does not rewrite
+///   unchanged values.
+/// - An acknowledged write survives a crash.
+/// - Nothing is written unless every [`Fence`] holds within the writing transaction.
 #[async_trait]
 pub trait ConfigStore: Send + Sync + 'static {
     /// Executes the operations.
     async fn transact(&self, transaction: ConfigTransaction) -> Result<Transacted, Fault>;
 
-    /// Every key that begins with `prefix`, in order, with its value.
+    /// Returns every key that starts with `prefix`, in order, with its value.
     async fn scan(&self, prefix: &str) -> Result<Vec<(String, String)>, Fault>;
 
-    /// Returns the value of exactly this key. `None`: there is none.
+    /// Returns the value of exactly this key, or `None` if the key does not exist.
     async fn get(&self, key: &str) -> Result<Option<String>, Fault> {
         let found = self.scan(key).await?;
         let found = found.into_iter().find(|(found, _)| found == key);
         Ok(found.map(|(_, value)| value))
     }
 
-    /// Writes keys outside the layout of requests. When it fails, some may be written; to write them again is safe.
+    /// Writes keys outside the layout of requests. After a failure, some keys may have been written. Retrying is safe.
     async fn write(&self, writes: Vec<Write>, fences: &[Fence]) -> Result<(), Fault>;
 
-    /// Writes keys as [`write`](Self::write) does, all in one transaction, if every condition holds in it. `false`: one does
-    /// not. When an answer was lost, an earlier attempt of the same call may have been carried out all the same.
+    /// Writes keys like [`write`](Self::write), but in one transaction and only if every condition holds. Returns `false` if a condition
+    /// does not hold. If a response was lost, an earlier attempt of the same call may still have been applied.
     ///
-    /// At most 64 writes and conditions together.
+    /// The limit is 64 writes and conditions in total.
     async fn write_if(
         &self,
         writes: Vec<Write>,
@@ -64,20 +64,20 @@ pub trait ConfigStore: Send + Sync + 'static {
         fences: &[Fence],
     ) -> Result<bool, Fault>;
 
-    /// Whether hosts of other clusters may reach it as well, so that it must be claimed.
+    /// Returns whether hosts of other clusters can also reach the store, in which case it must be claimed.
     fn is_shared(&self) -> bool {
         false
     }
 
-    /// Takes a shared store for the cluster of this name, for ever; done before anything else.
+    /// Permanently claims a shared store for the cluster with this name. The host calls this before any other method.
     ///
     /// # Errors
-    /// When it is another cluster's.
+    /// Fails if the store belongs to another cluster.
     async fn claim(&self, _cluster: &str) -> Result<(), Fault> {
         Ok(())
     }
 
-    /// Whether the store can be reached.
+    /// Checks that the store is reachable.
     async fn probe(&self) -> Result<(), Fault>;
 }
 
@@ -130,7 +130,7 @@ pub struct Condition {
 }
 
 impl Condition {
-    /// The key has this value.
+    /// Requires that the key has this value.
     #[must_use]
     pub fn is(key: impl Into<String>, value: impl Into<String>) -> Self {
         Self {
@@ -139,7 +139,7 @@ impl Condition {
         }
     }
 
-    /// The key is absent.
+    /// Requires that the key is absent.
     #[must_use]
     pub fn is_absent(key: impl Into<String>) -> Self {
         Self {
@@ -163,10 +163,10 @@ impl Condition {
     }
 }
 
-/// Returns the segments that follow `prefix` in the keys that begin with it, up to the next `/`. Keys without a further `/` are left out.
+/// Returns the path segments that directly follow `prefix` in the stored keys. Keys without a further `/` are skipped.
 ///
 /// # Errors
-/// When the store cannot be read.
+/// Fails if the store cannot be read.
 pub(crate) async fn segments_below(
     store: &dyn ConfigStore,
     prefix: &str,
@@ -176,16 +176,16 @@ pub(crate) async fn segments_below(
     Ok(keys.filter_map(|(key, _)| segment(&key)).collect())
 }
 
-/// What operations came to.
+/// The outcome of a transaction.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Transacted {
     /// One document for each operation, in order.
     pub answers: Vec<Document>,
-    /// Whether anything was written.
+    /// True if anything was written.
     pub changed: bool,
 }
 
-/// The sink above a [`ConfigStore`].
+/// The sink for a [`ConfigStore`].
 pub struct ConfigstoreSink {
     store: Arc<dyn ConfigStore>,
     partitions: Arc<dyn Partitions>,
@@ -193,7 +193,7 @@ pub struct ConfigstoreSink {
 }
 
 impl ConfigstoreSink {
-    /// A sink over this store.
+    /// Creates a sink for this store.
     #[must_use]
     pub fn new(store: Arc<dyn ConfigStore>) -> Self {
         Self {
@@ -203,7 +203,7 @@ impl ConfigstoreSink {
         }
     }
 
-    /// Sets where the partition that a request names is found. Default: nowhere; such requests are refused.
+    /// Sets the lookup for partitions that requests name. By default, such requests are refused.
     #[must_use]
     pub fn partitions(self, partitions: Arc<dyn Partitions>) -> Self {
         Self { partitions, ..self }

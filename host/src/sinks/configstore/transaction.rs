@@ -9,7 +9,7 @@ use configurator_core::request::ConfigOperation;
 
 use super::{Condition, Fence};
 
-/// Operations in a partition, and the fences that must stand for them.
+/// Operations in a partition, and the fences that must hold for them.
 #[derive(Debug, Clone)]
 pub struct ConfigTransaction {
     operations: Vec<ConfigOperation>,
@@ -25,9 +25,9 @@ pub struct ConfigTransaction {
 pub struct Companion {
     /// Conditions for the whole transaction.
     pub conditions: Vec<Condition>,
-    /// The keys.
+    /// The writes to these keys.
     pub writes: Vec<Write>,
-    /// Whether it is a conflict if the operations change nothing, as if a condition did not hold.
+    /// True to fail with a conflict if the operations change nothing, as if a condition did not hold.
     pub needs_change: bool,
 }
 
@@ -48,7 +48,7 @@ impl Companion {
         ))
     }
 
-    /// The writes that change what is stored.
+    /// Returns the writes that change a stored value.
     fn changes<'c>(
         &'c self,
         stored: &'c BTreeMap<String, String>,
@@ -65,7 +65,8 @@ impl Companion {
 }
 
 impl ConfigTransaction {
-    /// These operations, in the partition of the ClusterConfigurators, without fences. `default_namespace` is that of the object being handled.
+    /// Creates a transaction in the partition of the ClusterConfigurators, without fences. `default_namespace` is the namespace of the
+    /// object being handled.
     #[must_use]
     pub fn new(operations: &[ConfigOperation], default_namespace: &str) -> Self {
         Self {
@@ -77,13 +78,13 @@ impl ConfigTransaction {
         }
     }
 
-    /// In this partition.
+    /// Sets the partition.
     #[must_use]
     pub fn partition(self, partition: Partition) -> Self {
         Self { partition, ..self }
     }
 
-    /// Only if these stand.
+    /// Sets the fences that must hold.
     #[must_use]
     pub fn fences(self, fences: &[Fence]) -> Self {
         Self {
@@ -92,7 +93,7 @@ impl ConfigTransaction {
         }
     }
 
-    /// With these keys in the same transaction.
+    /// Adds these keys to the same transaction.
     #[must_use]
     pub fn companion(self, companion: &Companion) -> Self {
         Self {
@@ -101,34 +102,34 @@ impl ConfigTransaction {
         }
     }
 
-    /// The operations.
+    /// Returns the operations.
     #[must_use]
     pub fn operations(&self) -> &[ConfigOperation] {
         &self.operations
     }
 
-    /// The namespace of the object being handled.
+    /// Returns the namespace of the object being handled.
     #[must_use]
     pub fn default_namespace(&self) -> &str {
         &self.default_namespace
     }
 
-    /// The fences that must stand.
+    /// Returns the fences that must hold.
     #[must_use]
     pub fn standing(&self) -> &[Fence] {
         &self.fences
     }
 
-    /// What the store has before each key of the operations.
+    /// Returns the prefix under which the store keeps each key of the operations.
     #[must_use]
     pub fn prefix(&self) -> &str {
         self.partition.prefix()
     }
 
-    /// What [`plan`](Self::plan) needs to see.
+    /// Returns the reads that [`plan`](Self::plan) needs.
     ///
     /// # Errors
-    /// When an operation has no key.
+    /// Fails if an operation has no key.
     pub fn reads(&self) -> Result<Vec<Read>, Fault> {
         let reads = layers::reads(&self.operations, &self.default_namespace)?;
         let reads = reads.into_iter().map(|read| self.partition.read(read));
@@ -137,10 +138,11 @@ impl ConfigTransaction {
         Ok(reads.chain(conditions).chain(fences).collect())
     }
 
-    /// What the operations come to, where every fence stands. `stored` has what the [`reads`](Self::reads) found, by key.
+    /// Plans the writes and results of the operations, provided that every fence holds. `stored` contains the results of
+    /// [`reads`](Self::reads), by key.
     ///
     /// # Errors
-    /// When a fence does not stand, and as the operations fail. [`FaultKind::ResourceConflict`] when a condition does not hold.
+    /// Fails if a fence does not hold or an operation fails. Fails with [`FaultKind::ResourceConflict`] if a condition does not hold.
     pub fn plan(&self, stored: &BTreeMap<String, String>) -> Result<ConfigPlan, Fault> {
         Fence::check(&self.fences, stored)?;
         let own = self.partition.stored(stored);

@@ -1,4 +1,4 @@
-//! Asks a server which resources and subresources it has.
+//! Discovers the resources and subresources of a server.
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -15,10 +15,10 @@ use super::{KubernetesSink, generic, text};
 use crate::answers::AnswerRoom;
 use crate::kubernetes_faults::classify;
 
-/// The names that a group and version serves: `pods`, `pods/status`.
+/// The resource names that a group and version serves, such as `pods` and `pods/status`.
 type Names = Arc<BTreeSet<String>>;
 
-/// What discovery says of subresources. Only what the server has is remembered.
+/// A cache of discovered subresources. Only subresources that exist are cached.
 #[derive(Default)]
 pub(super) struct Subresources(Mutex<HashMap<String, Names>>);
 
@@ -40,7 +40,7 @@ struct Resource {
 /// Returns the resource of the kind that a call names.
 ///
 /// # Errors
-/// [`FaultKind::ResourceNotFound`] when the server does not serve the kind, and how asking failed.
+/// Fails with [`FaultKind::ResourceNotFound`] if the server does not serve the kind. Also fails if the discovery request fails.
 pub(super) async fn find_kind(
     sink: &KubernetesSink,
     call: &KubernetesCall,
@@ -56,10 +56,11 @@ pub(super) async fn find_kind(
 }
 
 impl Subresources {
-    /// Checks that the resource of a call has this subresource. The server is asked again before one is refused, since it may be new.
+    /// Checks that the resource of a call has this subresource. Repeats discovery before it refuses a subresource, since that may be new.
     ///
     /// # Errors
-    /// [`FaultKind::UnsupportedResourceOperation`] when the server has no such subresource, and how asking failed.
+    /// Fails with [`FaultKind::UnsupportedResourceOperation`] if the server has no such subresource. Also fails if the discovery request
+    /// fails.
     pub(super) async fn check(
         &self,
         sink: &KubernetesSink,

@@ -1,6 +1,6 @@
-//! Takes the items out of the text of a list, one by one, so that no large list is in memory as one text.
+//! Extracts the items of a JSON list one by one, so that a large list is never in memory as a single string.
 //!
-//! `serde_json` can read a list from a stream as well, but takes five times the processor time for it.
+//! `serde_json` can also read a list from a stream, but needs five times the CPU time.
 
 use bytes::{Buf, Bytes};
 use configurator_background::rest::rest_if_due;
@@ -8,35 +8,35 @@ use memchr::memchr2;
 
 use super::pieces::NotText;
 
-/// The field that has the items, as it stands in the text.
+/// The name of the field that holds the items, as it appears in the text.
 const FIELD: &[u8] = b"\"items\"";
 /// The number of open brackets between two items.
 const ITEMS_DEPTH: usize = 2;
 
-/// Why a text is no list.
+/// The reason why a text is not a valid list.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum NotList {
     #[error(transparent)]
     NotText(#[from] NotText),
-    /// A comma with nothing before or after it. The number is that of the item that is missing.
+    /// A comma with nothing before or after it. Holds the index of the missing item.
     #[error("item {0} is empty")]
     NoItem(usize),
 }
 
-/// Reads the items of a list that comes in parts.
+/// Reads the items of a list that arrives in parts.
 ///
-/// It looks for strings and brackets alone. Whether an item, and what is around the items, is well-formed, is for the caller to check.
+/// It scans only for strings and brackets. The caller must check that each item and the surrounding text are well-formed.
 pub(super) struct ListItems<P> {
     parts: P,
-    /// What is left of the part that is being read.
+    /// The unread remainder of the current part.
     part: Bytes,
     /// The text without the items: `{"metadata":{},"items":[]}`.
     around: Vec<u8>,
-    /// Where the last string at the level of the list's fields begins in `around`.
+    /// The offset in `around` of the last string at the level of the list's fields.
     name: usize,
     /// The item that is being read.
     item: Vec<u8>,
-    /// The number of items before it.
+    /// The number of items before the current one.
     before: usize,
     is_in_items: bool,
     /// The number of open brackets.
@@ -44,7 +44,7 @@ pub(super) struct ListItems<P> {
     string: InString,
 }
 
-/// Where the next byte is.
+/// The position of the next byte relative to a JSON string.
 #[derive(Debug, Clone, Copy)]
 enum InString {
     Outside,
@@ -54,7 +54,7 @@ enum InString {
 }
 
 impl<P: Iterator<Item = Bytes>> ListItems<P> {
-    /// Begins to read. Each part is dropped as soon as it is read.
+    /// Creates a reader. Each part is dropped as soon as it is read.
     pub(super) fn new(parts: P) -> Self {
         Self {
             parts,
@@ -69,7 +69,7 @@ impl<P: Iterator<Item = Bytes>> ListItems<P> {
         }
     }
 
-    /// Returns the text of the next item, and `None` at the end of the list. Rests between parts.
+    /// Returns the text of the next item, or `None` at the end of the list. May pause between parts.
     pub(super) fn next(&mut self) -> Result<Option<&str>, NotList> {
         self.item.clear();
         loop {
@@ -96,7 +96,7 @@ impl<P: Iterator<Item = Bytes>> ListItems<P> {
         text(&self.around)
     }
 
-    /// The text that is being read.
+    /// Returns the buffer that is currently being filled.
     fn text(&mut self) -> &mut Vec<u8> {
         match self.is_in_items {
             true => &mut self.item,
@@ -104,7 +104,7 @@ impl<P: Iterator<Item = Bytes>> ListItems<P> {
         }
     }
 
-    /// Returns how many bytes follow before the next mark: a bracket, a comma or a beginning string that is not inside of an item.
+    /// Returns the number of bytes before the next delimiter: a bracket, comma or opening quote outside an item.
     fn run(&mut self) -> usize {
         let mut at = 0;
         while let Some(rest) = self.part.get(at..)
@@ -137,7 +137,7 @@ impl<P: Iterator<Item = Bytes>> ListItems<P> {
         at
     }
 
-    /// Reads a mark, and tells whether an item ends there.
+    /// Consumes a delimiter, and returns whether it ends an item.
     fn mark(&mut self, mark: u8) -> Result<bool, NotList> {
         let is_between = self.is_in_items && self.depth == ITEMS_DEPTH;
         let is_begun = !self.item.trim_ascii().is_empty();
@@ -180,7 +180,7 @@ impl<P: Iterator<Item = Bytes>> ListItems<P> {
         Ok(false)
     }
 
-    /// Tells whether the value that begins is that of the field `items`.
+    /// Returns whether the value that starts here belongs to the field `items`.
     fn is_field(&self) -> bool {
         let name = self.around.get(self.name..).unwrap_or_default();
         let colon = name.strip_prefix(FIELD);
@@ -200,7 +200,7 @@ mod tests {
 
     use super::*;
 
-    /// Reads a list that is cut in three, at all places, and writes its items and what is around them.
+    /// Reads a list split into three parts at every possible position, and prints its items and the surrounding text.
     #[track_caller]
     fn check(list: impl AsRef<[u8]>, expected: Expect) {
         let list = list.as_ref();
@@ -275,7 +275,7 @@ mod tests {
             item 1 is empty"#]],
         );
         check(r#"{"items":[,1]}"#, expect!["item 0 is empty"]);
-        // The caller sees that these are not well-formed.
+        // The caller detects that these are malformed.
         check(r#"{"items":[{"a":1}"#, expect![[r#"{"items":["#]]);
         check(
             r#"{"items":[1}]"#,

@@ -29,7 +29,7 @@ struct PageMetadata {
     token: Option<String>,
 }
 
-/// Reads the objects of a page, and the token of the next one. Rests between objects.
+/// Reads the objects of a page and the token of the next page. May pause between objects.
 pub(super) fn read_page(
     page: Pieces,
     request: &KubernetesRequest,
@@ -42,7 +42,7 @@ pub(super) fn read_page(
     let mut objects = Vec::new();
     let mut prefix = type_prefix(request);
     while let Some(item) = items.next().map_err(|error| unreadable(&error))? {
-        // A server writes all items of a list alike.
+        // A server formats all items of a list the same way.
         prefix.take_if(|prefix| objects.is_empty() && has_kind(item, prefix));
         let object = parsed(with_type(item, prefix.as_deref()))?;
         objects.push(object);
@@ -54,7 +54,7 @@ pub(super) fn read_page(
     Ok((objects, token.filter(|token| !token.is_empty())))
 }
 
-/// Returns the start of an object of the requested type, up to the end of its kind. `None`: the request names no kind.
+/// Returns the JSON prefix of an object of the requested type, up to the end of its kind. Returns `None` if the request names no kind.
 fn type_prefix(request: &KubernetesRequest) -> Option<String> {
     let api_version = Value::from(api_version(&request.group, &request.version));
     let kind = Value::from(request.kind.as_str());

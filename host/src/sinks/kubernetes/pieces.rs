@@ -1,4 +1,4 @@
-//! The body of an answer, which comes in pieces.
+//! A response body that arrives in pieces.
 
 use std::iter;
 use std::str::from_utf8;
@@ -6,7 +6,7 @@ use std::str::from_utf8;
 use bytes::Bytes;
 use configurator_background::rest::rest_if_due;
 
-/// The size of the parts in which an answer is read, in bytes.
+/// The size of the parts in which a response is read, in bytes.
 const PART: usize = 256 << 10;
 
 /// The pieces of a body, in order.
@@ -16,7 +16,7 @@ pub(super) struct Pieces {
     size: usize,
 }
 
-/// An answer is not UTF-8.
+/// The error for a response that is not UTF-8.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 #[error("it is not UTF-8")]
 pub(super) struct NotText;
@@ -33,7 +33,7 @@ impl Pieces {
         self.size
     }
 
-    /// Returns the body in parts of at most 256 KiB. Gives the memory of each piece back when its last part is dropped.
+    /// Returns the body in parts of at most 256 KiB. The memory of each piece is freed when its last part is dropped.
     pub(super) fn into_parts(self) -> impl Iterator<Item = Bytes> {
         self.pieces.into_iter().flat_map(|mut piece| {
             iter::from_fn(move || {
@@ -43,10 +43,10 @@ impl Pieces {
         })
     }
 
-    /// Returns the body as a text. Rests between parts.
+    /// Returns the body as a string. May pause between parts.
     pub(super) fn into_text(self) -> Result<String, NotText> {
         let mut text = String::with_capacity(self.size);
-        // The beginning of a character whose end is in the next part.
+        // The first bytes of a character that ends in the next part.
         let mut begun = Vec::new();
         for part in self.into_parts() {
             let whole;
@@ -80,7 +80,7 @@ impl Pieces {
 mod tests {
     use super::*;
 
-    /// Reads a text that is cut after each number of bytes.
+    /// Reads a text split at every possible position.
     fn check(bytes: &[u8], expected: Result<&str, NotText>) {
         for cut in 0..=bytes.len() {
             for other in cut..=bytes.len() {

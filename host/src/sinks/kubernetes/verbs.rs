@@ -1,4 +1,4 @@
-//! How each verb is sent.
+//! The implementation of each Kubernetes verb.
 
 use configurator_background::owners::Owner;
 use configurator_core::document::Document;
@@ -22,7 +22,7 @@ use crate::identification::identify;
 use crate::impersonation::impersonate;
 use crate::kubernetes_faults::{classify, is_mismatch};
 
-/// What a server says of an object that it has already.
+/// The reason that a server reports for an object that already exists.
 const ALREADY_EXISTS: &str = "AlreadyExists";
 /// Replaces the server's message about an object that the handler may not read.
 const WITHHELD: &str =
@@ -32,22 +32,22 @@ const WITHHELD: &str =
 pub(super) struct Sender<'a> {
     pub(super) sink: &'a KubernetesSink,
     pub(super) call: &'a KubernetesCall,
-    /// Whether the handler may see what the object holds.
+    /// True if the handler may see the object's content.
     pub(super) may_read: bool,
-    /// The room for the answer.
+    /// The memory reservation for the response.
     pub(super) room: &'a AnswerRoom,
     /// The owner of work in the background.
     pub(super) owner: Owner,
-    /// As whom it is sent. `None`: as the host.
+    /// The ServiceAccount to impersonate. `None` sends the call as the host.
     pub(super) service_account: Option<&'a ServiceAccount>,
     /// The Configurator that the requests name in a header.
     pub(super) configurator: Option<&'a ObjectRef>,
 }
 
-/// An answer that is no success.
+/// An unsuccessful response.
 struct Refusal {
     fault: Fault,
-    /// The server's reason, as in `AlreadyExists`.
+    /// The server's reason, such as `AlreadyExists`.
     reason: String,
 }
 
@@ -59,7 +59,7 @@ impl From<Fault> for Refusal {
 }
 
 impl Sender<'_> {
-    /// Sends the call, with what its verb needs before and after it.
+    /// Sends the call, plus any requests that its verb needs before or after it.
     pub(super) async fn send_all(&self) -> Result<Answer, Fault> {
         if let Some(subresource) = &self.request().subresource {
             let subresources = &self.sink.subresources;
@@ -114,7 +114,7 @@ impl Sender<'_> {
                 Some(token) => self.call.page_url(token),
             };
             let page = match self.receive(&url, size).await {
-                // The list grew too old while it was read: once more from the start.
+                // The continue token has expired. Restart the list once.
                 Err(fault) if fault.status == Some(410) && token.is_some() && !restarted => {
                     restarted = true;
                     token = None;
@@ -144,7 +144,7 @@ impl Sender<'_> {
         }
     }
 
-    /// Without the right to read, the object is not read first: the server says whether it exists.
+    /// Creates an object. Without read permission, this skips the existence check and relies on the server to report an existing object.
     async fn create(&self) -> Result<Answer, Fault> {
         let keeps_existing = self.request().precheck_exist && self.request().subresource.is_none();
         if keeps_existing && self.may_read {
@@ -165,7 +165,7 @@ impl Sender<'_> {
         }
     }
 
-    /// The answer about an object that exists, and of which nothing more is known than what was sent.
+    /// Returns the result for an existing object, using only the identity that the request contained.
     fn existing(&self) -> Result<Answer, Fault> {
         let request = self.request();
         let given = |text: &str| (!text.is_empty()).then(|| Value::from(text));
@@ -199,7 +199,7 @@ impl Sender<'_> {
         self.written(body).await
     }
 
-    /// An apply at a version is held to the uid of the object as well, which nothing that is created has.
+    /// Applies an object. An apply with a resource version also requires the object's uid, so that it cannot create a new object.
     async fn apply(&self) -> Result<Answer, Fault> {
         if !self.call.reads_uid() {
             return self.change().await;
@@ -252,7 +252,7 @@ impl Sender<'_> {
         })
     }
 
-    /// Receives what is at this path, after so many bytes of pages before.
+    /// Fetches this path. `held` is the size of the earlier pages, in bytes.
     async fn receive(&self, url: &str, held: usize) -> Result<Pieces, Fault> {
         let outgoing = Request::get(url).body(Body::empty());
         let received = self.exchange(outgoing, false, held).await;
@@ -317,7 +317,7 @@ impl Sender<'_> {
     }
 }
 
-/// Whether the answer to a change may speak of what is stored. To a `create`, only one that found something stored.
+/// Returns whether the error response to a change may reveal stored content. For a `create`, only a conflict can.
 fn is_about_object(verb: KubernetesVerb, status: StatusCode) -> bool {
     match verb {
         KubernetesVerb::Create => status == StatusCode::CONFLICT,

@@ -1,4 +1,4 @@
-//! Tells a write that changed something from one that did not.
+//! Detects whether a write changed its object.
 
 use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -7,15 +7,15 @@ use std::sync::Mutex;
 use configurator_core::request::KubernetesRequest;
 use serde::Deserialize;
 
-/// Objects whose last version is remembered.
+/// The maximum number of objects whose last version is cached.
 const REMEMBERED: usize = 65_536;
 
-/// The versions of objects in the last answers about them.
+/// The version of each object in the last response about it.
 #[derive(Default)]
 pub(super) struct Versions(Mutex<HashMap<u64, u64>>);
 
 impl Versions {
-    /// Whether this version of an object differs from the one of the last answer; true when one of them is not known.
+    /// Returns whether this version of an object differs from the one in the last response. Returns true if either version is unknown.
     pub(super) fn is_new(&self, request: &KubernetesRequest, version: Option<u64>) -> bool {
         let Some(version) = version else {
             return true;

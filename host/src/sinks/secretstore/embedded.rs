@@ -12,8 +12,8 @@ use serde::{Deserialize, Serialize};
 use super::{SealingKey, Secret, SecretStore, generic, other_version};
 use crate::cipher::Cipher;
 
-/// A secret store in one file, or in memory. Values are sealed with XChaCha20-Poly1305; their names are not secret,
-/// but a sealed value opens only under its own name.
+/// A secret store in one file, or in memory. Values are sealed with XChaCha20-Poly1305. Names are not secret, but a sealed value opens only
+/// under its own name.
 #[derive(Clone)]
 pub struct EmbeddedSecretStore {
     store: Store,
@@ -35,7 +35,7 @@ pub enum OpenSecretsError {
         /// The path of the file.
         store: String,
     },
-    /// A seal could not be made.
+    /// Sealing a value failed.
     #[error("the secret store cannot seal: {0}")]
     Seal(String),
 }
@@ -46,18 +46,18 @@ struct Stored {
     sealed: String,
 }
 
-/// Under this key lies the highest version of a secret that was deleted. A secret that is made begins above it: so no two values under one
-/// name have the same version, and nothing has to be kept for the names that are gone.
+/// The key that holds the highest version of any deleted secret. A new secret starts above that version. Two values under one name therefore
+/// never share a version, and deleted names need no record.
 const DELETED_KEY: &str = "deleted";
 
-/// Under this key lies a sealed text that shows whether the key is the right one.
+/// The key that holds a sealed text, used to check that the sealing key is correct.
 const CHECK_KEY: &str = "check";
 
 impl EmbeddedSecretStore {
-    /// The names of the secrets that it holds, in order.
+    /// Returns the names of the stored secrets, in order.
     ///
     /// # Errors
-    /// When the store cannot be read.
+    /// Fails if the store cannot be read.
     pub async fn names(&self) -> Result<Vec<String>, Fault> {
         let prefix = key_of("");
         let entries = self
@@ -74,15 +74,15 @@ impl EmbeddedSecretStore {
     /// Opens or creates the file.
     ///
     /// # Errors
-    /// When the file is damaged, held by another process, cannot be read, or was sealed with another key.
+    /// Fails if the file is corrupt, locked by another process, unreadable, or sealed with another key.
     pub async fn open(path: &Path, key: &SealingKey) -> Result<Self, OpenSecretsError> {
         Self::on(Store::open(path, StoreOptions::default())?, key).await
     }
 
-    /// A secret store on a store that is open, and has nothing else in it.
+    /// Creates a secret store on an open store that holds no other data.
     ///
     /// # Errors
-    /// When the store cannot be read or written, or was sealed with another key.
+    /// Fails if the store cannot be read or written, or was sealed with another key.
     pub async fn on(store: Store, key: &SealingKey) -> Result<Self, OpenSecretsError> {
         let this = Self::over(store, key);
         match this.store.get(CHECK_KEY.as_bytes())? {
@@ -111,7 +111,7 @@ impl EmbeddedSecretStore {
         Ok(this)
     }
 
-    /// A store that is gone with its last clone.
+    /// Creates an in-memory store. Its data is lost when the last clone is dropped.
     #[must_use]
     pub fn memory(key: &SealingKey) -> Self {
         Self::over(Store::memory(), key)
@@ -161,7 +161,7 @@ impl EmbeddedSecretStore {
         Ok(Secret { version, value })
     }
 
-    /// The secret of this name, in one state of the store.
+    /// Reads the secret with this name from one state of the store.
     fn look_up(
         &self,
         state: &dyn configurator_store::Read,
@@ -175,7 +175,7 @@ impl EmbeddedSecretStore {
     }
 }
 
-/// The highest version of a secret that was deleted.
+/// Returns the highest version of any deleted secret.
 fn highest_deleted(state: &dyn configurator_store::Read) -> Result<u64, Fault> {
     state
         .get(DELETED_KEY.as_bytes())

@@ -1,4 +1,4 @@
-//! The secret store: a trait, its implementations, and the sink above it.
+//! The secret store: its trait, implementations and sink.
 
 mod embedded;
 mod sealing_key;
@@ -27,9 +27,9 @@ pub use self::sealing_key::{KeyError, SealingKey};
 use super::partitions::{NoPartitions, Partitions, partition};
 use super::{Scope, Sink, misrouted};
 
-/// How long one attempt may take when the request does not say.
+/// The timeout for one attempt, if the request sets none.
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
-/// Bytes of chance in a secret that the host generates.
+/// The number of random bytes in a secret that the host generates.
 const GENERATED_BYTES: usize = 32;
 /// The longest name, in bytes.
 const MAX_NAME: usize = 512;
@@ -44,7 +44,7 @@ pub(crate) fn is_host_secret(name: &str) -> bool {
 /// A secret as it is stored.
 #[derive(Clone, PartialEq)]
 pub struct Secret {
-    /// At least 1, and higher for each further value under this name, also after it was deleted.
+    /// The version. It is at least 1 and increases with each new value under this name, even across deletions.
     pub version: u64,
     /// The value.
     pub value: Document,
@@ -56,25 +56,25 @@ impl std::fmt::Debug for Secret {
     }
 }
 
-/// Keeps secrets.
+/// A store for secrets.
 ///
 /// # Guarantees
-/// - Of two that create a secret at the same time, both get what the first wrote. Only an update overwrites a secret, and of two updates of the
-///   same version one wins.
-/// - A write that was acknowledged survives a crash.
+/// - If two callers create a secret concurrently, both get the value that the first one wrote. Only an update overwrites a secret. If two
+///   updates target the same version, one wins.
+/// - An acknowledged write survives a crash.
 #[async_trait]
 pub trait SecretStore: Send + Sync + 'static {
-    /// The secret of this name.
+    /// Returns the secret with this name.
     async fn get(&self, name: &str) -> Result<Option<Secret>, Fault>;
 
-    /// Writes the secret if there is none. Returns what is stored afterwards, and whether that is new.
+    /// Creates the secret unless it exists. Returns the stored secret, and whether this call created it.
     async fn create(&self, name: &str, value: Document) -> Result<(Secret, bool), Fault>;
 
-    /// Writes another value in the place of this version; 0 stands for a secret that is absent. Returns what is stored afterwards, and
-    /// whether that is new: a secret that has the value already is success, whatever its version, so an update may be repeated.
+    /// Replaces this version with a new value. Version 0 means that the secret does not exist. Returns the stored secret, and whether this
+    /// call changed it. If the secret already has the value, the update succeeds regardless of the version, so it is safe to repeat.
     ///
     /// # Errors
-    /// [`FaultKind::ResourceConflict`] where another version with another value is stored.
+    /// Fails with [`FaultKind::ResourceConflict`] if both the stored version and the stored value differ.
     async fn update(
         &self,
         name: &str,
@@ -82,17 +82,16 @@ pub trait SecretStore: Send + Sync + 'static {
         value: Document,
     ) -> Result<(Secret, bool), Fault>;
 
-    /// Removes the secret; an absent one is success. Returns whether there was one.
+    /// Removes the secret, and returns whether it existed. A missing secret is not an error.
     async fn delete(&self, name: &str) -> Result<bool, Fault>;
 
-    /// Removes every secret whose name begins with `folder`, which ends with a `/`. When it fails, some may be left.
+    /// Removes every secret whose name starts with `folder`, which must end with `/`. After a failure, some secrets may remain.
     async fn delete_all(&self, folder: &str) -> Result<(), Fault>;
 
-    /// The names up to the next `/` of the secrets that begin with `folder`, which ends with a `/`. Names without a further `/` are left
-    /// out.
+    /// Returns the names of the direct subfolders of `folder`, which must end with `/`. Secrets directly in `folder` are not listed.
     async fn folders(&self, folder: &str) -> Result<BTreeSet<String>, Fault>;
 
-    /// Whether the store can be reached.
+    /// Checks that the store is reachable.
     async fn probe(&self) -> Result<(), Fault>;
 }
 
@@ -133,23 +132,23 @@ impl SecretStore for Arc<dyn SecretStore> {
     }
 }
 
-/// The sink above a [`SecretStore`].
+/// The sink for a [`SecretStore`].
 pub struct SecretstoreSink {
     store: Arc<dyn SecretStore>,
     generator: Arc<dyn SecretGenerator>,
     partitions: Arc<dyn Partitions>,
 }
 
-/// Makes the values of secrets that a request leaves to the host.
+/// Generates the values of secrets that a request asks the host to create.
 pub trait SecretGenerator: Send + Sync + 'static {
-    /// A value for a new secret.
+    /// Returns a value for a new secret.
     ///
     /// # Errors
-    /// When there is no source of chance.
+    /// Fails if no source of randomness is available.
     fn generate(&self, name: &str) -> Result<Document, Fault>;
 }
 
-/// 32 random bytes of the operating system, as a JSON string in URL-safe Base64.
+/// A generator that returns 32 random bytes from the operating system, as a JSON string in URL-safe Base64.
 #[derive(Debug, Default, Clone, Copy)]
 pub struct RandomSecrets;
 
@@ -161,7 +160,7 @@ impl SecretGenerator for RandomSecrets {
 }
 
 impl SecretstoreSink {
-    /// A sink over this store.
+    /// Creates a sink for this store.
     #[must_use]
     pub fn new(store: Arc<dyn SecretStore>, generator: Arc<dyn SecretGenerator>) -> Self {
         Self {
@@ -171,7 +170,7 @@ impl SecretstoreSink {
         }
     }
 
-    /// Sets where the partition that a request names is found. Default: nowhere; such requests are refused.
+    /// Sets the lookup for partitions that requests name. By default, such requests are refused.
     #[must_use]
     pub fn partitions(self, partitions: Arc<dyn Partitions>) -> Self {
         Self { partitions, ..self }
@@ -197,7 +196,7 @@ impl SecretstoreSink {
                 answer(name, &secret, false)
             }
             SecretVerb::Create => {
-                // Whether there is one is for the store to see: asked here as well, it would be two requests.
+                // The store checks whether the secret exists. Checking here too would cost a second request.
                 let value = self.value(request)?;
                 let (secret, changed) = self.store.as_ref().create(&stored, value).await?;
                 answer(name, &secret, changed)
@@ -219,7 +218,7 @@ impl SecretstoreSink {
         }
     }
 
-    /// The value that a request gives a secret.
+    /// Returns the value that a request sets, or generates one.
     fn value(&self, request: &SecretRequest) -> Result<Document, Fault> {
         let name = request.name.as_str();
         match &request.value {
@@ -287,7 +286,7 @@ fn answer(name: &str, secret: &Secret, changed: bool) -> Result<Answer, Fault> {
     })
 }
 
-/// The fault of an update whose version is not the stored one. `0` stands for a secret that is absent.
+/// Returns the fault for an update whose version differs from the stored one. Version `0` means that the secret does not exist.
 pub(crate) fn other_version(name: &str, wanted: u64, stored: u64) -> Fault {
     let stored = match stored {
         0 => "the secret store has no such secret".to_owned(),

@@ -19,7 +19,7 @@ impl std::fmt::Debug for SealingKey {
     }
 }
 
-/// Why there is no key.
+/// An error in loading or creating the sealing key.
 #[derive(Debug, thiserror::Error)]
 pub enum KeyError {
     /// The text is not 32 bytes in Base64.
@@ -27,24 +27,24 @@ pub enum KeyError {
         "the key of the secret store from {origin} is not 32 bytes in Base64; make one with `head -c 32 /dev/urandom | base64`"
     )]
     Malformed {
-        /// Where it came from.
+        /// The origin of the text.
         origin: String,
     },
-    /// The file may be read by others.
+    /// Other users have access to the file.
     #[error("{path} may be read by others than its owner; restrict it with `chmod 600 {path}`", path = path.display())]
     Exposed {
         /// The file.
         path: PathBuf,
     },
-    /// The operating system refused.
+    /// The file could not be read or written.
     #[error("the key file {path} cannot be read or written: {source}", path = path.display())]
     Io {
         /// The file.
         path: PathBuf,
-        /// What the operating system said.
+        /// The operating system's error.
         source: std::io::Error,
     },
-    /// The operating system gave no random bytes.
+    /// The operating system provided no random bytes.
     #[error("the operating system gave no random bytes: {0}")]
     Random(getrandom::Error),
 }
@@ -53,7 +53,7 @@ impl SealingKey {
     /// Reads a key from its Base64 text. `origin` names where the text came from.
     ///
     /// # Errors
-    /// When the text is not 32 bytes in Base64.
+    /// Fails if the text is not 32 bytes in Base64.
     pub fn from_text(text: &str, origin: &str) -> Result<Self, KeyError> {
         STANDARD
             .decode(text.trim())
@@ -65,15 +65,15 @@ impl SealingKey {
             })
     }
 
-    /// Reads the key from a file that only its owner may read; makes the file with a new key where there is none.
+    /// Reads the key from a file that only its owner may read. If the file is missing, creates it with a new key.
     ///
     /// # Errors
-    /// When the file is readable by others, malformed, or cannot be read or made.
+    /// Fails if the file is readable by others, is malformed, or cannot be read or created.
     pub fn from_file(path: &Path) -> Result<Self, KeyError> {
         Self::from_file_with(path, fs::File::sync_all)
     }
 
-    /// As [`from_file`](Self::from_file). `sync` has the operating system write a file or folder to the disk.
+    /// Works like [`from_file`](Self::from_file). `sync` flushes a file or folder to disk.
     fn from_file_with(
         path: &Path,
         sync: impl Fn(&fs::File) -> std::io::Result<()>,
@@ -94,17 +94,17 @@ impl SealingKey {
         Self::from_text(&text, &path.display().to_string())
     }
 
-    /// A key that nobody will know again, for a store in memory.
+    /// Creates a random key that is never persisted, for an in-memory store.
     ///
     /// # Errors
-    /// When the operating system gives no random bytes.
+    /// Fails if the operating system provides no random bytes.
     pub fn random() -> Result<Self, KeyError> {
         Ok(Self(random::<32>()?.into()))
     }
 }
 
-/// Makes the file with this key, whole or not at all, and never over a key that another process has just made. When this
-/// returns, the file outlives a loss of power: without it, all that it has sealed would be lost.
+/// Creates the key file atomically, and never overwrites a key that another process has just created. Once this returns, the file survives a
+/// power loss. Losing the file would lose all data sealed with the key.
 fn make(
     path: &Path,
     key: [u8; 32],
@@ -133,7 +133,7 @@ fn make(
     {
         return Err(error);
     }
-    // The name of a file is part of its folder, and that of a new folder part of the one above.
+    // A file's name is stored in its folder, and a new folder's name in its parent, so sync those too.
     sync(&fs::File::open(folder)?)?;
     for folder in new_folders.iter().filter_map(|folder| folder.parent()) {
         sync(&fs::File::open(folder)?)?;
@@ -141,10 +141,10 @@ fn make(
     Ok(())
 }
 
-/// Returns random bytes of the operating system, which no seed decides.
+/// Returns random bytes from the operating system, independent of any seed.
 ///
 /// # Errors
-/// When the operating system gives none.
+/// Fails if the operating system provides no random bytes.
 pub(crate) fn random<const N: usize>() -> Result<[u8; N], KeyError> {
     let mut bytes = [0; N];
     getrandom::fill(&mut bytes).map_err(KeyError::Random)?;
@@ -159,7 +159,7 @@ mod tests {
 
     use super::*;
 
-    /// The path of an open file below `folder`.
+    /// Returns the path of an open file, relative to `folder`.
     fn path_of(file: &fs::File, folder: &Path) -> String {
         let path = fs::read_link(format!("/proc/self/fd/{}", file.as_raw_fd())).unwrap();
         let path = path.strip_prefix(folder).unwrap().display().to_string();

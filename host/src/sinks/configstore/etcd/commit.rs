@@ -1,4 +1,4 @@
-//! What transactions write. Those that come at the same time go in one request, each under its own conditions.
+//! The writes of transactions. Concurrent commits share one request, each with its own conditions.
 
 use std::collections::HashSet;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
@@ -12,25 +12,25 @@ use super::errors::RequestError;
 use super::snapshot::{gaps, questions, revision_of};
 use crate::gather::Question;
 
-/// Operations of a transaction, the longest of each level together; etcd's `max-txn-ops`.
+/// The maximum number of operations per transaction: etcd's `max-txn-ops`. The count is the sum of the longest list at each nesting level.
 pub const MAX_TXN_OPS: usize = 128;
-/// Bytes of keys and values in one request; etcd's `max-request-bytes` is 1.5 MiB.
+/// The maximum bytes of keys and values per request. etcd's `max-request-bytes` is 1.5 MiB.
 const MAX_BYTES: usize = 1 << 20;
 
-/// Writes, and what must be so for them to be right.
+/// A set of writes and their preconditions.
 pub struct Commit {
     txn: Txn,
-    /// As [`MAX_TXN_OPS`] counts them.
+    /// The number of operations, counted as for [`MAX_TXN_OPS`].
     operations: usize,
     bytes: usize,
-    /// Marks of the keys that it writes, and of the layers that these are in.
+    /// Hashes of the keys that the commit writes, and of the layers that contain them.
     writes: Vec<u64>,
-    /// Marks of the keys and layers that it rests on, and of the keys that it writes.
+    /// Hashes of the keys and layers that the commit depends on, and of the keys that it writes.
     rests_on: Vec<u64>,
     is_alone: bool,
 }
 
-/// What is in a request already.
+/// A summary of the commits that are already in a request.
 #[derive(Default)]
 pub struct Load {
     commits: usize,
@@ -41,38 +41,38 @@ pub struct Load {
     is_alone: bool,
 }
 
-/// What became of a commit.
+/// The outcome of a commit.
 pub struct Committed {
-    /// Whether it was carried out; else what it rests on has changed.
+    /// True if the commit was applied. False if a precondition no longer holds.
     pub succeeded: bool,
-    /// The answers to its questions, where it was not.
+    /// The responses to the commit's reads, if it was not applied.
     pub responses: Vec<TxnOpResponse>,
-    /// That of the store.
+    /// The revision of the store.
     pub revision: i64,
 }
 
-/// Why nobody knows, or nothing came, of a commit.
+/// The reason why a commit failed or its outcome is unknown.
 #[derive(Clone)]
 pub struct Failed {
-    /// What to say.
+    /// The fault to report.
     pub fault: Fault,
-    /// What can be done.
+    /// The way to recover.
     pub cure: Cure,
 }
 
-/// What can be done when a request failed.
+/// The way to recover from a failed request.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Cure {
-    /// It may have been carried out, and can go well in a moment.
+    /// Retry shortly. The commit may already have been applied.
     Later,
-    /// It was refused, perhaps for what it had of others.
+    /// Retry the commit alone. Another commit in the batch may have caused the refusal.
     Alone,
-    /// Nothing.
+    /// Do not retry.
     None,
 }
 
 impl Commit {
-    /// `conditions` are on what `reads` tell; where they do not hold, it is read anew.
+    /// Creates a commit. `conditions` refer to the results of `reads`. If a condition fails, etcd executes the reads again instead.
     pub fn new(prefix: &str, reads: &[Read], conditions: Vec<Compare>, writes: &[Write]) -> Self {
         let questions = questions(prefix, reads);
         let level = conditions.len().max(questions.len());
@@ -96,7 +96,7 @@ impl Commit {
                     prefix
                 }
             };
-            // It is in a condition and in a question.
+            // The key appears twice: in a condition and in a read.
             commit.bytes += 2 * key.len();
             commit.rests_on.push(mark(key));
         }
@@ -107,7 +107,7 @@ impl Commit {
                     commit.writes_key(key);
                 }
                 Write::Delete(key) => commit.writes_key(key),
-                // It is seldom, and what it touches has no marks.
+                // Prefix deletes are rare, and the keys that they affect have no hashes.
                 Write::DeletePrefix(_) => commit.is_alone = true,
             }
         }
@@ -123,7 +123,7 @@ impl Commit {
             .extend(layers.filter_map(|end| Some(mark(key.get(..end)?))));
     }
 
-    /// One request for all of them.
+    /// Builds one request for all these commits.
     pub fn request(commits: &[Arc<Self>]) -> Txn {
         match commits {
             [commit] => commit.txn.clone(),
@@ -134,9 +134,9 @@ impl Commit {
         }
     }
 
-    /// What an answer to that says of each.
+    /// Returns the outcome of each commit from the response to their request.
     pub fn outcomes(commits: usize, answer: &TxnResponse) -> Vec<Committed> {
-        // Answers within an answer do not tell the revision.
+        // Nested responses do not include the revision.
         let revision = revision_of(answer);
         let outcome = |answer: &TxnResponse| Committed {
             succeeded: answer.succeeded(),
@@ -162,8 +162,8 @@ impl Commit {
     }
 }
 
-/// All conditions of a request are looked at before anything of it is written, and etcd refuses one that writes a key
-/// twice. So none may write what another rests on.
+/// etcd evaluates all conditions of a request before it writes anything, and refuses a request that writes a key twice. No commit in a batch
+/// may therefore write a key that another depends on.
 impl Question for Arc<Commit> {
     type Load = Load;
 
@@ -188,7 +188,7 @@ impl Question for Arc<Commit> {
 }
 
 impl Failed {
-    /// By this error, of a request for so many commits.
+    /// Classifies the error of a request that held this number of commits.
     pub fn of(error: &RequestError, commits: usize) -> Self {
         Self {
             fault: error.fault(),
@@ -201,10 +201,10 @@ impl Failed {
     }
 }
 
-/// The operations of etcd for these writes.
+/// Converts these writes to etcd operations.
 ///
-/// etcd refuses a transaction that both writes a key and deletes a range with it: such a range is deleted in the
-/// parts between the keys that are written.
+/// etcd refuses a transaction that writes a key and also deletes a range that contains it. Such a range is deleted in parts, between the
+/// written keys.
 fn operations(prefix: &str, writes: &[Write]) -> Vec<TxnOp> {
     let full = |key: &str| format!("{prefix}{key}");
     let mut operations = Vec::with_capacity(writes.len());
@@ -226,7 +226,8 @@ fn operations(prefix: &str, writes: &[Write]) -> Vec<TxnOp> {
     operations
 }
 
-/// The operations on a level that has so many of others, or on the next, and how many these then have.
+/// Splits the operations into nested transactions if they exceed the limit. `level` is the number of other operations on the outer level.
+/// Also returns the size of each nested part, or 0 if nothing is nested.
 fn in_parts(operations: Vec<TxnOp>, level: usize) -> (Vec<TxnOp>, usize) {
     if operations.len() <= MAX_TXN_OPS {
         return (operations, 0);
@@ -239,7 +240,7 @@ fn in_parts(operations: Vec<TxnOp>, level: usize) -> (Vec<TxnOp>, usize) {
     (parts, part)
 }
 
-/// Two that are the same have the same; that two others have the same only keeps them apart.
+/// Hashes a key. A collision is harmless: it only keeps two commits in separate requests.
 fn mark(text: &str) -> u64 {
     let mut hasher = DefaultHasher::new();
     text.hash(&mut hasher);
@@ -281,18 +282,18 @@ mod tests {
         let one = commit(&[key("fence"), key("index"), layer("a/")], &[put("a/1")]);
         for (reads, writes, is_together) in [
             (vec![], vec![put("b/1")], true),
-            // Both rest on the same, and neither writes it.
+            // Both depend on the same keys, and neither writes them.
             (vec![key("fence"), key("index")], vec![put("b/1")], true),
             (vec![], vec![put("index")], false),
             (vec![key("a/1")], vec![put("b/1")], false),
             (vec![], vec![put("a/1")], false),
             (vec![], vec![Write::Delete("a/1".into())], false),
-            // What is in a layer that the other looks at.
+            // These keys are in a layer that the other commit reads.
             (vec![], vec![put("a/2")], false),
             (vec![], vec![put("a/2/3")], false),
             (vec![layer("a/")], vec![put("b/1")], false),
             (vec![], vec![put("ab")], true),
-            // Nobody knows what these touch.
+            // The keys that these affect are unknown.
             (vec![], vec![Write::DeletePrefix("c/".into())], false),
             (vec![layer("c")], vec![put("d")], false),
         ] {

@@ -1,4 +1,4 @@
-//! The connection to etcd: made when it is first needed, and again after it could not be made.
+//! The connection to etcd. It is opened on first use, and retried on the next use if that fails.
 
 use std::path::Path;
 use std::time::Duration;
@@ -10,11 +10,11 @@ use tokio::sync::OnceCell;
 use super::errors::explain;
 use super::options::EtcdOptions;
 
-/// How often a silent connection is asked whether somebody is there.
+/// The interval between pings on an idle connection.
 const KEEP_ALIVE: Duration = Duration::from_secs(2);
-/// How long the answer may take.
+/// The timeout for a ping response.
 const KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(2);
-/// The longest answer, in bytes.
+/// The maximum response size, in bytes.
 const MAX_ANSWER: usize = 64 << 20;
 
 pub struct Connection {
@@ -30,7 +30,7 @@ impl Connection {
         }
     }
 
-    /// A client. Without a connection it makes one.
+    /// Returns a client, and connects first if necessary.
     pub async fn client(&self) -> Result<KvClient, Fault> {
         self.client
             .get_or_try_init(|| self.connect())
@@ -66,10 +66,10 @@ impl Connection {
         let mut connect = ConnectOptions::new()
             .with_timeout(options.timeout)
             .with_connect_timeout(options.timeout)
-            // A member that is there and does not answer, as when it is stopped, is left.
+            // Disconnect from a member that accepts connections but does not respond, such as a suspended process.
             .with_keep_alive(KEEP_ALIVE, KEEP_ALIVE_TIMEOUT)
             .with_keep_alive_while_idle(true)
-            // A member that has lost the others refuses at once.
+            // A member that is cut off from the others refuses requests immediately.
             .with_require_leader(true)
             .with_auto_token_refresh(true);
         if let Some((user, password)) = &options.user {

@@ -1,4 +1,4 @@
-//! What etcd's errors mean.
+//! Classifies etcd errors.
 
 use std::time::Duration;
 
@@ -9,12 +9,12 @@ use etcd_client::Error;
 pub enum RequestError {
     /// The client's or the server's error.
     Etcd(Error),
-    /// There was no answer within this time. The client's own limit does not count the wait for a connection.
+    /// No response arrived within this time. The client's own timeout excludes the wait for a connection.
     Timeout(Duration),
 }
 
 impl RequestError {
-    /// The fault that it is.
+    /// Converts the error to a fault.
     pub fn fault(&self) -> Fault {
         match self {
             Self::Etcd(error) => classify(error),
@@ -25,7 +25,7 @@ impl RequestError {
         }
     }
 
-    /// Whether the same request can go well in a moment.
+    /// Returns whether retrying the same request shortly may succeed.
     pub fn is_transient(&self) -> bool {
         match self {
             Self::Etcd(error) => is_transient(error),
@@ -34,11 +34,11 @@ impl RequestError {
     }
 }
 
-/// gRPC's codes (google.rpc.Code), of which etcd uses these with meanings of its own.
+/// The gRPC codes (google.rpc.Code) to which etcd gives its own meanings.
 const PERMISSION_DENIED: i32 = 7;
 const RESOURCE_EXHAUSTED: i32 = 8;
 
-/// The fault of an error.
+/// Converts an error to a fault.
 fn classify(error: &Error) -> Fault {
     let kind = match error {
         Error::GRpcStatus(status) => kind_of(i32::from(status.code()), status.message()),
@@ -58,26 +58,25 @@ fn classify(error: &Error) -> Fault {
     Fault::new(kind, format!("the config store: {}", explain(error)))
 }
 
-/// The kind of a gRPC status. Codes: google.rpc.Code; what etcd means by them: its `rpctypes`.
+/// Returns the fault kind for a gRPC status. The codes are from google.rpc.Code, and etcd's `rpctypes` defines their meanings.
 fn kind_of(code: i32, message: &str) -> FaultKind {
     match code {
-        // An answer of success is no error; etcd never sends it as one.
+        // Code 0 means success. etcd never sends it as an error.
         0 => FaultKind::ResourceGeneric,
-        // Cancelled, unknown, deadline exceeded, aborted, internal, unavailable, unauthenticated: nobody said whether
-        // the request was right. Of etcd's quotas (resource exhausted), an operator's help ends each.
+        // Canceled, unknown, deadline exceeded, aborted, internal, unavailable, unauthenticated: these do not imply an invalid request. An
+        // operator can resolve each of etcd's quota errors (resource exhausted).
         1 | 2 | 4 | 10 | 13 | 14 | 16 | RESOURCE_EXHAUSTED => FaultKind::ConfigstoreUnavailable,
         PERMISSION_DENIED => FaultKind::ResourcePermission,
-        // etcd says "user name is empty" to who has not logged in.
+        // etcd responds with "user name is empty" to a client that has not logged in.
         3 if message.contains("user name") => FaultKind::ConfigstoreUnavailable,
-        // Unimplemented: not etcd's third API.
+        // Unimplemented: the server does not support etcd's v3 API.
         12 => FaultKind::UnsupportedResourceOperation,
-        // Invalid argument, not found, already exists, failed precondition, out of range, data loss: the request
-        // itself.
+        // Invalid argument, not found, already exists, failed precondition, out of range, data loss: the request itself is at fault.
         _ => FaultKind::ResourceGeneric,
     }
 }
 
-/// Whether the same request can go well in a moment: a member is away, or has lost its leader.
+/// Returns whether a retry may succeed shortly, because a member is unavailable or has lost its leader.
 fn is_transient(error: &Error) -> bool {
     match error {
         Error::GRpcStatus(status) => matches!(i32::from(status.code()), 1 | 2 | 4 | 10 | 13 | 14),
@@ -86,7 +85,7 @@ fn is_transient(error: &Error) -> bool {
     }
 }
 
-/// What an error says, with its causes.
+/// Formats an error with its causes.
 pub fn explain(error: &Error) -> String {
     let mut message = match error {
         Error::GRpcStatus(status) => status.message().to_owned(),

@@ -1,9 +1,9 @@
 //! The config store on etcd.
 //!
-//! A transaction reads what it needs at one revision, decides, and writes in one etcd transaction that holds only if
-//! nothing that the decision rests on has changed meanwhile (etcd's "API guarantees": transactions are atomic and
-//! serializable). So layers, cascades and uid rules are as those of the embedded store, and no part of them is ever seen
-//! without the rest. What several read or write at the same time goes in one request.
+//! A transaction reads its keys at one revision, plans its writes, and commits them in one etcd transaction. The commit succeeds only if the
+//! data that the plan depends on is unchanged (see etcd's "API guarantees": transactions are atomic and serializable). Layers, cascades and
+//! uid rules therefore behave as in the embedded store, and partial changes are never visible. Concurrent reads share one request, and so do
+//! concurrent writes.
 
 mod commit;
 mod connection;
@@ -30,15 +30,15 @@ use self::snapshot::Snapshot;
 use super::{Condition, ConfigStore, ConfigTransaction, Fence, Transacted};
 use crate::gather::{Gather, Question};
 
-/// How often a transaction is decided anew because others changed what it rests on.
+/// The maximum number of attempts for a transaction that conflicts with other writers.
 const MAX_CONFLICTS: u32 = 16;
-/// The first wait before a request is sent again.
+/// The initial backoff before a request is retried.
 const FIRST_WAIT: Duration = Duration::from_millis(50);
-/// The longest.
+/// The maximum backoff.
 const MAX_WAIT: Duration = Duration::from_secs(1);
-/// Keys of one page of a scan.
+/// The number of keys per page of a scan.
 const PAGE: i64 = 1000;
-/// Which cluster the keys under the prefix belong to.
+/// The key that records which cluster owns the keys under the prefix.
 const OWNER: &str = "owner";
 
 /// A config store on etcd.
@@ -63,7 +63,7 @@ impl Question for Arc<[Read]> {
 }
 
 impl EtcdConfigStore {
-    /// A store on these servers. Nothing is connected before the first request.
+    /// Creates a store for these servers. It connects on the first request.
     #[must_use]
     pub fn new(options: EtcdOptions) -> Self {
         Self {
@@ -79,7 +79,7 @@ impl EtcdConfigStore {
         format!("{}{key}", self.prefix)
     }
 
-    /// Sends one request. The limit counts the wait for a connection, too.
+    /// Sends one request. The timeout includes the wait for a connection.
     async fn within<T>(
         &self,
         request: impl Future<Output = Result<T, etcd_client::Error>>,
@@ -90,7 +90,7 @@ impl EtcdConfigStore {
         }
     }
 
-    /// Asks until there is an answer, for at most the time that one request may take. For what may be asked twice.
+    /// Sends a request and retries transient errors, for at most the request timeout. Use it only for requests that are safe to repeat.
     async fn ask<T, F>(&self, mut question: impl FnMut(KvClient) -> F) -> Result<T, Fault>
     where
         F: Future<Output = Result<T, etcd_client::Error>>,
@@ -120,7 +120,7 @@ impl EtcdConfigStore {
         .await
     }
 
-    /// As [`read`](Self::read), in one request with what others read at the same time.
+    /// Reads like [`read`](Self::read), but shares one request with concurrent reads.
     async fn read_together(&self, reads: &Arc<[Read]>) -> Result<Snapshot, Fault> {
         let read = async |asked: &[Arc<[Read]>]| match self.answer(&asked.concat()).await {
             Ok(answer) => Snapshot::each(&self.prefix, asked, &answer)
@@ -132,7 +132,7 @@ impl EtcdConfigStore {
         match self.reads.ask(reads, read).await {
             Some(Err(fault)) if fault.kind == FaultKind::ConfigstoreUnavailable => Err(fault),
             Some(Ok(snapshot)) => Ok(snapshot),
-            // What is wrong may be with what another reads.
+            // Another read in the batch may have caused the error, so retry alone.
             Some(Err(_)) | None => self.read(reads).await,
         }
     }
@@ -141,7 +141,7 @@ impl EtcdConfigStore {
         Snapshot::of(&self.prefix, reads, answer)
     }
 
-    /// Commits, in one request with what others commit at the same time.
+    /// Commits, sharing one request with concurrent commits.
     async fn commit(&self, commit: Arc<Commit>) -> Result<Committed, Failed> {
         let send = async |commits: &[Arc<Commit>]| match self.send(commits).await {
             Ok(answer) => Commit::outcomes(commits.len(), &answer)
@@ -170,7 +170,7 @@ impl EtcdConfigStore {
         outcome.ok_or(failed)
     }
 
-    /// Commits where the conditions hold and the fences stand. `false`: a condition does not hold.
+    /// Commits if the conditions and fences hold. Returns `false` if a condition does not hold.
     async fn commit_if(
         &self,
         writes: &[Write],
@@ -228,7 +228,7 @@ impl ConfigStore for EtcdConfigStore {
         let mut snapshot = self.read_together(&reads).await?;
         let mut conflicts = 0;
         let mut retry = Retry::new(self.patience);
-        // An earlier attempt may have been carried out although its answer was lost.
+        // An earlier attempt may have been applied although its response was lost.
         let mut may_be_written = false;
         loop {
             let plan = transaction.plan(&snapshot.stored)?;
@@ -257,7 +257,7 @@ impl ConfigStore for EtcdConfigStore {
                             ),
                         ));
                     }
-                    // Whoever sent it for all may have sent it before and gone.
+                    // An earlier sender of the batch may have committed it and then been dropped.
                     may_be_written = true;
                     snapshot = Snapshot::instead(&self.prefix, &reads, &committed);
                 }
@@ -363,7 +363,7 @@ impl ConfigStore for EtcdConfigStore {
     }
 }
 
-/// Waits between attempts, each longer than the one before, until there is no time left.
+/// Exponential backoff between attempts, with a deadline.
 struct Retry {
     until: Instant,
     wait: Duration,
@@ -379,7 +379,7 @@ impl Retry {
         }
     }
 
-    /// Waits; whether there is time for another attempt.
+    /// Waits for the next attempt. Returns false without waiting if that would pass the deadline.
     async fn wait(&mut self) -> bool {
         let wait = jittered(self.wait, self.attempts ^ u64::from(std::process::id()));
         self.attempts += 1;
@@ -396,7 +396,7 @@ fn text(bytes: &[u8]) -> String {
     String::from_utf8_lossy(bytes).into_owned()
 }
 
-/// What is stored, by key without the prefix.
+/// Stored values, by key without the prefix.
 type Stored = BTreeMap<String, String>;
 
 #[cfg(test)]
@@ -405,7 +405,7 @@ mod tests {
 
     use super::*;
 
-    /// Longer than every limit of the store.
+    /// A duration longer than every timeout of the store.
     const LONG: Duration = Duration::from_secs(3600);
 
     #[tokio::test(start_paused = true)]

@@ -1,23 +1,23 @@
-//! How etcd is reached.
+//! The connection options for etcd.
 
 use std::fmt;
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// How etcd is reached.
+/// The connection options for etcd.
 #[derive(Clone)]
 pub struct EtcdOptions {
-    /// The members, as in `https://10.0.0.1:2379`. Requests go to those that answer.
+    /// The member URLs, such as `https://10.0.0.1:2379`. Requests go to the members that respond.
     pub endpoints: Vec<String>,
-    /// What every key begins with. One cluster's hosts share a prefix; another cluster's hosts need another.
+    /// The prefix of every key. The hosts of one cluster share a prefix, and each cluster needs its own.
     pub prefix: String,
-    /// The authority of the servers' certificates, in PEM. Default: the system's.
+    /// The CA for the servers' certificates, in PEM. Default: the system's CAs.
     pub ca: Option<PathBuf>,
     /// The certificate of this client and its key, in PEM.
     pub certificate: Option<(PathBuf, PathBuf)>,
-    /// A user of etcd and their password.
+    /// An etcd username and password.
     pub user: Option<(String, String)>,
-    /// How long one request may take, and how long one that meets a fault is repeated.
+    /// The timeout for one request. It also limits how long a failing request is retried.
     pub timeout: Duration,
 }
 

@@ -1,4 +1,4 @@
-//! What a transaction saw, and the conditions under which it still holds.
+//! The data that a transaction read, and the conditions under which that data is still current.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -11,17 +11,17 @@ use etcd_client::{
 use super::commit::Committed;
 use super::{Stored, text};
 
-/// What was stored at one revision under the keys that were read.
+/// The values of the keys that were read, at one revision.
 pub struct Snapshot {
     /// Values by key, without the prefix.
     pub stored: Stored,
-    /// The revision at which each was last written.
+    /// The revision at which each key was last written.
     revisions: BTreeMap<String, i64>,
     reads: Vec<Read>,
     revision: i64,
 }
 
-/// The operations that read this.
+/// Returns the etcd operations for these reads.
 pub fn questions(prefix: &str, reads: &[Read]) -> Vec<TxnOp> {
     let question = |read: &Read| match read {
         Read::Key(key) => TxnOp::get(format!("{prefix}{key}"), None),
@@ -38,17 +38,17 @@ pub fn questions(prefix: &str, reads: &[Read]) -> Vec<TxnOp> {
 }
 
 impl Snapshot {
-    /// What a transaction answered to the [`questions`] for these reads.
+    /// Builds a snapshot from the response to the [`questions`] for these reads.
     pub fn of(prefix: &str, reads: &[Read], answer: &TxnResponse) -> Self {
         Self::among(prefix, reads, &answer.op_responses(), revision_of(answer))
     }
 
-    /// What became of a commit that was answered with those questions.
+    /// Builds a snapshot from a failed commit, which returned these reads instead.
     pub fn instead(prefix: &str, reads: &[Read], committed: &Committed) -> Self {
         Self::among(prefix, reads, &committed.responses, committed.revision)
     }
 
-    /// The same for several who have asked together: what each has asked for.
+    /// Builds one snapshot per caller from the response to a batched read.
     pub fn each(prefix: &str, asked: &[Arc<[Read]>], answer: &TxnResponse) -> Vec<Self> {
         let revision = revision_of(answer);
         let responses = answer.op_responses();
@@ -84,10 +84,10 @@ impl Snapshot {
         }
     }
 
-    /// What must still be so for these writes to be right.
+    /// Returns the conditions that must still hold for these writes to be valid.
     ///
-    /// Of a layer only one thing matters: whether a key is left in it. One that is and stays is a witness, whatever
-    /// becomes of the others; without a witness nothing may have been added.
+    /// For a layer, all that matters is whether any key remains in it. One key that exists and is not deleted serves as a witness, whatever
+    /// happens to the others. Without a witness, no key may have been added.
     pub fn conditions(&self, prefix: &str, writes: &[Write]) -> Vec<Compare> {
         self.reads
             .iter()
@@ -124,7 +124,7 @@ impl Snapshot {
     }
 }
 
-/// That of the store when it answered.
+/// Returns the store's revision at the time of the response.
 pub fn revision_of(answer: &TxnResponse) -> i64 {
     answer.header().map_or(0, |header| header.revision())
 }
@@ -141,7 +141,7 @@ fn is_deleted(key: &str, writes: &[Write]) -> bool {
         .any(|write| matches!(write, Write::Delete(deleted) if deleted == key))
 }
 
-/// Deletes everything that begins so, except these keys.
+/// Returns operations that delete every key with this prefix, except these keys.
 pub fn gaps(prefix: &str, except: impl Iterator<Item = String>) -> Vec<TxnOp> {
     let mut except: Vec<String> = except.collect();
     except.sort();
@@ -159,7 +159,7 @@ pub fn gaps(prefix: &str, except: impl Iterator<Item = String>) -> Vec<TxnOp> {
     operations
 }
 
-/// The first key after all that begin so.
+/// Returns the first key after all keys with this prefix.
 pub fn prefix_end(prefix: &str) -> Vec<u8> {
     let mut end = prefix.as_bytes().to_vec();
     while let Some(last) = end.pop() {
@@ -168,7 +168,7 @@ pub fn prefix_end(prefix: &str) -> Vec<u8> {
             return end;
         }
     }
-    // etcd's sign for "to the end".
+    // To etcd, this means "to the end of the key space".
     vec![0]
 }
 

@@ -1,4 +1,4 @@
-//! Exchanges with the nodes of Vault.
+//! The HTTP client for Vault's nodes.
 
 use std::collections::{HashMap, VecDeque};
 use std::path::PathBuf;
@@ -15,22 +15,22 @@ use super::options::VaultOptions;
 use super::trouble::{Cause, Said, Trouble};
 use crate::sinks::throttle::Throttle;
 
-/// The most bytes of an answer. The longest value has an eighth of that, and Vault writes some characters as six.
+/// The maximum response size, in bytes. This is eight times the largest value, because Vault escapes some characters as six.
 const MAX_ANSWER: usize = 8 << 20;
-/// The most characters of what a server says that are shown.
+/// The maximum number of characters shown from a server's error message.
 const MAX_SAID: usize = 300;
-/// How long a connection may take to be made.
+/// The timeout for opening a connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
-/// How often one request is sent on to the node that another names.
+/// The maximum number of redirects per request.
 const MAX_REDIRECTS: u32 = 3;
 
-/// Why there is no client of Vault.
+/// An error in creating a Vault client.
 #[derive(Debug, thiserror::Error)]
 pub enum VaultError {
-    /// No address is given.
+    /// No address is configured.
     #[error("vault: no address is given; set `addresses`, as in `https://vault.example.com:8200`")]
     NoAddress,
-    /// An address cannot be used.
+    /// An address is invalid.
     #[error(
         "vault: {address:?} is no address of a server; write it as in `https://vault.example.com:8200`"
     )]
@@ -38,7 +38,7 @@ pub enum VaultError {
         /// The address.
         address: String,
     },
-    /// A path cannot be one in Vault.
+    /// A path is not valid in Vault.
     #[error(
         "vault: the {setting} {path:?} is no path: write segments of printable characters, with single slashes between them"
     )]
@@ -48,36 +48,36 @@ pub enum VaultError {
         /// Its value.
         path: String,
     },
-    /// The namespace cannot be sent.
+    /// The namespace is not a valid header value.
     #[error("vault: the namespace {0:?} cannot be sent in a header")]
     Namespace(String),
-    /// The credential is not given, or twice.
+    /// The credential is missing, or is set both directly and as a file.
     #[error("vault: give either `{setting}` or `{setting}_file`")]
     Credential {
         /// The setting.
         setting: &'static str,
     },
-    /// The timeout is none.
+    /// The timeout is zero.
     #[error("vault: `timeout_seconds` must be at least 1")]
     Timeout,
-    /// The file of the authority cannot be read.
+    /// The CA file cannot be read.
     #[error("vault: the authority {path} cannot be read: {source}", path = path.display())]
     ReadCa {
         /// The file.
         path: PathBuf,
-        /// What the operating system said.
+        /// The operating system's error.
         source: std::io::Error,
     },
-    /// The file of the authority holds no certificate.
+    /// The CA file contains no certificate.
     #[error("vault: the authority {path} holds no certificate in PEM", path = path.display())]
     Ca {
         /// The file.
         path: PathBuf,
     },
-    /// The client cannot be made.
+    /// The HTTP client cannot be created.
     #[error("vault: the client cannot be made: {0}")]
     Client(#[source] reqwest::Error),
-    /// The operating system gave no random bytes.
+    /// The operating system provided no random bytes.
     #[error("vault: {0}")]
     Random(#[source] crate::sinks::secretstore::KeyError),
 }
@@ -88,41 +88,41 @@ pub struct Client {
     addresses: Vec<Url>,
     namespace: Option<HeaderValue>,
     timeout: Duration,
-    /// The node that answered last.
+    /// The node that responded last.
     preferred: Mutex<Option<Url>>,
-    /// Of each node that was ever spoken to.
+    /// The throttle of each node that the client has contacted.
     throttles: Mutex<HashMap<Url, Arc<Throttle>>>,
     max_retry_after: Duration,
 }
 
-/// What is sent.
+/// A request to Vault.
 #[derive(Clone, Copy)]
 pub struct Request<'a> {
-    /// GET or POST.
+    /// The HTTP method.
     pub method: &'a Method,
-    /// Below `/v1/`, ready for a URL.
+    /// The URL-encoded path under `/v1/`.
     pub path: &'a str,
-    /// Who asks.
+    /// The token that authenticates the request.
     pub token: Option<&'a HeaderValue>,
-    /// The JSON that goes with it.
+    /// The JSON body.
     pub body: Option<&'a str>,
 }
 
-/// An answer of Vault.
+/// A response from Vault.
 pub struct Reply {
     /// The HTTP status.
     pub status: u16,
     /// The body.
     pub body: Vec<u8>,
-    /// Whose it is, as messages show it.
+    /// The address of the responding node, as messages show it.
     address: String,
     retry_after: Option<Duration>,
     location: Option<String>,
-    /// Of the request: not shown, should the answer repeat it.
+    /// The request's token, so that it can be redacted if the response repeats it.
     token: Option<HeaderValue>,
 }
 
-/// What Vault says of itself in an answer that is no success.
+/// The body of an error response from Vault.
 #[derive(Deserialize)]
 struct Told {
     #[serde(default)]
@@ -132,11 +132,11 @@ struct Told {
 }
 
 impl Client {
-    /// A client with these options. It speaks to nobody yet.
+    /// Creates a client with these options, without connecting.
     pub fn new(options: &VaultOptions) -> Result<Self, VaultError> {
-        // Without one the client would panic.
+        // The client would panic without a crypto provider.
         if CryptoProvider::get_default().is_none() {
-            // An error says that somebody else has just installed theirs.
+            // An error means that other code has just installed a provider.
             let _ = rustls::crypto::ring::default_provider().install_default();
         }
         if options.addresses.is_empty() {
@@ -163,7 +163,7 @@ impl Client {
             .redirect(reqwest::redirect::Policy::none())
             .no_proxy()
             .referer(false)
-            // On a connection that many requests share, one that hangs would stop all, until TCP gives it up.
+            // Avoid HTTP/2: one hung shared connection would block all its requests until TCP times out.
             .http1_only()
             .connect_timeout(CONNECT_TIMEOUT.min(options.timeout()))
             .timeout(options.timeout());
@@ -189,8 +189,8 @@ impl Client {
         })
     }
 
-    /// Sends a request to the node that answered last, or else to the others, until one takes it. What a node may have
-    /// begun is not sent to another.
+    /// Sends a request to the node that responded last, then to the others, until one accepts it. A request that a node may have started is
+    /// never sent to another node.
     pub async fn send(&self, request: Request<'_>) -> Result<Reply, Trouble> {
         let mut nodes: VecDeque<Url> = self.nodes().into();
         let mut troubles = Vec::new();
@@ -224,7 +224,7 @@ impl Client {
         Err(together(troubles))
     }
 
-    /// Asks each node how it is, until one can be used.
+    /// Checks the health of each node until it finds a usable one.
     pub async fn probe(&self) -> Result<(), Trouble> {
         let health = Request {
             method: &Method::GET,
@@ -235,7 +235,7 @@ impl Client {
         let mut troubles = Vec::new();
         for node in self.nodes() {
             match self.send_to(&node, health).await {
-                // Active; a standby, which names the active one; a performance standby.
+                // The codes for an active node, a standby (which redirects to the active node), and a performance standby.
                 Ok(reply) if matches!(reply.status, 200 | 429 | 473) => return Ok(()),
                 Ok(reply) => troubles.push(reply.trouble()),
                 Err(trouble) => troubles.push(trouble),
@@ -244,7 +244,7 @@ impl Client {
         Err(together(troubles))
     }
 
-    /// The nodes in the order in which they are tried.
+    /// Returns the nodes in the order in which the client tries them.
     fn nodes(&self) -> Vec<Url> {
         let preferred = self.preferred().clone();
         let others = self
@@ -271,7 +271,7 @@ impl Client {
             .clone()
     }
 
-    /// The next request goes to another node first.
+    /// Makes the next request try another node first.
     fn turn_from(&self, node: &Url) {
         let next = self
             .addresses
@@ -300,12 +300,12 @@ impl Client {
         let mut outgoing = self
             .http
             .request(request.method.clone(), url)
-            // Agents and proxies of Vault can be told to demand this, as a guard against forged requests.
+            // Vault agents and proxies can require this header, as a guard against forged requests.
             .header("X-Vault-Request", "true");
         if let Some(token) = request.token {
             outgoing = outgoing.header("X-Vault-Token", token);
         }
-        // Health is asked of the node itself, which has it in the root namespace alone.
+        // The health endpoint exists only in the root namespace.
         if let Some(namespace) = self
             .namespace
             .as_ref()
@@ -370,9 +370,8 @@ impl Client {
         Ok(())
     }
 
-    /// The node that a standby names. The token goes with the request, so it must be a node that the operator has named,
-    /// or one that a node who has shown a certificate names, and who has to show one as well. Only where it is counts:
-    /// what is asked of it is what was asked before.
+    /// Returns the node that a standby redirects to. The request carries the token, so the operator must have configured that node, or both
+    /// nodes must use TLS. Only the node's address is taken from the redirect. The request itself is unchanged.
     fn redirected(&self, node: &Url, reply: &Reply, path: &str) -> Result<Url, Trouble> {
         let refused = |why: String| Trouble {
             cause: Cause::Redirect,
@@ -426,7 +425,7 @@ impl Client {
 }
 
 impl Reply {
-    /// Whether this is an answer of success.
+    /// Returns whether the response has a success status.
     pub fn is_success(&self) -> bool {
         (200..300).contains(&self.status)
     }
@@ -437,7 +436,7 @@ impl Reply {
         serde_json::from_slice(&self.body).map_err(|_| self.unreadable())
     }
 
-    /// The trouble of an answer that Vault does not give.
+    /// Returns the error for a response that is not in Vault's format.
     pub fn unreadable(&self) -> Trouble {
         Trouble {
             cause: Cause::Unreadable,
@@ -449,7 +448,7 @@ impl Reply {
         }
     }
 
-    /// What the text of the answer adds to its status.
+    /// Classifies the response's error text, which refines its status.
     pub fn said(&self) -> Said {
         Said::of(&self.errors(self.told().as_ref()))
     }
@@ -458,7 +457,7 @@ impl Reply {
         serde_json::from_slice(&self.body).ok()
     }
 
-    /// Its errors in one line.
+    /// Returns the response's errors as one line.
     fn errors(&self, told: Option<&Told>) -> String {
         let Some(told) = told else {
             return String::new();
@@ -472,7 +471,7 @@ impl Reply {
         }
     }
 
-    /// The trouble of an answer that is no success.
+    /// Returns the error for an unsuccessful response.
     pub fn trouble(&self) -> Trouble {
         let told = self.told();
         let errors = self.errors(told.as_ref());
@@ -504,7 +503,7 @@ impl Reply {
     }
 }
 
-/// One trouble for that of several nodes. What a node has said counts before what none could say.
+/// Combines the errors of several nodes. A status from a node takes precedence over failures without a response.
 fn together(troubles: Vec<Trouble>) -> Trouble {
     let texts: Vec<&str> = troubles
         .iter()
@@ -530,7 +529,7 @@ fn together(troubles: Vec<Trouble>) -> Trouble {
 
 fn read_address(address: &str) -> Result<Url, VaultError> {
     let refused = || VaultError::Address {
-        // What a URL holds besides its host may be secret.
+        // The parts of a URL other than the host may be secret.
         address: address
             .split_once('@')
             .map_or(address, |_| "…@…")
@@ -563,7 +562,7 @@ fn read_address(address: &str) -> Result<Url, VaultError> {
     Ok(url)
 }
 
-/// The node of a URL that asks for this path. A node writes the path in its own way.
+/// Returns the node's base URL from a URL for this path. The node may encode the path differently.
 fn base_of(url: &Url, path: &str) -> Option<Url> {
     let decoded = |text| percent_decode_str(text).decode_utf8().ok();
     let asked = decoded(url.path())?;
@@ -576,7 +575,7 @@ fn base_of(url: &Url, path: &str) -> Option<Url> {
     (is_plain && matches!(node.scheme(), "http" | "https")).then_some(node)
 }
 
-/// A node as messages show it.
+/// Formats a node for messages.
 fn shown(node: &Url) -> String {
     let host = node.host_str().unwrap_or_default();
     match node.port() {

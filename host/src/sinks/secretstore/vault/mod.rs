@@ -1,6 +1,6 @@
-//! The secret store on Vault, by its KV engine of version 2.
+//! The secret store on Vault's KV version 2 engine.
 //!
-//! Every write is a check-and-set, so what a lost answer leaves open is decided by reading what is there.
+//! Every write is a check-and-set. If a response is lost, the store reads the secret to learn the outcome.
 
 mod client;
 mod name;
@@ -29,35 +29,35 @@ use self::trouble::{Said, Step, Trouble};
 use super::{Secret, SecretStore, generic, other_version, sealing_key};
 use crate::clock::{Clock, SystemClock};
 
-/// How often a secret is looked at anew because others wrote it meanwhile.
+/// The maximum number of attempts for a secret that others write concurrently.
 const MAX_CONFLICTS: u32 = 8;
 
-/// A secret store on Vault's KV engine of version 2.
+/// A secret store on Vault's KV version 2 engine.
 ///
-/// A value lies in the field `json` as text, so that it comes back as it went in. Of what others wrote, the fields are
-/// the value. Deleting hides the version that was there; numbers go on counting after it.
+/// A value is stored as text in the field `json`, so that it is returned unchanged. For a secret that another client wrote, its fields are
+/// the value. Deleting hides the current version, and version numbers continue after it.
 pub struct VaultSecretStore {
     client: Arc<Client>,
     sessions: Arc<Sessions>,
     mount: String,
     prefix: String,
-    /// Set once the mount has been seen to be of version 2.
+    /// Set once the mount is confirmed to be version 2.
     is_checked: OnceCell<()>,
 }
 
-/// What lies under a name.
+/// The result of looking up a name.
 enum Found {
     /// A secret.
     Secret(Secret),
-    /// None; the last one had this version, or there never was one.
+    /// No secret exists. `last` is the version of the deleted secret, or 0 if the name was never used.
     None { last: u64 },
 }
 
 /// The result of a write with check-and-set.
 enum Written {
-    /// It has this version.
+    /// The write succeeded with this version.
     Version(u64),
-    /// Somebody else wrote first.
+    /// Another client wrote first.
     Conflict(Fault),
 }
 
@@ -73,7 +73,7 @@ struct Stored<'a> {
     metadata: Metadata,
 }
 
-/// Of a secret that is gone the engine knows the version; of one that never was it says that there is no error.
+/// The body of a 404. For a deleted secret, it contains the version. For a secret that never existed, it contains an empty error list.
 #[derive(Deserialize)]
 struct Absent {
     data: Option<Gone>,
@@ -116,20 +116,20 @@ struct Field {
 }
 
 impl VaultSecretStore {
-    /// A store with these options. Nobody is spoken to before the first request.
+    /// Creates a store with these options. It contacts no server until the first request.
     ///
-    /// TLS is done by the provider that the process has installed; where there is none, by `ring`, which is then installed.
+    /// TLS uses the process's default cryptographic provider. If the process has none, this installs `ring`.
     ///
     /// # Errors
-    /// When an option has no sense, or the file of the authority cannot be read.
+    /// Fails if an option is invalid, or the CA file cannot be read.
     pub fn new(options: VaultOptions) -> Result<Self, VaultError> {
         Self::with_clock(options, SystemClock)
     }
 
-    /// The same with a clock of its own, by which logins are renewed.
+    /// Creates a store with a custom clock, which schedules login renewals.
     ///
     /// # Errors
-    /// As [`new`](Self::new).
+    /// See [`new`](Self::new).
     pub fn with_clock(options: VaultOptions, clock: impl Clock) -> Result<Self, VaultError> {
         let client = Arc::new(Client::new(&options)?);
         let mount = options.mount.trim_matches('/').to_owned();
@@ -163,7 +163,7 @@ impl VaultSecretStore {
         })
     }
 
-    /// What lies under a name.
+    /// Looks up the secret with this name.
     async fn read(&self, what: &str, name: &str) -> Result<Found, Fault> {
         self.is_checked
             .get_or_try_init(|| self.check_mount(what, name))
@@ -197,7 +197,7 @@ impl VaultSecretStore {
                         errors: Some(errors),
                         ..
                     } if errors.is_empty() => Ok(Found::None { last: 0 }),
-                    // Something else, which does not know what there is.
+                    // The 404 did not come from the KV engine, so it does not prove that the secret is missing.
                     Absent { .. } => Err(failed(reply.unreadable())),
                 }
             }
@@ -205,14 +205,14 @@ impl VaultSecretStore {
         }
     }
 
-    /// Sees to it that the mount is of version 2. What is wrong with it concerns the host's whole access, and ends without
-    /// a change of any object: the store is away until then. Version 1 answers alike to a name that it does not hold, and overwrites.
+    /// Checks that the mount is KV version 2. Version 1 responds the same way to a missing name, and overwrites existing secrets. A wrong
+    /// mount affects the whole host and no object change can fix it, so the store counts as unavailable until it is corrected.
     async fn check_mount(&self, what: &str, name: &str) -> Result<(), Fault> {
         let path = format!("sys/internal/ui/mounts/{}", plain(&self.mount));
         let reply = self.ask(what, &Method::GET, &path, None).await?;
         let failed = |trouble: Trouble| trouble.fault(Step::Request, what);
         if reply.status == 403 {
-            // Said of a mount that is missing, and of one where the token may do nothing at all.
+            // Vault returns 403 both for a missing mount and for a mount on which the token has no permissions.
             let reply = self
                 .ask(what, &Method::GET, &self.path("data", name), None)
                 .await?;
@@ -263,13 +263,12 @@ impl VaultSecretStore {
         ))
     }
 
-    /// The path of a folder, which ends with a `/` here, but not there.
+    /// Returns Vault's path for a folder, without the trailing `/`.
     fn folder(&self, folder: &str) -> String {
         self.path("metadata", folder.trim_end_matches('/'))
     }
 
-    /// The keys in a folder. Those that are folders end with a `/`.
-    /// Writes a value after the version `last`.
+    /// Writes a value with check-and-set on version `last`.
     async fn write(
         &self,
         what: &str,
@@ -283,7 +282,7 @@ impl VaultSecretStore {
             .ask(what, &Method::POST, &path, Some(&body.to_string()))
             .await?;
         if reply.status == 204 {
-            // The answer of version 1, which was mounted here since.
+            // This response comes from version 1, which has been mounted here since the check.
             return Err(self.no_versions(what));
         }
         let failed = |trouble: Trouble| trouble.fault(Step::Request, what);
@@ -324,8 +323,8 @@ impl VaultSecretStore {
         format!("{}/{kind}/{below}", plain(&self.mount))
     }
 
-    /// Sends a request as whoever is logged in. Where Vault refuses because the login has ended, logs in anew and sends
-    /// it again: it was not carried out.
+    /// Sends a request with the current login. If Vault refuses it because the login has ended, logs in again and resends it. This is safe
+    /// because Vault did not execute the request.
     async fn ask(
         &self,
         what: &str,
@@ -405,7 +404,7 @@ impl SecretStore for VaultSecretStore {
         let Found::Secret(Secret { version, .. }) = self.read(&what, name).await? else {
             return Ok(false);
         };
-        // This version and no other: what somebody has written since stays.
+        // Delete only this version, so that a later write by another client is kept.
         let body = json!({"versions": [version]}).to_string();
         let reply = self
             .ask(
@@ -432,7 +431,7 @@ impl SecretStore for VaultSecretStore {
                     folders.push(path);
                     continue;
                 }
-                // With all of its versions.
+                // This deletes all versions of the secret.
                 let reply = self.ask(&what, &Method::DELETE, &path, None).await?;
                 if !reply.is_success() && reply.status != 404 {
                     return Err(refusal(&what, &reply));
@@ -453,7 +452,7 @@ impl SecretStore for VaultSecretStore {
         const WHAT: &str = "the secret store";
         let failed = |trouble: Trouble| trouble.fault(Step::Login, WHAT);
         self.client.probe().await.map_err(failed)?;
-        // Health says nothing of whether there is a login, an active node, and a storage that answers.
+        // The health check does not cover the login, the active node or the storage backend.
         let session = self.sessions.current().await?;
         if !self.sessions.is_known(&session).await? {
             self.sessions.forget(&session);
@@ -461,7 +460,7 @@ impl SecretStore for VaultSecretStore {
         }
         match self.check_mount(WHAT, "probe").await {
             Err(fault) if fault.kind == FaultKind::SecretstoreUnavailable => Err(fault),
-            // What the login may do is a matter of each request.
+            // Permission errors are reported per request.
             _ => Ok(()),
         }
     }
@@ -477,7 +476,7 @@ fn unavailable(message: String) -> Fault {
     Fault::new(FaultKind::SecretstoreUnavailable, message)
 }
 
-/// The fault of an answer that is no success.
+/// Returns the fault for an unsuccessful response.
 fn refusal(what: &str, reply: &Reply) -> Fault {
     let mut fault = reply.trouble().fault(Step::Request, what);
     if reply.status == 403 {
@@ -486,7 +485,7 @@ fn refusal(what: &str, reply: &Reply) -> Fault {
     fault
 }
 
-/// The value in the fields of a secret.
+/// Extracts the value from the fields of a secret.
 fn value_of(data: &RawValue) -> Result<Document, configurator_core::document::DocumentError> {
     let ours = serde_json::from_str::<Field>(data.get())
         .ok()

@@ -1,14 +1,14 @@
-//! Where a secret lies under its mount.
+//! Maps secret names to paths under the mount.
 
 use std::fmt::Write as _;
 
-/// Characters of a path that a URL shows as they are.
+/// The characters that need no escaping in a URL path.
 const UNRESERVED: &[u8] = b"-._~";
 
-/// The path of a secret under the mount, for a URL.
+/// Returns the URL-encoded path of a secret under the mount.
 ///
-/// A name that Vault can hold is its path. What Vault refuses or folds together is percent-encoded, and so is `%`, so that
-/// two names never share a path and none leaves the prefix: empty segments, `.` and `..`, and what is no printable ASCII.
+/// A name that is valid in Vault is used as its path. Anything that Vault rejects or normalizes is percent-encoded: empty segments, `.` and
+/// `..`, and bytes other than printable ASCII. `%` is encoded too. Two names therefore never share a path, and no name escapes the prefix.
 pub fn path_of(prefix: &str, name: &str) -> String {
     let mut path = plain(prefix);
     for segment in name.split('/') {
@@ -20,22 +20,22 @@ pub fn path_of(prefix: &str, name: &str) -> String {
     path
 }
 
-/// A path that the operator gave, for a URL.
+/// URL-encodes a path that the operator configured.
 pub fn plain(path: &str) -> String {
     let segments: Vec<String> = path.split('/').map(escaped).collect();
     segments.join("/")
 }
 
-/// Whether a path that the operator gave can be one in Vault.
+/// Returns whether a path that the operator configured is valid in Vault.
 pub fn is_path(path: &str) -> bool {
     path.split('/')
         .all(|segment| !segment.is_empty() && held(segment) == segment)
 }
 
-/// A segment as Vault holds it.
+/// Encodes a segment for storage in Vault.
 fn held(segment: &str) -> String {
     if segment.is_empty() {
-        // Nothing else becomes this: a `%` always has two digits after it.
+        // No other segment encodes to this, because `%` is otherwise always followed by two digits.
         return "%".into();
     }
     let has_dots = segment == "." || segment.contains("..");

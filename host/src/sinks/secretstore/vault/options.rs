@@ -1,4 +1,4 @@
-//! How Vault is reached, and as whom.
+//! The connection and authentication options for Vault.
 
 use std::fmt;
 use std::path::PathBuf;
@@ -8,41 +8,41 @@ use configurator_core::backoff::DEFAULT_MAX_RETRY_AFTER;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer};
 
-/// How Vault is reached, and as whom.
+/// The connection and authentication options for Vault.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct VaultOptions {
-    /// The nodes, or what stands before them, as in `https://vault.example.com:8200`: a list, or one text in which
-    /// commas part them. The first that can be reached is used.
+    /// The addresses of the nodes, or of a proxy in front of them, such as `https://vault.example.com:8200`. Accepts a list or a
+    /// comma-separated string. The first reachable address is used.
     #[serde(alias = "address", deserialize_with = "addresses")]
     pub addresses: Vec<String>,
-    /// The namespace, where the server has them.
+    /// The Vault namespace, if the server uses namespaces.
     #[serde(default)]
     pub namespace: Option<String>,
-    /// Where the KV engine of version 2 is mounted. Default: `secret`.
+    /// The mount path of the KV version 2 engine. Default: `secret`.
     #[serde(default = "default_mount")]
     pub mount: String,
-    /// What every name begins with under the mount, as in `clusters/one`. Default: nothing.
+    /// The prefix of every name under the mount, such as `clusters/one`. Default: none.
     #[serde(default)]
     pub prefix: String,
-    /// The authority of the servers' certificates, in PEM; then no other is trusted. Default: the system's.
+    /// The CA for the servers' certificates, in PEM. If set, no other CA is trusted. Default: the system's CAs.
     #[serde(default)]
     pub ca: Option<PathBuf>,
-    /// Seconds that one exchange with a node may take. Default: 10.
+    /// The timeout for one request to a node, in seconds. Default: 10.
     #[serde(default = "default_timeout_seconds")]
     pub timeout_seconds: u64,
-    /// The longest `Retry-After` of a node that is honored. Default: 1 h.
+    /// The longest `Retry-After` that the client honors. Default: 1 h.
     #[serde(skip, default = "default_max_retry_after")]
     pub max_retry_after: Duration,
     /// How to log in.
     pub auth: VaultAuth,
 }
 
-/// How to log in. What is in a file is read at each login, so it may be replaced at any time.
+/// The login method. Credential files are read at each login, so you can replace them at any time.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(tag = "method", rename_all = "lowercase", deny_unknown_fields)]
 pub enum VaultAuth {
-    /// A token that somebody else has made. One that can be renewed is.
+    /// An existing token. The host renews it if it is renewable.
     Token {
         /// The token.
         #[serde(default)]
@@ -51,39 +51,39 @@ pub enum VaultAuth {
         #[serde(default)]
         token_file: Option<PathBuf>,
     },
-    /// A role for machines.
+    /// AppRole authentication.
     AppRole {
-        /// Where the login is mounted. Default: `approle`.
+        /// The mount path of the auth method. Default: `approle`.
         #[serde(default = "default_approle")]
         mount: String,
-        /// The role.
+        /// The role ID.
         role_id: String,
-        /// Its secret.
+        /// The secret ID.
         #[serde(default)]
         secret_id: Option<SecretText>,
-        /// The file with its secret.
+        /// The file that holds the secret ID.
         #[serde(default)]
         secret_id_file: Option<PathBuf>,
     },
     /// The service account of the pod that the host runs in.
     Kubernetes {
-        /// Where the login is mounted. Default: `kubernetes`.
+        /// The mount path of the auth method. Default: `kubernetes`.
         #[serde(default = "default_kubernetes")]
         mount: String,
         /// The role.
         role: String,
-        /// The file with the account's token. Default: where the kubelet puts it.
+        /// The file with the service account's token. Default: the path where the kubelet mounts it.
         #[serde(default = "default_jwt_file")]
         jwt_file: PathBuf,
     },
 }
 
-/// A text that nobody is shown.
+/// A secret string that is never displayed.
 #[derive(Clone, PartialEq, Eq)]
 pub struct SecretText(String);
 
 impl VaultOptions {
-    /// These nodes, and everything else as by default.
+    /// Creates options for these nodes, with defaults for everything else.
     #[must_use]
     pub fn new(addresses: Vec<String>, auth: VaultAuth) -> Self {
         Self {
@@ -98,7 +98,7 @@ impl VaultOptions {
         }
     }
 
-    /// How long one exchange with a node may take.
+    /// Returns the timeout for one request to a node.
     #[must_use]
     pub fn timeout(&self) -> Duration {
         Duration::from_secs(self.timeout_seconds)
@@ -106,7 +106,7 @@ impl VaultOptions {
 }
 
 impl VaultAuth {
-    /// A token.
+    /// Logs in with a token.
     #[must_use]
     pub fn token(token: impl Into<String>) -> Self {
         Self::Token {
@@ -115,7 +115,7 @@ impl VaultAuth {
         }
     }
 
-    /// A role for machines, by the login's default mount.
+    /// Logs in with AppRole, at the default mount path.
     #[must_use]
     pub fn approle(role_id: impl Into<String>, secret_id: impl Into<String>) -> Self {
         Self::AppRole {
@@ -126,7 +126,7 @@ impl VaultAuth {
         }
     }
 
-    /// The service account of the pod, by the login's default mount.
+    /// Logs in with the pod's service account, at the default mount path.
     #[must_use]
     pub fn kubernetes(role: impl Into<String>) -> Self {
         Self::Kubernetes {
@@ -151,7 +151,7 @@ impl From<String> for SecretText {
 
 impl<'de> Deserialize<'de> for SecretText {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        // The error of another type would show the value.
+        // The default error for a wrong type would reveal the value.
         String::deserialize(deserializer)
             .map(Self)
             .map_err(|_| D::Error::custom("a secret is a text; write it in quotes"))

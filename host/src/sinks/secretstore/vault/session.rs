@@ -1,4 +1,4 @@
-//! Being logged in at Vault: one login that all requests share, renewed before it ends and made anew after.
+//! The Vault session: one login that all requests share. The host renews it before it expires, and logs in again afterward.
 
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -22,26 +22,26 @@ use super::trouble::{Said, Step, Trouble};
 use crate::clock::{SharedClock, until};
 use crate::tasks::{TaskKind, Tasks};
 
-/// Where a token is looked up by itself; the policy `default` allows it.
+/// The endpoint at which a token looks itself up. The policy `default` allows this.
 const LOOK_UP: &str = "auth/token/lookup-self";
-/// Where a token is renewed by itself; the policy `default` allows it.
+/// The endpoint at which a token renews itself. The policy `default` allows this.
 const RENEW: &str = "auth/token/renew-self";
-/// The shortest wait before a renewal that failed is tried again.
+/// The minimum wait before a failed renewal is retried.
 const MIN_WAIT: Duration = Duration::from_millis(500);
 /// The longest lease, in seconds: ten years.
 const MAX_LEASE: u64 = 10 * 365 * 86_400;
 
-/// How long a login that was refused is not tried again by a probe: Vault locks out who is refused too often.
+/// The time before a probe retries a refused login. Vault locks out clients that fail too often.
 const REFUSED_WAIT: Duration = Duration::from_secs(15);
 
-/// The sessions of a store, of which there is one at a time.
+/// Manages the sessions of a store, one at a time.
 pub struct Sessions {
     client: Arc<Client>,
     auth: VaultAuth,
     clock: SharedClock,
     seed: u64,
     state: Mutex<State>,
-    /// The session has changed.
+    /// Signals that the session has changed.
     changed: Notify,
     tasks: Tasks,
 }
@@ -49,7 +49,7 @@ pub struct Sessions {
 #[derive(Default)]
 struct State {
     session: Option<Arc<Session>>,
-    /// The login under way. It ends with the last who waits for it.
+    /// The login in progress. It is canceled when its last waiter is dropped.
     login: Option<WeakShared<Login>>,
     logins: u64,
     is_kept: bool,
@@ -57,26 +57,26 @@ struct State {
 
 type Login = BoxFuture<'static, Result<Arc<Session>, Fault>>;
 
-/// What a login came to.
+/// The result of a login.
 #[derive(Clone)]
 pub struct Session {
-    /// Counts the logins.
+    /// The sequence number of the login.
     number: u64,
     token: HeaderValue,
-    /// Absent where the token never ends.
+    /// The token's lease. `None` if the token never expires.
     lease: Option<Lease>,
 }
 
 #[derive(Clone, Copy)]
 struct Lease {
-    /// What it was at the login.
+    /// The lease duration granted at login.
     whole: Duration,
     ends: Timestamp,
-    /// Absent where it cannot be made longer.
+    /// The time of the next renewal. `None` if the lease cannot be extended.
     renew_at: Option<Timestamp>,
 }
 
-/// A token and for how long it is good, as a login, a renewal and a look-up tell it.
+/// A token and its lifetime, as reported by a login, renewal or lookup.
 #[derive(Deserialize)]
 struct Grant {
     #[serde(default)]
@@ -104,7 +104,7 @@ struct LookedUp {
 }
 
 impl Session {
-    /// What goes with a request.
+    /// Returns the token to send with a request.
     pub fn token(&self) -> &HeaderValue {
         &self.token
     }
@@ -115,7 +115,7 @@ impl Session {
 }
 
 impl Sessions {
-    /// Nobody is logged in.
+    /// Creates the session manager, without logging in.
     pub fn new(client: Arc<Client>, auth: VaultAuth, clock: SharedClock, seed: u64) -> Arc<Self> {
         Arc::new(Self {
             client,
@@ -128,12 +128,12 @@ impl Sessions {
         })
     }
 
-    /// Nothing is renewed any more.
+    /// Stops all renewals.
     pub fn end(&self) {
         self.tasks.abort();
     }
 
-    /// The session; logs in where there is none. All who ask meanwhile share the login and what it comes to.
+    /// Returns the current session, and logs in if necessary. Concurrent callers share one login and its result.
     pub async fn current(self: &Arc<Self>) -> Result<Arc<Session>, Fault> {
         let login = {
             let mut state = self.state();
@@ -142,7 +142,7 @@ impl Sessions {
                 return Ok(session.clone());
             }
             let under_way = state.login.as_ref().and_then(WeakShared::upgrade);
-            // One that has ended belongs to those who waited for it.
+            // The result of a finished login is only for the callers that waited for it.
             match under_way.filter(|login| login.peek().is_none()) {
                 Some(login) => login,
                 None => {
@@ -156,8 +156,8 @@ impl Sessions {
         login.await
     }
 
-    /// Whether Vault still knows the token of a session. It answers alike to a token that has ended and to one whose
-    /// policies forbid something.
+    /// Returns whether Vault still accepts the session's token. Vault returns the same error for an expired token as for a request that the
+    /// token's policies forbid.
     pub async fn is_known(&self, session: &Session) -> Result<bool, Fault> {
         match self.look_up(&session.token).await {
             Ok(reply) if reply.is_success() => Ok(true),
@@ -167,7 +167,7 @@ impl Sessions {
         }
     }
 
-    /// The session is of no use: the next request logs in anew.
+    /// Discards the session, so that the next request logs in again.
     pub fn forget(&self, session: &Session) {
         let mut state = self.state();
         if state
@@ -186,7 +186,7 @@ impl Sessions {
     }
 
     async fn log_in(self: Arc<Self>) -> Result<Arc<Session>, Fault> {
-        // The lease counts from when Vault answers, which is later.
+        // Vault starts the lease when it responds, so this earlier time is conservative.
         let asked = self.clock.now();
         let (token, grant) = match &self.auth {
             VaultAuth::Token { token, token_file } => {
@@ -234,7 +234,7 @@ impl Sessions {
         Ok(session)
     }
 
-    /// A token that somebody else has made, once Vault has said that it is good.
+    /// Validates an existing token with Vault, and returns it with its lifetime.
     async fn take(&self, secret: SecretText) -> Result<(HeaderValue, Grant), Fault> {
         const WHAT: &str = "the token for Vault";
         let token = header(&secret, WHAT)?;
@@ -258,7 +258,7 @@ impl Sessions {
         Ok((token, looked_up.data))
     }
 
-    /// A token for a credential.
+    /// Exchanges a credential for a token.
     async fn exchange(
         &self,
         mount: &str,
@@ -284,7 +284,7 @@ impl Sessions {
             .map_err(|trouble| failed(&trouble))?;
         if !reply.is_success() {
             let mut fault = failed(&reply.trouble());
-            // Vault says 500 to some credentials that are wrong.
+            // Vault responds with 500 to some invalid credentials.
             if matches!(reply.status, 400..=404 | 500) {
                 fault.retry_after.get_or_insert(REFUSED_WAIT);
                 // The refusal concerns the host's own login, not the request.
@@ -315,7 +315,7 @@ impl Sessions {
             .await
     }
 
-    /// Renews the session again and again, while there is one.
+    /// Renews the current session whenever its renewal is due.
     async fn keep(self: Arc<Self>) {
         loop {
             let session = self.state().session.clone();
@@ -373,7 +373,7 @@ impl Sessions {
         self.replace(session, lease);
     }
 
-    /// A session that Vault does not renew: either its token has ended, or it may be used until it does.
+    /// Handles a refused renewal. Discards the session if its token has expired, and otherwise uses it until it does.
     async fn give_up(&self, session: &Session, refusal: &Reply) {
         let fault = refusal.trouble().fault(Step::Login, "renew the token");
         if self.is_known(session).await.unwrap_or(true) {
@@ -403,8 +403,8 @@ impl Sessions {
         }
     }
 
-    /// The lease that was granted at this time, to be renewed when about two thirds are over. One that is much shorter
-    /// than the first has met the longest life of its token, and ends.
+    /// Returns the lease for a grant made at `at`, with a renewal after about two thirds of its duration. A lease much shorter than the
+    /// first has reached the token's maximum lifetime and is not renewed.
     fn lease(&self, grant: &Grant, whole: Duration, at: Timestamp, number: u64) -> Option<Lease> {
         let granted = grant.lease();
         if granted.is_zero() {
@@ -421,7 +421,7 @@ impl Sessions {
     }
 }
 
-/// The credential, as it is now.
+/// Reads the current credential.
 fn credential(text: Option<&SecretText>, file: Option<&Path>) -> Result<SecretText, Fault> {
     let credential = match (text, file) {
         (Some(text), _) => text.clone(),

@@ -1,69 +1,69 @@
-//! What went wrong at Vault, and which kind of fault that is.
+//! Vault errors and their fault kinds.
 
 use std::time::Duration;
 
 use configurator_core::fault::{Fault, FaultKind};
 
-/// What went wrong with one exchange.
+/// The cause of a failed request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Cause {
-    /// There is no connection: nothing was sent.
+    /// The connection failed, so nothing was sent.
     Connect,
-    /// The node has asked to be left alone: nothing was sent.
+    /// The node's `Retry-After` is still in effect, so nothing was sent.
     Throttled,
-    /// There was no answer in time.
+    /// The response timed out.
     Timeout,
-    /// The connection ended before the answer did.
+    /// The connection closed before the response was complete.
     Broken,
-    /// The answer is too long.
+    /// The response is too large.
     TooLong,
-    /// The answer is not one that Vault gives: something else stands before it, or is there instead.
+    /// The response is not in Vault's format. It came from a proxy or another server.
     Unreadable,
-    /// The node names another one, to which nothing may be sent.
+    /// The node redirects to a node that the client may not contact.
     Redirect,
-    /// An answer that is no success.
+    /// An unsuccessful response.
     Status(u16, Said),
 }
 
-/// What the text of an answer adds to its status.
+/// The meaning of a response's error text, which refines its status.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Said {
-    /// Another writer was first.
+    /// Another client wrote first.
     CheckAndSet,
-    /// The engine is being upgraded and says when it is back.
+    /// The engine is being upgraded and is briefly unavailable.
     Upgrading,
-    /// Nothing is mounted there.
+    /// Nothing is mounted at the path.
     NoHandler,
-    /// The node is a standby that knows of no active one.
+    /// The node is a standby and knows no active node.
     NoActiveNode,
-    /// A token has had the longest life that it may.
+    /// The token has reached its maximum lifetime.
     LifeIsOver,
-    /// Nothing that changes its meaning.
+    /// The text adds nothing to the status.
     Nothing,
 }
 
-/// What an exchange was for.
+/// The purpose of a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Step {
-    /// To log in, to renew, or to find out whether Vault can be used.
+    /// Logging in, renewing, or checking that Vault is usable.
     Login,
-    /// To read or write a secret.
+    /// Reading or writing a secret.
     Request,
 }
 
-/// What went wrong, where, and what was said about it.
+/// A failed request to Vault, with its cause and message.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Trouble {
-    /// What went wrong.
+    /// The cause of the failure.
     pub cause: Cause,
-    /// Where and how, for a person.
+    /// A human-readable message that names the node and the problem.
     pub text: String,
-    /// How long the node asked to be left alone.
+    /// The node's `Retry-After`.
     pub retry_after: Option<Duration>,
 }
 
 impl Trouble {
-    /// The fault of a step that this ended. `what` names it.
+    /// Converts this error to the fault of a step. `what` names the step in the message.
     pub fn fault(&self, step: Step, what: &str) -> Fault {
         let kind = kind_of(step, self.cause);
         let fault = Fault::new(kind, format!("{what}: {}", self.text));
@@ -80,7 +80,7 @@ impl Trouble {
         fault.with_retry_after(self.retry_after)
     }
 
-    /// Whether another node may answer what this one could not: it has done nothing.
+    /// Returns whether the node did nothing with the request, so that another node may serve it.
     pub fn is_of_the_node(&self) -> bool {
         match self.cause {
             Cause::Connect | Cause::Throttled | Cause::Redirect => true,
@@ -93,7 +93,7 @@ impl Trouble {
 }
 
 impl Said {
-    /// What the errors of an answer add to its status.
+    /// Classifies the error text of a response.
     pub fn of(errors: &str) -> Self {
         if errors.contains("check-and-set parameter did not match") {
             Self::CheckAndSet
@@ -111,11 +111,12 @@ impl Said {
     }
 }
 
-/// The kind of fault. Statuses: Vault's "HTTP API" and "sys/health"; those that it does not use are of what stands before
-/// it.
+/// Returns the fault kind for a cause. The statuses follow Vault's "HTTP API" and "sys/health" documentation. Statuses that Vault does not
+/// use come from a proxy.
 ///
-/// What concerns the host's whole access to Vault parks, for it ends without a change of the object: also a mount that is
-/// missing, and a refused login, since the credential may be replaced at any time, and giving up every object would leave them behind then.
+/// A problem that affects all of the host's access to Vault parks the runs, because it can resolve without any change to the object. This
+/// includes a missing mount and a refused login. The credential may be replaced at any time, and objects that had failed permanently would
+/// not be retried then.
 fn kind_of(step: Step, cause: Cause) -> FaultKind {
     match (step, cause) {
         (
@@ -138,8 +139,8 @@ fn kind_of(step: Step, cause: Cause) -> FaultKind {
             (404, Said::Nothing) => FaultKind::ResourceNotFound,
             (405 | 406 | 415, Said::Nothing) => FaultKind::UnsupportedResourceOperation,
             (409, Said::Nothing) => FaultKind::ResourceConflict,
-            // 412: this node has not yet seen what another wrote. 429: a quota. 472, 473: a replica that does not
-            // serve this. 501: not initialised. 503: sealed. Of success and redirects, those that have no sense here.
+            // 412: this node has not yet seen another node's write. 429: a quota. 472, 473: a replica that does not serve this request. 501:
+            // not initialized. 503: sealed. Success and redirect statuses get here only if they are unexpected.
             (0..=399 | 408 | 412 | 425 | 429 | 472 | 473 | 500.., Said::Nothing) => {
                 FaultKind::SecretstoreUnavailable
             }
