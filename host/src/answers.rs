@@ -1,17 +1,17 @@
-//! Memory of answers: everything that servers have answered to runs that are under way counts in one budget.
+//! The memory budget for server responses. All responses to runs in progress count against this one budget.
 //!
-//! An answer takes room as it is read, and its run keeps that room until it ends, because the next phase is called with
-//! the answer. So a run may hold room while it waits for more. That cannot lock runs against each other:
+//! A response reserves memory as it is read. Its run keeps that memory until the run ends, because the next phase is called with the
+//! response. A run can therefore hold memory while it waits for more. These rules prevent deadlocks between runs:
 //!
 //! - The budget has a part that all runs share, and one *reserve* that belongs to one run at a time.
-//! - An answer that finds no room in the shared part waits, in order, for room there or for the reserve, whichever comes first.
-//! - The run that has the reserve never waits for room: what does not fit into the shared part takes the reserve, and what does
-//!   not fit there either is refused. So it ends or rests, and gives the reserve to the next run that waits.
-//! - Runs that rest keep room for what they keep of their answers, in at most half of the shared part. One that finds no room does not rest, but
-//!   ends, and begins again later.
-//! - Nothing else that a run waits for is held by a run that waits for room: requests are sent while no call of a handler runs, so
-//!   such a run has neither memory of guests nor a turn. It lends its place to other runs. A run that has the reserve never waits for a
-//!   place, nor for other [suspects](crate::suspect_requests).
+//! - A response that does not fit into the shared part queues for shared memory or for the reserve, whichever is free first.
+//! - The run that holds the reserve never waits for memory. Bytes that do not fit into the shared part use the reserve, and a response that
+//!   does not fit there either is refused. That run therefore always ends or pauses, and passes the reserve to the next waiting run.
+//! - Paused runs keep memory for the responses that they retain, up to half of the shared part in total. A run that cannot get this memory
+//!   ends instead of pausing, and restarts later.
+//! - A run that waits for memory holds nothing else that other runs wait for. Requests are sent between handler calls, so the run holds
+//!   neither guest memory nor a turn, and it lends its slot to other runs. The run that holds the reserve never waits for a slot, or for
+//!   other [suspects](crate::suspect_requests).
 
 use std::fmt;
 use std::pin::pin;
@@ -27,35 +27,35 @@ use tokio::sync::futures::Notified;
 
 use crate::sinks::kubernetes::MAX_ANSWER;
 
-/// Room of the reserve, in bytes: the largest answer fits.
+/// The size of the reserve, in bytes. The largest response fits into it.
 const RESERVE: u64 = MAX_ANSWER as u64;
-/// The least memory of answers, in bytes.
+/// The minimum memory budget for responses, in bytes.
 pub const LEAST_ANSWER_MEMORY: u64 = RESERVE + (16 << 20);
-/// Memory of answers by default: an eighth of the memory that the process may have.
+/// The default memory budget for responses: an eighth of the process's memory limit.
 pub const ANSWER_MEMORY: Share = Share::new(8, LEAST_ANSWER_MEMORY);
-/// Room that an answer takes before its size is known, in bytes.
+/// The number of bytes that a response reserves before its size is known.
 const FIRST: u64 = 64 << 10;
 
-/// The budget of answers. A clone is the same.
+/// The memory budget for responses. Clones share the same budget.
 #[derive(Debug, Clone)]
 pub struct AnswerBudget {
     shared: MemoryBudget,
-    /// One unit. The run that holds it has the reserve.
+    /// A budget of one unit. The run that holds this unit owns the reserve.
     reserve: MemoryBudget,
-    /// What runs that rest may have of the shared part.
+    /// The portion of the shared part that paused runs may hold.
     resting: MemoryBudget,
 }
 
-/// Room for the answers of a run that rests. Dropping it returns the room.
+/// The memory reserved for the responses of a paused run. Dropping it releases the memory.
 #[derive(Debug, Default)]
 pub(crate) struct RestingAnswers {
     shared: Option<Reservation>,
-    /// Of the part for runs that rest.
+    /// The matching reservation in the budget for paused runs.
     _resting: Option<Reservation>,
 }
 
 impl AnswerBudget {
-    /// A budget of so many bytes, and at least [`LEAST_ANSWER_MEMORY`].
+    /// Creates a budget of `bytes`, but at least [`LEAST_ANSWER_MEMORY`].
     #[must_use]
     pub fn new(bytes: u64) -> Self {
         let shared = bytes.max(LEAST_ANSWER_MEMORY).saturating_sub(RESERVE);
@@ -66,13 +66,13 @@ impl AnswerBudget {
         }
     }
 
-    /// The room of a run, which is empty.
+    /// Creates an empty reservation for a new run.
     #[must_use]
     pub(crate) fn run(&self) -> RunAnswers {
         self.resume(RestingAnswers::default())
     }
 
-    /// The room of a run that rested, with what it kept.
+    /// Restores the reservation of a paused run from the memory that it kept.
     #[must_use]
     pub(crate) fn resume(&self, kept: RestingAnswers) -> RunAnswers {
         let held = Held {
@@ -87,20 +87,21 @@ impl AnswerBudget {
         }))
     }
 
-    /// The bytes of the whole budget.
+    /// Returns the size of the whole budget, in bytes.
     #[must_use]
     pub fn limit(&self) -> u64 {
         self.shared.limit().saturating_add(RESERVE)
     }
 
-    /// The bytes that answers hold in the shared part.
+    /// Returns the number of bytes that responses hold in the shared part.
     #[must_use]
     pub fn held(&self) -> u64 {
         self.shared.reserved()
     }
 }
 
-/// The answers of a run, from when it begins until it ends or rests. A clone is the same; dropping the last returns the room.
+/// The memory held by a run's responses, from its start until it ends or pauses. Clones share the memory, and dropping the last clone
+/// releases it.
 #[derive(Debug, Clone)]
 pub(crate) struct RunAnswers(Arc<Run>);
 
@@ -110,23 +111,23 @@ struct Run {
     held: Mutex<Held>,
     /// Signals that the run got the reserve.
     changed: Notify,
-    /// Signals that an answer is large, or waits for room.
+    /// Signals that a response is large or is waiting for memory.
     slow: Notify,
 }
 
 #[derive(Debug, Default)]
 struct Held {
     shared: Option<Reservation>,
-    /// There while the run has the reserve.
+    /// Set while the run holds the reserve.
     reserve: Option<Reservation>,
     in_reserve: u64,
 }
 
 impl RunAnswers {
-    /// Waits for room for the first bytes of an answer.
+    /// Waits for memory for the first bytes of a response.
     ///
     /// # Errors
-    /// When the run has the reserve and that is full.
+    /// Fails if the run holds the reserve and the reserve is full.
     pub(crate) async fn begin(&self) -> Result<AnswerRoom, Fault> {
         let room = AnswerRoom(Some(Arc::new(Room {
             run: self.0.clone(),
@@ -136,8 +137,8 @@ impl RunAnswers {
         Ok(room)
     }
 
-    /// Completes when an answer takes long to read, because it is [large](LARGE) or has to wait for room. An earlier answer does not count. One
-    /// after this call does, even if the future has not been polled.
+    /// Completes when a response is slow to read, because it is [large](LARGE) or must wait for memory. Only responses after this call
+    /// count, even if the future has not been polled yet.
     pub(crate) fn slow(&self) -> Notified<'_> {
         self.0.slow.notified()
     }
@@ -146,7 +147,7 @@ impl RunAnswers {
     pub(crate) async fn obtained_reserve(&self) {
         loop {
             let mut changed = pin!(self.0.changed.notified());
-            // From here on no change is missed.
+            // Register before checking, so that no notification is missed.
             changed.as_mut().enable();
             if self.has_reserve() {
                 return;
@@ -155,8 +156,8 @@ impl RunAnswers {
         }
     }
 
-    /// Keeps room for so many bytes of answers until the run goes on, and returns what the run has beyond that. None if there is no room: all
-    /// runs that rest together have at most half of the shared part. A run that keeps nothing can always rest.
+    /// Keeps `bytes` of response memory until the run resumes, and releases the remainder. Returns `None` if the memory is unavailable: all
+    /// paused runs together hold at most half of the shared part. A run that keeps nothing can always pause.
     pub(crate) fn rest(&self, bytes: u64) -> Option<RestingAnswers> {
         if bytes == 0 {
             return Some(RestingAnswers::default());
@@ -182,18 +183,18 @@ impl RunAnswers {
         })
     }
 
-    /// Returns whether the run has the reserve, for which others may wait.
+    /// Returns whether the run holds the reserve, which other runs may be waiting for.
     pub(crate) fn has_reserve(&self) -> bool {
         self.0.held().reserve.is_some()
     }
 }
 
 impl Run {
-    /// Waits until the run has room for so many more bytes.
+    /// Waits until `more` additional bytes are reserved for the run.
     async fn take(&self, more: u64) -> Result<(), Fault> {
         loop {
             let mut changed = pin!(self.changed.notified());
-            // From here on no change is missed.
+            // Register before checking, so that no notification is missed.
             changed.as_mut().enable();
             if self.try_take(more)? {
                 return Ok(());
@@ -205,7 +206,7 @@ impl Run {
             let shared = async {
                 match self.budget.shared.reserve(more) {
                     Ok(shared) => shared.await,
-                    // It fits into the reserve alone.
+                    // The response is too large for the shared part. Only the reserve can hold it.
                     Err(_) => std::future::pending().await,
                 }
             };
@@ -241,7 +242,7 @@ impl Run {
         Ok(true)
     }
 
-    /// Returns room: that of the reserve first, because others wait for it.
+    /// Releases memory, from the reserve first because other runs wait for it.
     fn release(&self, bytes: u64) {
         let mut held = self.held();
         let from_reserve = bytes.min(held.in_reserve);
@@ -269,7 +270,7 @@ impl Held {
     }
 }
 
-/// The room of one answer. A sink asks for it before it reads; a sink of tests, or a probe, has one without a budget.
+/// The memory reservation of one response. A sink reserves memory before it reads. Test sinks and probes use a reservation without a budget.
 #[derive(Clone, Default)]
 pub struct AnswerRoom(Option<Arc<Room>>);
 
@@ -279,11 +280,10 @@ struct Room {
 }
 
 impl AnswerRoom {
-    /// Waits until the answer has room for so many bytes in all. It takes twice what it has where that is more, so that it seldom
-    /// waits.
+    /// Waits until a total of `bytes` is reserved for the response. The reservation doubles if that is larger, so that waits are rare.
     ///
     /// # Errors
-    /// When the answers of the run are more than it may ever have.
+    /// Fails if the run's responses exceed the most memory that one run can hold.
     pub async fn fit(&self, bytes: u64) -> Result<(), Fault> {
         let Some(room) = &self.0 else {
             return Ok(());
@@ -301,8 +301,8 @@ impl AnswerRoom {
         Ok(())
     }
 
-    /// Keeps room for this answer, until its run ends or rests, and returns the rest. An answer that was read without asking, by a
-    /// store, waits here.
+    /// Keeps memory for this response until its run ends or pauses, and releases the surplus. If a store read the response without reserving
+    /// memory first, the wait happens here.
     pub(crate) async fn keep(&self, answer: &Answer) -> Result<(), Fault> {
         let Some(room) = &self.0 else {
             return Ok(());
@@ -403,7 +403,7 @@ mod tests {
         let runs = (0..RUNS).map(|index| {
             let (run, all_hold) = (budget.run(), all_hold.clone());
             tokio::spawn(async move {
-                // The first four have the whole shared part before any of them asks again.
+                // The first four runs fill the shared part before any of them requests more.
                 read(&run, 4 * MIB).await?;
                 if index < 4 {
                     all_hold.wait().await;
@@ -429,7 +429,7 @@ mod tests {
         read(&one, 60 * MIB).await.unwrap();
         let mut waits = pin!(read(&other, 60 * MIB));
         assert!(waits.as_mut().now_or_never().is_none());
-        // Small answers go on.
+        // Small responses are not blocked.
         read(&third, MIB).await.unwrap();
         drop(one);
         waits.await.unwrap();
@@ -450,7 +450,7 @@ mod tests {
         assert_eq!(budget.held(), 8 * MIB);
         let nothing = rest(0).await.unwrap();
         drop(second);
-        // A run that goes on has what it kept, and no longer rests.
+        // A resumed run still holds what it kept, but no longer counts as paused.
         let goes_on = budget.resume(first);
         let others = [rest(4 * MIB).await, rest(4 * MIB).await];
         assert!(others.iter().all(Option::is_some));
@@ -486,7 +486,7 @@ mod tests {
         assert!(slow.as_mut().now_or_never().is_none());
         room.fit(LARGE as u64 + 1).await.unwrap();
         assert!(slow.now_or_never().is_some());
-        // What came before does not count.
+        // Earlier responses do not count.
         assert!(one.slow().now_or_never().is_none());
         drop(room);
         read(&one, 60 * MIB).await.unwrap();

@@ -7,8 +7,8 @@ use chacha20poly1305::{Key, XChaCha20Poly1305, XNonce};
 
 use crate::sinks::secretstore::random;
 
-/// Seals values with XChaCha20-Poly1305 under one key. Each is sealed for a purpose, such as the name it is stored under, and opens for
-/// no other.
+/// Seals values with XChaCha20-Poly1305 under one key. Each value is bound to a purpose, such as the name it is stored under, and opens only
+/// for that purpose.
 #[derive(Clone)]
 pub(crate) struct Cipher(XChaCha20Poly1305);
 
@@ -17,10 +17,10 @@ impl Cipher {
         Self(XChaCha20Poly1305::new(key))
     }
 
-    /// Returns the value sealed, with its nonce, in Base64.
+    /// Seals the value and returns it with its nonce, in Base64.
     ///
     /// # Errors
-    /// When the operating system gives no random bytes, or the value is too large.
+    /// Fails if the operating system provides no random bytes, or the value is too large.
     pub(crate) fn seal(&self, purpose: &str, value: &[u8]) -> Result<String, String> {
         let nonce = random::<24>().map_err(|error| error.to_string())?;
         let payload = Payload {

@@ -1,4 +1,4 @@
-//! The one place that knows what time it is.
+//! The host's only source of time.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -6,10 +6,10 @@ use std::time::Duration;
 use async_trait::async_trait;
 use configurator_core::time::Timestamp;
 
-/// What time it is, and how to wait. An embedder may bring its own.
+/// A source of the current time and of timers. An embedder can provide its own.
 #[async_trait]
 pub trait Clock: Send + Sync + 'static {
-    /// Now. Never runs backwards by more than the system's clock does.
+    /// Returns the current time. It never moves backward by more than the system clock does.
     fn now(&self) -> Timestamp;
 
     /// Returns when `span` has passed.
@@ -35,7 +35,7 @@ impl Clock for SystemClock {
     }
 }
 
-/// A clock that starts at a given point and follows tokio's own: with a paused runtime, virtual time.
+/// A clock that starts at a given time and follows Tokio's clock. With a paused runtime, it provides virtual time.
 #[derive(Debug, Clone, Copy)]
 pub struct VirtualClock {
     start: Timestamp,
@@ -43,7 +43,7 @@ pub struct VirtualClock {
 }
 
 impl VirtualClock {
-    /// A clock that shows `start` now.
+    /// Creates a clock whose current time is `start`.
     #[must_use]
     pub fn starting_at(start: Timestamp) -> Self {
         Self {
@@ -64,10 +64,10 @@ impl Clock for VirtualClock {
     }
 }
 
-/// A clock that is shared.
+/// A shared clock.
 pub type SharedClock = Arc<dyn Clock>;
 
-/// Returns at this time, or never without one.
+/// Sleeps until `at`. Never returns if `at` is `None`.
 pub(crate) async fn until(clock: SharedClock, at: Option<Timestamp>) {
     match at {
         Some(at) => clock.sleep(at.since(clock.now())).await,

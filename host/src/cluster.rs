@@ -1,9 +1,9 @@
-//! How a real cluster is reached.
+//! The client for a real Kubernetes cluster.
 //!
-//! It speaks HTTP/2 where the server does, and asks silent connections whether somebody is there: a server that stopped,
-//! or a network that swallows packets, is noticed within seconds, also by a watch that waits for news. What the server
-//! allows on one connection (by default 100 streams) bounds no host: long answers are spread over as many connections as
-//! they need. It sends nothing a second time by itself, since only its caller knows what may be repeated.
+//! The client uses HTTP/2 if the server supports it, and pings idle connections. It detects a stopped server or a network that drops packets
+//! within seconds, even on an idle watch. The server's stream limit per connection (100 by default) does not limit the host, because watches
+//! are spread over as many connections as they need. The client never retries on its own, since only the caller knows which requests are
+//! safe to repeat.
 
 mod batching;
 
@@ -38,32 +38,32 @@ use tracing::Instrument as _;
 
 use self::batching::{Connector, Reads};
 
-/// How often a silent connection is asked whether somebody is there.
+/// The interval between pings on an idle connection.
 const PING: Duration = Duration::from_secs(4);
-/// How long the answer may take until the connection and everything on it is given up.
+/// The time to wait for a ping response before closing the connection and all its streams.
 const PING_TIMEOUT: Duration = Duration::from_secs(4);
-/// Long answers on one connection; the others are for short ones.
+/// The maximum number of watches per connection. The remaining streams are left for short requests.
 const WATCHES: usize = 60;
-/// The first wait before one of the host's own requests is sent again, when the server names none.
+/// The initial backoff for the host's own requests, if the server specifies no delay.
 const FIRST_WAIT: Duration = Duration::from_millis(500);
-/// The longest.
+/// The maximum backoff for the host's own requests.
 const MAX_WAIT: Duration = Duration::from_secs(30);
-/// The first wait before a watch that failed is tried again.
+/// The initial backoff after a watch fails.
 const FIRST_WATCH_WAIT: Duration = Duration::from_millis(800);
-/// The longest.
+/// The maximum backoff after a watch fails.
 const MAX_WATCH_WAIT: Duration = Duration::from_secs(8);
-/// How often one of the host's own requests is sent again.
+/// The maximum number of retries for the host's own requests.
 const MAX_RETRIES: u32 = 5;
 
-/// How long a watch that failed rests: longer each time until it says something. Where others rest for up to half a
-/// minute, a host is to learn soon after an outage what it has missed.
+/// The backoff of a failed watch. It grows with each failure until the watch delivers an event. Other clients wait up to 30 s, but a host
+/// must catch up soon after an outage.
 pub(crate) struct WatchBackoff {
     failures: u32,
     seed: u64,
 }
 
 impl WatchBackoff {
-    /// Nothing has failed. `seed` decides the jitter.
+    /// Creates a backoff with no failures recorded. `seed` determines the jitter.
     pub(crate) const fn new(seed: u64) -> Self {
         Self { failures: 0, seed }
     }
@@ -90,26 +90,26 @@ impl Backoff for WatchBackoff {
     }
 }
 
-/// A Kubernetes API, as a host reaches it: a cluster by [`connect`], or any other by its [`Client`].
+/// The host's access to a Kubernetes API. Use [`connect`] for a real cluster, or convert the [`Client`] of any other API.
 #[derive(Clone)]
 pub struct Cluster {
-    /// For what is watched, and for whoever asks for objects of a kind.
+    /// The client for watches and for typed access to objects of a kind.
     pub client: Client,
     pub(crate) requests: Requests,
 }
 
-/// Sends requests and hands back the answers as they are. Where it can be had, without the queue that each [`Client`] has.
+/// Sends requests and returns the raw responses. Where possible, it bypasses the queue that each [`Client`] has.
 #[derive(Clone)]
 pub(crate) struct Requests(BoxCloneSyncService<Request<Body>, Response<Received>, BoxError>);
 
-/// The body of an answer.
+/// The body of a response.
 pub(crate) type Received = UnsyncBoxBody<Bytes, kube::Error>;
 
-/// A cluster, reached as described above. `config` says where it is and who asks, as kube reads it from a kubeconfig or
-/// from a Pod's service account; its `default_retry` is not used.
+/// Creates a cluster client as described in the module documentation. `config` holds the address and credentials, as kube reads them from a
+/// kubeconfig or a Pod's service account. Its `default_retry` is ignored.
 ///
 /// # Errors
-/// When a certificate or key in the configuration is unusable.
+/// Fails if a certificate or key in the configuration is unusable.
 pub fn connect(config: &Config) -> Result<Cluster, kube::Error> {
     let service = ServiceBuilder::new()
         .layer(config.base_uri_layer())
@@ -151,7 +151,7 @@ impl From<Client> for Cluster {
 
 impl Requests {
     /// # Errors
-    /// When there is no answer, as a [`Client`] says it.
+    /// Fails if no response arrives, with the error that a [`Client`] would return.
     pub(crate) async fn send(
         &self,
         request: Request<Body>,
@@ -169,8 +169,8 @@ impl Requests {
     }
 }
 
-/// The same client for what the host itself asks of the server: watches, statuses, Events. Where the server asks to be
-/// left alone for a while (429 or 503 with `Retry-After`), it is. A wait of more than 30 s is left to the caller.
+/// Wraps the client with retries for the host's own requests: watches, statuses and Events. The result honors `Retry-After` on 429 and 503
+/// responses. If the server requests a wait of more than 30 s, the caller receives the response instead.
 #[must_use]
 pub fn patient(client: &Client) -> Client {
     let namespace = client.default_namespace().to_owned();
@@ -186,12 +186,12 @@ pub fn patient(client: &Client) -> Client {
                 .service(send);
             Client::new(service, namespace)
         }
-        // The waits above are in order.
+        // Unreachable: the minimum backoff is below the maximum.
         Err(_) => client.clone(),
     }
 }
 
-/// Sends again as the policy says, unless the server asks for a longer wait than a caller can sit out.
+/// Retries according to the policy, unless the server requests a wait that is too long for a caller.
 #[derive(Clone)]
 struct Patience(RetryPolicy);
 
@@ -220,7 +220,7 @@ impl<B> Policy<Request<Body>, Response<B>, BoxError> for Patience {
 
 type Connection = HttpClient<HttpsConnector<Connector>, Body>;
 
-/// Connections to one server: the first for short answers, and more as watches need them.
+/// The connections to one server: one for short requests, and more as watches need them.
 #[derive(Clone)]
 struct Connections {
     short: Connection,
@@ -229,16 +229,16 @@ struct Connections {
     member_watches: Arc<Pool>,
 }
 
-/// Connections for long answers.
+/// A pool of connections for watches.
 struct Pool {
     connector: HttpsConnector<Connector>,
     connections: Mutex<Vec<Long>>,
 }
 
-/// A connection for long answers.
+/// A connection for watches.
 struct Long {
     connection: Connection,
-    /// Answers under way.
+    /// The number of open response streams.
     answers: Arc<AtomicUsize>,
 }
 
@@ -293,7 +293,7 @@ impl Pool {
         })
     }
 
-    /// Returns a connection that has room for a long answer.
+    /// Returns a connection that has capacity for another watch.
     fn take(&self) -> (Connection, Counted) {
         let mut long = self
             .connections
@@ -329,7 +329,7 @@ fn connection(connector: HttpsConnector<Connector>) -> Connection {
         .build(connector)
 }
 
-/// Counts an answer as long as it lives.
+/// A guard that counts a response until it is dropped.
 struct Counted(Arc<AtomicUsize>);
 
 impl Drop for Counted {
@@ -364,7 +364,7 @@ impl Service<Request<Body>> for Connections {
     }
 }
 
-/// The body of an answer, counted while it lasts.
+/// A response body that is counted until it is dropped.
 struct Answer {
     body: hyper::body::Incoming,
     _counted: Option<Counted>,

@@ -1,4 +1,4 @@
-//! From a Configurator resource to a checked [`Configurator`].
+//! Validates a Configurator resource and converts it to a [`Configurator`].
 
 mod capabilities;
 mod chain;
@@ -30,32 +30,32 @@ use crate::resource::{
     SetsSpec,
 };
 
-/// The longest name of a Configurator. Kubernetes allows 63 characters in the last part of a finalizer's name.
+/// The maximum length of a Configurator name. Kubernetes allows 63 characters in the last part of a finalizer's name.
 pub const MAX_NAME: usize = 63;
 /// The largest value of `spec.sets.maxEntries`.
 const MAX_ENTRIES: usize = 20_000;
 
-/// What is wrong with a Configurator, with the path of the field.
+/// A validation error in a Configurator, with the path of the field.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{path}: {message}")]
 pub struct DeclarationError {
-    /// As in `spec.chain.phases[1].name`.
+    /// The field path, such as `spec.chain.phases[1].name`.
     pub path: String,
-    /// What is wrong, and what to do.
+    /// A description of the problem and how to fix it.
     pub message: String,
 }
 
-/// As whom a Configurator acts; `None`: as the host.
+/// Returns the ServiceAccount that a Configurator acts as, or `None` if it acts as the host.
 ///
 /// # Errors
-/// When it names no ServiceAccount that there can be.
+/// Fails if `spec.serviceAccountName` is not a valid name or is set on a ClusterConfigurator.
 pub fn service_account(
     resource: &resource::Configurator,
 ) -> Result<Option<ServiceAccount>, DeclarationError> {
     namespace::service_account(&resource.spec, &resource.key().namespace)
 }
 
-/// Selects the namespaces of watched objects. `None`: all namespaces.
+/// Returns the selector for the namespaces of watched objects, or `None` for all namespaces.
 #[must_use]
 pub fn namespace_selector(resource: &resource::Configurator) -> Option<Selector> {
     let selector: Selector = resource
@@ -68,10 +68,10 @@ pub fn namespace_selector(resource: &resource::Configurator) -> Option<Selector>
     (!selector.selects_all()).then_some(selector)
 }
 
-/// Checks the resource, everything but its module. `flows` are those that are resources of their own.
+/// Validates everything in the resource except its module. `flows` holds the Flow and ClusterFlow resources.
 ///
 /// # Errors
-/// At the first thing that is wrong.
+/// Returns the first validation error.
 pub fn check(
     resource: &resource::Configurator,
     flows: &FlowSet,
@@ -115,13 +115,13 @@ pub fn check(
     let sets = sets.transpose()?;
     let deletion = Deletion {
         by: match spec.deletion.by {
-            // Without a finalizer, an owner could go before its members.
+            // Without a finalizer, an owner could be deleted before its members.
             _ if sets.is_some() => DeletionBy::Finalizer,
             DeletionBySpec::Ledger => DeletionBy::Ledger,
             DeletionBySpec::Finalizer => DeletionBy::Finalizer,
         },
         phases: match ending {
-            // Their owners are not deleted.
+            // The sets are ending, but their owners are not being deleted, so no deletion phases run.
             Some(_) => Vec::new(),
             None => chain::phases("spec.deletion.phases", &spec.deletion.phases)?,
         },
@@ -133,7 +133,7 @@ pub fn check(
     if key.namespace.is_empty() {
         namespace::check_partitions(&mut rules)?;
     } else {
-        // The uid of the namespace is yet to be looked up. No namespace has an empty one, so nothing is in this partition.
+        // The namespace uid is looked up later. No namespace has an empty uid, so this placeholder partition is empty.
         partition = Partition::of_namespace(&key.namespace, "");
         for module in spec.all_modules() {
             namespace::check_module(module, &key.namespace)?;
@@ -232,7 +232,7 @@ fn wrong(path: &str, message: &str) -> DeclarationError {
     }
 }
 
-/// Checks that each source of parameters is one object with a place.
+/// Checks that each parameter source refers to exactly one object, by namespace and name.
 fn check_parameters(specs: &[ParametersSourceSpec]) -> Result<(), DeclarationError> {
     for (index, spec) in specs.iter().enumerate() {
         let path = format!("spec.parametersFrom[{index}]");
@@ -255,7 +255,7 @@ fn check_parameters(specs: &[ParametersSourceSpec]) -> Result<(), DeclarationErr
     Ok(())
 }
 
-/// Checks that a phase has a name, and one that no earlier phase has.
+/// Checks that a phase has a name that no earlier phase uses.
 fn check_name<'a>(
     path: &str,
     name: &str,
@@ -271,12 +271,12 @@ fn check_name<'a>(
     Ok(())
 }
 
-/// The most entries of `spec.sets.adoptedManagers`.
+/// The maximum number of entries in `spec.sets.adoptedManagers`.
 const MAX_ADOPTED_MANAGERS: usize = 64;
-/// The shortest time after which members are read again, or a set is idle.
+/// The minimum for the interval at which members are reread, and for the time after which a set is idle.
 const MIN_SET_INTERVAL: Duration = Duration::from_secs(1);
 
-/// How the sets end, if the Configurator is being deleted. `None`: they do not.
+/// Returns how the sets end if the Configurator is being deleted, or `None` if they do not end.
 fn ending(resource: &resource::Configurator) -> Option<Ending> {
     let since = resource.metadata.deletion_timestamp.as_ref()?;
     let keeps_members = match resource.spec.deletion.sets {
@@ -360,10 +360,10 @@ fn bytes(path: &str, text: &str) -> Result<u64, DeclarationError> {
     parse_bytes(text).map_err(|message| wrong(path, &message))
 }
 
-/// Units of numbers of bytes, the largest first.
+/// The byte size units, largest first.
 const UNITS: [(&str, u64); 3] = [("Gi", 1 << 30), ("Mi", 1 << 20), ("Ki", 1 << 10)];
 
-/// Reads a number of bytes: digits, with `Ki`, `Mi` or `Gi`.
+/// Parses a byte size: digits with an optional `Ki`, `Mi` or `Gi` suffix.
 pub(crate) fn parse_bytes(text: &str) -> Result<u64, String> {
     let (digits, factor) = UNITS
         .into_iter()
@@ -377,7 +377,7 @@ pub(crate) fn parse_bytes(text: &str) -> Result<u64, String> {
         .ok_or_else(|| format!("{text:?} is no number of bytes such as 64Mi"))
 }
 
-/// Writes a number of bytes as [`parse_bytes`] reads it, with the largest unit that keeps it exact.
+/// Formats a byte size for [`parse_bytes`], with the largest unit that keeps the value exact.
 pub(crate) fn format_bytes(bytes: u64) -> String {
     let unit = UNITS
         .into_iter()
@@ -396,7 +396,7 @@ mod tests {
     use super::{FlowSet, check as declare};
     use crate::resource;
 
-    /// What is said of a Configurator with a change that the schema of the resource would not always stop.
+    /// Checks the validation result for a Configurator with a change that the resource schema would not always reject.
     #[track_caller]
     fn check(change: impl FnOnce(&mut Value), expected: Expect) {
         let mut object = json!({

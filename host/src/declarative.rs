@@ -1,7 +1,7 @@
-//! Requests that are sent and not awaited.
+//! Declarative requests, which the host sends without waiting for the result.
 //!
-//! The newest request for a target supersedes an older one that has not gone through. An attempt under way is never
-//! broken off by a newer request: the two could arrive in the wrong order.
+//! The newest request for a target supersedes an older one that has not succeeded yet. A newer request never interrupts an attempt in
+//! flight, because the two could arrive in the wrong order.
 
 mod targets;
 
@@ -27,27 +27,27 @@ use crate::shards::Claim;
 use crate::sinks::{Scope, Sinks};
 use crate::tasks::{TaskKind, Tasks};
 
-/// The highest number of targets with a request under way.
+/// The maximum number of targets with a request in progress.
 pub const MAX_TARGETS: usize = 10_000;
-/// The highest number of these for the Configurators of one namespace.
+/// The maximum number of targets with a request in progress for the Configurators of one namespace.
 pub const MAX_TARGETS_OF_NAMESPACE: usize = 1_000;
 
-/// A request that is sent and not awaited.
+/// A request that the host sends without waiting for the result.
 #[derive(Clone)]
 pub struct DeclarativeJob {
-    /// What to do.
+    /// The operation to execute.
     pub operation: AuthorizedOperation,
-    /// On whose behalf.
+    /// The context that the request is sent in, including its Configurator.
     pub scope: Scope,
     /// The request's name.
     pub request_name: String,
-    /// The object that it is made for.
+    /// The object that the request is sent for.
     pub owner: Option<Subject>,
-    /// How often it is tried.
+    /// The retry policy.
     pub retry: RetryPolicy,
-    /// Knows the secrets of the run that made it.
+    /// Redacts the secrets of the run that created the request.
     pub redactor: Arc<Redactor>,
-    /// Where hosts share the objects: what it needs to be sent.
+    /// The claim that the host needs to send the request, if sharding is enabled.
     pub(crate) claim: Option<Claim>,
 }
 
@@ -68,7 +68,7 @@ struct Inner {
 }
 
 impl DeclarativeRequests {
-    /// Nothing is under way.
+    /// Creates a sender with no requests in progress.
     #[must_use]
     pub fn new(
         sinks: Sinks,
@@ -92,10 +92,10 @@ impl DeclarativeRequests {
         }
     }
 
-    /// Sends the request as soon as the attempt that is under way for its target has ended.
+    /// Sends the request as soon as any attempt in flight for its target has ended.
     ///
     /// # Errors
-    /// When [`MAX_TARGETS`] targets have a request under way, or [`MAX_TARGETS_OF_NAMESPACE`] for the namespace.
+    /// Fails if [`MAX_TARGETS`] targets already have a request in progress, or [`MAX_TARGETS_OF_NAMESPACE`] in the namespace.
     pub fn submit(&self, job: DeclarativeJob) -> Result<(), Fault> {
         let name = target_of(&job);
         let mut targets = self.targets();
@@ -127,7 +127,7 @@ impl DeclarativeRequests {
         Ok(())
     }
 
-    /// Gives up what is under way for an object that is gone.
+    /// Cancels the pending requests of a deleted object.
     pub fn cancel(&self, uid: &str) {
         for target in self.targets().iter_mut() {
             if target.owner.as_deref() == Some(uid) {
@@ -138,7 +138,7 @@ impl DeclarativeRequests {
         }
     }
 
-    /// How many targets have a request under way.
+    /// Returns the number of targets with a request in progress.
     #[must_use]
     pub fn under_way(&self) -> usize {
         self.targets().len()
@@ -163,7 +163,7 @@ impl DeclarativeRequests {
         loop {
             let sink = job.operation.sink();
             let Some(answer) = self.send(&job).await else {
-                // The object is another host's business, and its handler will ask for the same there.
+                // Another host now owns the object, and the handler will issue the same request there.
                 let mut targets = self.targets();
                 let Some(next) = targets.get_mut(&name).and_then(|target| target.next.take())
                 else {
@@ -231,7 +231,7 @@ impl DeclarativeRequests {
         }
     }
 
-    /// One attempt; `None` when the object is not this host's any more.
+    /// Makes one attempt. Returns `None` if this host no longer owns the object.
     async fn send(&self, job: &DeclarativeJob) -> Option<Result<Answer, Fault>> {
         let sink = self.inner.sinks.get(job.operation.sink());
         let answers = self.inner.answers.run();
@@ -280,7 +280,8 @@ impl DeclarativeRequests {
     }
 }
 
-/// Names what a request changes, and on whose behalf: a request of a team never supersedes one of others.
+/// Returns a key for the resource that a request changes. The key includes the partition, so one team's request never supersedes another
+/// team's.
 fn target_of(job: &DeclarativeJob) -> String {
     let operation = job.operation.operation();
     let own = job.scope.partition.prefix();

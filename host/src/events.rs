@@ -14,32 +14,32 @@ use configurator_core::request::{ObjectRef, api_version};
 use crate::metrics::Metrics;
 use crate::resource::kind_of;
 
-/// Events that may wait to be published; what comes on top is dropped and counted.
+/// The capacity of the Event queue. Further Events are dropped and counted.
 pub const QUEUE: usize = 1024;
-/// So many Events end a delay, so that it cannot fill the queue.
+/// The number of queued Events that ends a delay early, so that the delay cannot fill the queue.
 const MAX_DELAYED: usize = 64;
 /// The longest note that the API accepts, in bytes.
 const MAX_NOTE: usize = 1024;
-/// The API server's limit of an action.
+/// The longest action that the API server accepts.
 const MAX_ACTION: usize = 128;
-/// The action of Events that are not about one in particular.
+/// The action for Events that concern no specific action.
 pub(crate) const CONFIGURE: &str = "Configure";
 
 /// An object that an Event is about.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Subject {
-    /// As in `apps/v1`.
+    /// The API version, such as `apps/v1`.
     pub api_version: String,
     /// The kind.
     pub kind: String,
-    /// Names the object.
+    /// The object's namespace and name.
     pub key: ObjectRef,
-    /// Its identity.
+    /// The object's UID.
     pub uid: String,
 }
 
 impl Subject {
-    /// An object that the Configurator watches.
+    /// Returns the subject for an object that the Configurator watches.
     #[must_use]
     pub fn watched(configurator: &Configurator, key: &ObjectRef, uid: &str) -> Self {
         let watch = &configurator.watch;
@@ -51,7 +51,7 @@ impl Subject {
         }
     }
 
-    /// A Configurator itself.
+    /// Returns the subject for a Configurator itself.
     #[must_use]
     pub fn configurator(key: &ObjectRef, uid: &str) -> Self {
         let kind = kind_of(key);
@@ -78,20 +78,21 @@ impl Subject {
 /// An Event that the host publishes. Holds no secret.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct HostEvent {
-    /// What it is about.
+    /// The object that the Event is about.
     pub subject: Subject,
-    /// Whether something is wrong.
+    /// True if the Event is a warning.
     pub is_warning: bool,
     /// One CamelCase word.
     pub reason: String,
-    /// What was done, or to what: Events that have it in common too are one series, of which the first message is kept. Cut at 128 bytes.
+    /// The action taken, or its target. Events that also share the action form one series, which keeps the first message. Truncated to 128
+    /// bytes.
     pub action: String,
-    /// For a person; cut at 1,024 bytes.
+    /// The human-readable message. Truncated to 1,024 bytes.
     pub message: String,
 }
 
 impl HostEvent {
-    /// An Event that something is wrong.
+    /// Creates a warning Event.
     #[must_use]
     pub fn warning(subject: Subject, reason: &str, message: String) -> Self {
         Self {
@@ -104,7 +105,7 @@ impl HostEvent {
     }
 }
 
-/// Publishes Events without making anyone wait.
+/// Publishes Events without blocking the caller.
 #[derive(Clone)]
 pub struct Publisher {
     queue: mpsc::Sender<HostEvent>,
@@ -112,14 +113,14 @@ pub struct Publisher {
 }
 
 impl Publisher {
-    /// A publisher, and the queue that [`publish`] empties.
+    /// Creates a publisher and the queue that [`publish`] drains.
     #[must_use]
     pub fn new(metrics: Arc<Metrics>) -> (Self, mpsc::Receiver<HostEvent>) {
         let (queue, events) = mpsc::channel(QUEUE);
         (Self { queue, metrics }, events)
     }
 
-    /// Puts the Event into the queue; drops and counts it when the queue is full.
+    /// Queues the Event. If the queue is full, drops the Event and counts it.
     pub fn publish(&self, event: HostEvent) {
         if self.queue.try_send(event).is_err() {
             self.metrics.event_dropped();
@@ -127,8 +128,8 @@ impl Publisher {
     }
 }
 
-/// Publishes what comes through the queue until every [`Publisher`] is gone. An Event that cannot be published is
-/// logged and forgotten. An Event waits up to `delay` for further ones.
+/// Publishes queued Events until every [`Publisher`] is dropped. An Event that cannot be published is logged and discarded. Each Event waits
+/// up to `delay` to be batched with later ones.
 pub async fn publish(client: Client, mut events: mpsc::Receiver<HostEvent>, delay: Duration) {
     let recorder = Recorder::new(
         client,

@@ -1,4 +1,4 @@
-//! Carries out a plan: sends its requests to the sinks and collects what came of them.
+//! Executes a plan: sends its requests to the sinks and collects the results.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -39,28 +39,28 @@ pub(crate) struct Sending<'a> {
     pub(crate) run: &'a Run,
     /// The keys of its HTTP requests.
     pub(crate) keys: &'a IdempotencyKeys,
-    /// Accounts for the memory of their answers.
+    /// Accounts for the memory of their responses.
     pub(crate) answers: &'a RunAnswers,
-    /// Knows the secrets of the run.
+    /// Redacts the secrets of the run.
     pub(crate) redactor: &'a Arc<Redactor>,
-    /// Where hosts share the objects: admits requests that change something.
+    /// The permit that admits mutating requests, if sharding is enabled.
     pub(crate) permit: Option<&'a Permit>,
-    /// If the run is a suspect's: the limit on the requests of all suspects of the Configurator.
+    /// The limit on requests that all suspects of the Configurator share. Set only for the run of a suspect.
     pub(crate) suspects: Option<&'a SuspectRequests>,
-    /// Whether other tasks run between two requests: a store in this process may answer many without a pause. A simulation does not yield,
-    /// so that the order of its requests is reproducible.
+    /// True to yield to other tasks between requests, because an in-process store can serve many requests without yielding. A simulation
+    /// does not yield, so that the order of its requests is reproducible.
     pub(crate) yields: bool,
 }
 
 impl Sending<'_> {
-    /// Returns how many requests are under way at a time: the Configurator's concurrency, or less for a suspect.
+    /// Returns the maximum number of requests in flight: the Configurator's concurrency, or fewer for a suspect.
     fn width(&self) -> usize {
         let concurrency = self.run.configurator().concurrency.max(1);
         self.suspects.map_or(concurrency, SuspectRequests::width)
     }
 }
 
-/// Carries out plans.
+/// Executes plans.
 #[derive(Clone)]
 pub struct Executor {
     sinks: Sinks,
@@ -69,16 +69,16 @@ pub struct Executor {
     metrics: Arc<Metrics>,
 }
 
-/// What carrying out a plan came to.
+/// The outcome of executing a plan.
 #[derive(Debug, Default)]
 pub struct Executed {
-    /// One for each step, in order; if requests are left, one for each of [`sent`](Self::sent).
+    /// One result per step, in order. If requests remain, one result per entry of [`sent`](Self::sent) instead.
     pub results: Vec<RequestResult>,
-    /// The indexes of the steps that were sent, if requests are left.
+    /// The indexes of the steps that were sent. Set only if requests remain.
     pub sent: Vec<usize>,
-    /// With the strategy `graph`: the requests that are left, because they wait for objects.
+    /// The requests that remain because they wait for objects. Only for the strategy `graph`.
     pub unready: Option<Box<UnreadyPlan>>,
-    /// Whether anything changed at any server.
+    /// True if a request changed anything on a server.
     pub has_written: bool,
     /// Objects of the watched kind that were written, with their new version.
     pub own_writes: Vec<(ObjectRef, u64)>,
@@ -91,7 +91,7 @@ struct StepResult {
 }
 
 impl StepResult {
-    /// Of a step for which nothing was sent.
+    /// Returns the result of a step for which nothing was sent.
     const fn unchanged(result: RequestResult) -> Self {
         Self {
             result,
@@ -102,7 +102,7 @@ impl StepResult {
 }
 
 impl Executor {
-    /// An executor over these sinks.
+    /// Creates an executor for these sinks.
     #[must_use]
     pub fn new(
         sinks: Sinks,
@@ -118,17 +118,17 @@ impl Executor {
         }
     }
 
-    /// The sinks.
+    /// Returns the sinks.
     #[must_use]
     pub fn sinks(&self) -> &Sinks {
         &self.sinks
     }
 
-    /// Carries out the plan of a run that has no order: see [`execute_graph`](Self::execute_graph).
+    /// Executes a plan that has no dependency order. For other plans, see [`execute_graph`](Self::execute_graph).
     ///
-    /// In each wave, requests go side by side within the Configurator's concurrency, or one after another when the
-    /// plan is serial. After a failure that nothing catches, a serial plan and later waves are not sent. A request waits until there is
-    /// room for its answer.
+    /// The requests of each wave run concurrently, up to the Configurator's concurrency, or one at a time if the plan is serial. After an
+    /// uncaught failure, the rest of a serial plan and all later waves are not sent. Each request waits until memory is available for its
+    /// response.
     pub(crate) async fn execute(&self, plan: &Plan, sending: Sending<'_>) -> Executed {
         let mut settled: Vec<(usize, StepResult)> = Vec::with_capacity(plan.steps.len());
         let mut culprit: Option<String> = None;
@@ -283,7 +283,7 @@ impl Executor {
                 }
                 let settled = settled(answer);
                 if counts.is_some() {
-                    // Room for an answer that could not be read is not held during the rest.
+                    // Release the memory of an unreadable response before pausing.
                     drop(scope);
                     let took = self.clock.now().since(began);
                     suspect_requests::rest(&*self.clock, took).await;
@@ -304,7 +304,7 @@ impl Executor {
     }
 }
 
-/// The object that a request is made for: the one it names, or the first of the run.
+/// Returns the object that a request is sent for: the object that it names, or else the first of the run.
 fn owner<'a>(step: &PlannedStep, run: &'a Run) -> Option<&'a Member> {
     let members = run.members();
     match &step.request.of {
@@ -321,7 +321,7 @@ fn scope(step: &PlannedStep, run: &Run, keys: &IdempotencyKeys) -> Scope {
     }
 }
 
-/// The scope of a request of this name that a run makes for one of its objects.
+/// Returns the scope for a named request that a run sends for one of its objects.
 pub(crate) fn scope_for(run: &Run, object: Option<&Member>, request_name: &str) -> Scope {
     Scope {
         configurator: run.configurator().key.clone(),
@@ -347,7 +347,7 @@ fn note_culprit(culprit: &mut Option<String>, step: &PlannedStep, settled: &Step
     }
 }
 
-/// The new version of an object of the watched kind, so that it is not entered again from an older copy.
+/// Returns the new version of a written object of the watched kind, so that the host does not enter the object again from a stale copy.
 fn own_write(operation: &Operation, answer: &Answer, run: &Run) -> Option<(ObjectRef, u64)> {
     #[derive(Deserialize)]
     struct Written<'a> {

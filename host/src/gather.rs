@@ -1,4 +1,4 @@
-//! Questions that come while a request is under way go together in the next one.
+//! Request batching: queries that arrive while a request is in flight are sent together in the next request.
 
 use std::sync::{Arc, Mutex};
 
@@ -6,23 +6,22 @@ use tokio::sync::oneshot;
 
 use crate::mutex::lock;
 
-/// What may share a request with others.
+/// A query that can share a request with other queries.
 pub trait Question: Clone {
-    /// What is in a request already.
+    /// A summary of the queries that are already in a request.
     type Load: Default;
 
-    /// Whether there is room for it beside these.
+    /// Returns whether this query fits into a request with this load.
     fn fits(&self, load: &Self::Load) -> bool;
 
-    /// Takes its room.
+    /// Adds this query to the load.
     fn add_to(&self, load: &mut Self::Load);
 }
 
-/// Gathers questions. One who asks sends the request for all of them; when nobody else asks, at once and alone.
+/// Batches queries. One caller sends the request for the whole batch. If no request is in flight, a query is sent immediately on its own.
 ///
-/// Nobody joins a request that was sent already, so an answer is never older than its question. When so much has
-/// gathered that the next question has no room, it is sent without waiting. Whoever sends may be dropped meanwhile: then
-/// another of them sends.
+/// A query never joins a request that was already sent, so a response is never older than its query. If the next query does not fit into the
+/// pending batch, that batch is sent without waiting. If the sending caller is dropped, another caller in the batch takes over.
 pub struct Gather<Q: Question, A> {
     state: Arc<Mutex<State<Q, A>>>,
 }
@@ -33,13 +32,13 @@ struct State<Q: Question, A> {
     load: Q::Load,
 }
 
-/// Questions, and whom to tell about each. Whoever sends them needs not be told.
+/// Queries, each with a channel to its waiting caller. The caller that sends the batch needs no channel.
 struct Batch<Q: Question, A> {
     questions: Vec<Q>,
     waiting: Vec<Option<oneshot::Sender<Turn<Q, A>>>>,
 }
 
-/// What one who waits hears.
+/// The message that a waiting caller receives.
 enum Turn<Q: Question, A> {
     Answered(A),
     Sends(Sending<Q, A>),
@@ -50,14 +49,14 @@ enum Entered<Q: Question, A> {
     Waits(oneshot::Receiver<Turn<Q, A>>),
 }
 
-/// Whoever holds this sends a request; when it is dropped, the next is.
+/// The duty to send a batch. Dropping it lets the next batch be sent.
 struct Sending<Q: Question, A> {
     state: Arc<Mutex<State<Q, A>>>,
     batch: Batch<Q, A>,
 }
 
 impl<Q: Question, A> Gather<Q, A> {
-    /// Nothing is under way.
+    /// Creates a batcher with no request in flight.
     pub fn new() -> Self {
         let state = State {
             under_way: 0,
@@ -69,7 +68,8 @@ impl<Q: Question, A> Gather<Q, A> {
         }
     }
 
-    /// Asks. `send` gives one answer for each of the questions, in their order; `None` when it gave none for this.
+    /// Submits a query and returns its response. `send` must return one response per query, in order. Returns `None` if `send` returned no
+    /// response for this query.
     pub async fn ask(&self, question: &Q, send: impl AsyncFnOnce(&[Q]) -> Vec<A>) -> Option<A> {
         let mut sending = loop {
             match self.enter(question) {
@@ -77,7 +77,7 @@ impl<Q: Question, A> Gather<Q, A> {
                 Entered::Waits(turn) => match turn.await {
                     Ok(Turn::Answered(answer)) => return Some(answer),
                     Ok(Turn::Sends(sending)) => break sending,
-                    // Whoever was to send has gone.
+                    // The sending caller was dropped.
                     Err(_) => {}
                 },
             }
@@ -88,7 +88,7 @@ impl<Q: Question, A> Gather<Q, A> {
         for (waiting, answer) in sending.batch.waiting.drain(..).zip(answers) {
             match waiting {
                 None => own = Some(answer),
-                // It may have gone.
+                // The receiver may have been dropped.
                 Some(waiting) => drop(waiting.send(Turn::Answered(answer))),
             }
         }
@@ -132,7 +132,7 @@ impl<Q: Question, A> State<Q, A> {
 }
 
 impl<Q: Question, A> Batch<Q, A> {
-    /// Nobody waits for the answers to these any more.
+    /// Removes the queries whose callers no longer wait.
     fn forget_gone(&mut self) {
         let waiting = std::mem::take(&mut self.waiting);
         let questions = std::mem::take(&mut self.questions);
@@ -148,7 +148,7 @@ impl<Q: Question, A> Batch<Q, A> {
 }
 
 impl<Q: Question, A> Sending<Q, A> {
-    /// The first that is still there sends the batch, which counts as under way.
+    /// Hands the batch to the first caller that still waits. The batch counts as in flight.
     fn appoint(state: Arc<Mutex<State<Q, A>>>, batch: Batch<Q, A>) {
         let mut sending = Self { state, batch };
         while let Some(first) = sending.batch.waiting.first_mut().and_then(Option::take) {
@@ -193,7 +193,7 @@ mod tests {
 
     use super::*;
 
-    /// Three have room, and even ones do not go with odd ones.
+    /// A batch holds up to three numbers, and never mixes even and odd ones.
     impl Question for u32 {
         type Load = Vec<u32>;
 
@@ -206,7 +206,7 @@ mod tests {
         }
     }
 
-    /// Answers with the questions that were in one request, when it is let through.
+    /// A server that responds with all queries of the request, once the gate opens.
     struct Server {
         gate: Semaphore,
         gather: Gather<u32, Vec<u32>>,
@@ -228,7 +228,7 @@ mod tests {
             self.gather.ask(&question, send).await.unwrap()
         }
 
-        /// Have asked, and have no answer yet.
+        /// Submits the queries and returns their pending futures.
         async fn waiting<const N: usize>(
             &self,
             questions: [u32; N],
@@ -261,7 +261,7 @@ mod tests {
         let server = Server::new(0);
         let mut asking = Box::pin(join_all((0..6).map(|n| server.ask(2 * n))));
         assert!(futures::poll!(&mut asking).is_pending());
-        // The second is under way although the first is as well.
+        // The second request is sent although the first is still in flight.
         assert_eq!(lock(&server.gather.state).under_way, 2);
         server.gate.add_permits(3);
         let (first, second, third) = (vec![0], vec![2, 4, 6], vec![8, 10]);
@@ -283,7 +283,7 @@ mod tests {
         let server = Server::new(0);
         let [first, second, third] = server.waiting([0, 2, 4]).await;
         drop(first);
-        // The second has been told to send, and does not live to do so.
+        // The second caller was chosen to send, but is dropped before it does.
         drop(second);
         server.gate.add_permits(1);
         assert_eq!(third.await, [4]);

@@ -1,4 +1,4 @@
-//! The host as a library: everything that an embedder brings, and the one thing that runs.
+//! The host as a library: the builder for embedders, and the host that it runs.
 
 use std::future::Future;
 use std::sync::Arc;
@@ -65,7 +65,7 @@ use crate::sinks::secretstore::{
 use crate::sinks::{Sink, Sinks};
 use crate::tasks::{TaskKind, Tasks};
 
-/// What every Configurator of a host shares.
+/// The state that all Configurators of a host share.
 pub(crate) struct Shared {
     pub(crate) client: Client,
     pub(crate) config_store: Arc<dyn ConfigStore>,
@@ -79,7 +79,7 @@ pub(crate) struct Shared {
     pub(crate) executor: Executor,
     pub(crate) declarative: DeclarativeRequests,
     pub(crate) clock: SharedClock,
-    /// What holds for the Configurators of each namespace.
+    /// The policies for the Configurators of each namespace.
     pub(crate) policies: Policies,
     pub(crate) publisher: Publisher,
     pub(crate) observer: SharedObserver,
@@ -92,13 +92,13 @@ pub(crate) struct Shared {
     pub(crate) requesters: Arc<Requesters>,
     /// Changes of roles and their bindings.
     pub(crate) rbac_changes: NamespaceChanges,
-    /// Limits the reviews of rights.
+    /// Limits concurrent permission reviews.
     pub(crate) reviews: Arc<Semaphore>,
-    /// The Configurator whose rights are not reviewed.
+    /// The Configurator whose permissions are not reviewed.
     pub(crate) unreviewed: Option<ObjectRef>,
-    /// Limits how often runs of each namespace begin.
+    /// Limits the rate at which runs start in each namespace.
     pub(crate) run_rates: RunRates,
-    /// What the Configurators of each namespace use of its quotas.
+    /// The quota usage of the Configurators in each namespace.
     pub(crate) quota_usage: QuotaUsage,
     pub(crate) namespaces: Namespaces,
     /// The watches of objects.
@@ -107,15 +107,15 @@ pub(crate) struct Shared {
     pub(crate) identifies_requests: bool,
     pub(crate) state_retention: Duration,
     pub(crate) seed: u64,
-    /// Where hosts share the objects: which are this host's.
+    /// The shards that this host holds, if sharding is enabled.
     pub(crate) shards: Option<Arc<Shards>>,
-    /// Claims Configurators for the group of this host; `None` if no hosts share the objects.
+    /// Claims Configurators for this host's group. `None` if sharding is disabled.
     pub(crate) claims: Option<Arc<ClaimClient>>,
     /// The Configurators that this host runs.
     pub(crate) scope: HostScope,
-    /// Seals states in a machine.
+    /// The key that seals machine states.
     pub(crate) state_key: Arc<HostKey>,
-    /// The flows that are resources of their own; `None` as long as they are not known.
+    /// The flows that are defined as separate resources. `None` until they are known.
     pub(crate) flows: watch::Sender<Option<Arc<FlowSet>>>,
 }
 
@@ -154,10 +154,10 @@ pub enum BuildError {
     /// The engine for modules could not be started.
     #[error(transparent)]
     Guest(#[from] GuestError),
-    /// There was no key for secrets in memory.
+    /// The key for the in-memory secret store could not be created.
     #[error(transparent)]
     Secrets(#[from] crate::sinks::secretstore::KeyError),
-    /// Hosts cannot share objects like this.
+    /// The sharding settings are invalid.
     #[error(transparent)]
     Sharding(#[from] ShardingError),
     /// The scope is limited, but the host does not claim its Configurators.
@@ -170,7 +170,7 @@ pub enum BuildError {
 /// The default time for which the states of machines outlive their Configurator.
 pub const DEFAULT_STATE_RETENTION: Duration = Duration::from_secs(30 * 24 * 3600);
 
-/// Builds a [`Host`]. Only [`client`](Self::client) must be given; what is left out is kept in memory.
+/// Builds a [`Host`]. Only [`client`](Self::client) is required. Stores that you omit are kept in memory.
 #[derive(Default)]
 pub struct HostBuilder {
     cluster: Option<Cluster>,
@@ -208,36 +208,36 @@ pub struct HostBuilder {
 }
 
 impl HostBuilder {
-    /// The Kubernetes API: a cluster of [`cluster::connect`], or the client of any other, as of an embedded one. Those
-    /// repeat nothing by themselves; so should others.
+    /// Sets the Kubernetes API: a cluster from [`cluster::connect`], or the client of another API, such as an embedded one. Neither retries
+    /// on its own, and a custom client should not either.
     #[must_use]
     pub fn client(mut self, cluster: impl Into<Cluster>) -> Self {
         self.cluster = Some(cluster.into());
         self
     }
 
-    /// The config store. Default: in memory.
+    /// Sets the config store. Default: in memory.
     #[must_use]
     pub fn config_store(mut self, store: impl ConfigStore) -> Self {
         self.config_store = Some(Arc::new(store));
         self
     }
 
-    /// The secret store. Default: in memory, sealed with a key that nobody knows.
+    /// Sets the secret store. Default: in memory, sealed with a random key.
     #[must_use]
     pub fn secret_store(mut self, store: impl SecretStore) -> Self {
         self.secret_store = Some(Arc::new(store));
         self
     }
 
-    /// Makes the values of secrets that a request leaves to the host. Default: random.
+    /// Sets the generator for secret values that a request asks the host to create. Default: random values.
     #[must_use]
     pub fn secret_generator(mut self, generator: impl SecretGenerator) -> Self {
         self.secret_generator = Some(Arc::new(generator));
         self
     }
 
-    /// What HTTP requests may reach beyond public addresses. Default: nothing.
+    /// Sets which non-public addresses HTTP requests may reach. Default: none.
     #[cfg(feature = "http")]
     #[must_use]
     pub fn http(mut self, options: HttpOptions) -> Self {
@@ -245,7 +245,7 @@ impl HostBuilder {
         self
     }
 
-    /// A sink of one's own for HTTP requests.
+    /// Sets a custom sink for HTTP requests.
     #[must_use]
     pub fn http_sink(mut self, sink: impl Sink) -> Self {
         self.http_sink = Some(Arc::new(sink));
@@ -260,22 +260,22 @@ impl HostBuilder {
         self
     }
 
-    /// Skips the review of one Configurator's rights, which takes up to 256 requests. Its status then lacks that condition.
+    /// Skips the permission review of one Configurator, which takes up to 256 requests. Its status then lacks that condition.
     #[must_use]
     pub fn skip_rights_review(mut self, configurator: ObjectRef) -> Self {
         self.unreviewed = Some(configurator);
         self
     }
 
-    /// Holds Events back for up to this time, or until 64 wait. The runs of that moment then go first. A host that stops publishes
-    /// them at once; a crash loses them. Default: no delay.
+    /// Delays Events for up to this time, or until 64 are queued, so that current runs take priority. A host that stops publishes them
+    /// immediately, but a crash loses them. Default: no delay.
     #[must_use]
     pub const fn event_delay(mut self, delay: Duration) -> Self {
         self.event_delay = delay;
         self
     }
 
-    /// Wraps the sinks, to see or change what passes.
+    /// Wraps the sinks, to observe or change requests and responses.
     #[must_use]
     pub fn decorate_sinks(
         mut self,
@@ -285,103 +285,104 @@ impl HostBuilder {
         self
     }
 
-    /// Makes each request of a Configurator to Kubernetes name it in the header `x-configurator`. Configurators then share no watch.
-    /// Default: requests do not.
+    /// Adds the Configurator's name to each of its Kubernetes requests, in the header `x-configurator`. Configurators then share no watch.
+    /// Default: off.
     #[must_use]
     pub fn identify_requests(mut self) -> Self {
         self.identifies_requests = true;
         self
     }
 
-    /// Where modules come from. Default: files under the current directory.
+    /// Sets the source of modules. Default: files under the current directory.
     #[must_use]
     pub fn modules(mut self, source: impl ModuleSource) -> Self {
         self.modules = Some(Arc::new(source));
         self
     }
 
-    /// The clock. Default: the system's.
+    /// Sets the clock. Default: the system clock.
     #[must_use]
     pub fn clock(mut self, clock: impl Clock) -> Self {
         self.clock = Some(Arc::new(clock));
         self
     }
 
-    /// The ceiling of all capabilities: an author of a Configurator cannot grant what is not in here.
-    /// Default: everything, so that a Configurator's own capabilities decide.
+    /// Sets the upper bound on capabilities. A Configurator cannot grant anything outside it. Default: everything is allowed, so a
+    /// Configurator's own capabilities decide.
     #[must_use]
     pub fn policy(mut self, policy: Capabilities) -> Self {
         self.policy = Some(policy);
         self
     }
 
-    /// What holds for namespaces that no [`ConfiguratorPolicy`](crate::resource::policy::ConfiguratorPolicy) selects. Default:
-    /// [`Unselected::Denied`]. An API without RBAC of its own, such as the embedded one, is a reason for [`Unselected::Allowed`].
+    /// Sets the rule for namespaces that no [`ConfiguratorPolicy`](crate::resource::policy::ConfiguratorPolicy) selects. Default:
+    /// [`Unselected::Denied`]. Consider [`Unselected::Allowed`] for an API without RBAC, such as the embedded one.
     #[must_use]
     pub fn unselected(mut self, unselected: Unselected) -> Self {
         self.unselected = Some(unselected);
         self
     }
 
-    /// The runtime of modules, to share it between hosts.
+    /// Sets the module runtime, so that several hosts can share it.
     #[must_use]
     pub fn guest(mut self, guest: GuestRuntime) -> Self {
         self.guest = Some(guest);
         self
     }
 
-    /// Options of the runtime of modules, when none is shared.
+    /// Sets the options of the module runtime. Ignored if a shared runtime is set.
     #[must_use]
     pub fn guest_options(mut self, options: GuestOptions) -> Self {
         self.guest_options = Some(options);
         self
     }
 
-    /// The memory of answers to runs under way, in bytes; at least
-    /// [`LEAST_ANSWER_MEMORY`](crate::answers::LEAST_ANSWER_MEMORY). A request waits until there is room for its answer. Default: an
-    /// eighth of the memory that the process may have.
+    /// Sets the memory budget for responses to runs in progress, in bytes. The minimum is
+    /// [`LEAST_ANSWER_MEMORY`](crate::answers::LEAST_ANSWER_MEMORY). A request waits until memory is available for its response. Default: an
+    /// eighth of the process's memory limit.
     #[must_use]
     pub fn answer_memory(mut self, bytes: u64) -> Self {
         self.answer_memory = Some(bytes);
         self
     }
 
-    /// Processes large answers, unless handlers are called in virtual time. Default: [`Background::default`], which an embedded API shares.
+    /// Sets where large responses are processed. Ignored if handlers are called in virtual time. Default: [`Background::default`], which an
+    /// embedded API shares.
     #[must_use]
     pub fn background(mut self, background: Background) -> Self {
         self.background = background;
         self
     }
 
-    /// How handlers are called. Default: several at a time.
+    /// Sets how handlers are called. Default: in parallel.
     #[must_use]
     pub fn call_mode(mut self, mode: CallMode) -> Self {
         self.call_mode = mode;
         self
     }
 
-    /// Keeps runs, so that their calls can be made again. By default none is kept.
+    /// Records runs, so that their calls can be replayed. Default: no recording.
     #[must_use]
     pub fn recorder(mut self, recorder: Recorder) -> Self {
         self.recorder = Some(recorder);
         self
     }
 
-    /// Sees what runs do. Default: nobody.
+    /// Sets an observer of runs. Default: none.
     #[must_use]
     pub fn observer(mut self, observer: impl RunObserver) -> Self {
         self.observer = Some(Arc::new(observer));
         self
     }
 
-    /// How long runs may take to end when the host stops. Default: 30 s.
+    /// Sets how long runs may take to finish when the host stops. Default: 30 s.
     #[must_use]
     pub fn grace(mut self, grace: Duration) -> Self {
         self.grace = Some(grace);
         self
     }
 
-    /// The longest `Retry-After` of a server that is honored; a longer one counts as this. Default: 1 h.
+    /// Sets the longest `Retry-After` that the host honors. Longer values are capped at this. Default: 1 h.
     #[must_use]
     pub fn max_retry_after(mut self, max_retry_after: Duration) -> Self {
         self.max_retry_after = Some(max_retry_after);
@@ -396,15 +397,15 @@ impl HostBuilder {
         self
     }
 
-    /// How long the states of machines are still accepted after their Configurator was deleted, should one of the same name be
-    /// made; zero: not at all. Default: 30 days.
+    /// Sets how long machine states stay valid after their Configurator is deleted, in case it is recreated with the same name. Zero
+    /// invalidates them immediately. Default: 30 days.
     #[must_use]
     pub fn state_retention(mut self, retention: Duration) -> Self {
         self.state_retention = Some(retention);
         self
     }
 
-    /// Limits of the Commands of each Configurator with a machine. Default: 1,000 that wait; those that have finished are deleted
+    /// Sets the Command limits for each Configurator with a machine. Default: 1,000 pending Commands, and finished Commands are deleted
     /// after seven days.
     #[must_use]
     pub fn command_limits(mut self, limits: CommandLimits) -> Self {
@@ -412,16 +413,15 @@ impl HostBuilder {
         self
     }
 
-    /// Decides all jitter. Default: chosen by chance.
+    /// Sets the seed for all jitter. Default: random.
     #[must_use]
     pub fn seed(mut self, seed: u64) -> Self {
         self.seed = Some(seed);
         self
     }
 
-    /// Shares the objects with other hosts of the same cluster. They must have the config store and the secret
-    /// store in common as well.
-    /// Default: this host has every object.
+    /// Shares the objects with other hosts of the same cluster. The hosts must also share the config store and the secret store. Default:
+    /// this host handles every object.
     #[must_use]
     pub fn sharding(mut self, sharding: Sharding) -> Self {
         self.sharding = Some(sharding);
@@ -430,27 +430,28 @@ impl HostBuilder {
 
     /// Limits the Configurators that this host runs. Default: all.
     ///
-    /// A scope that is limited needs [`sharding`](Self::sharding). Hosts with the same [`Sharding::name`] are a group, and must have the same
-    /// scope. Scopes of different groups may overlap: each Configurator is claimed by one group, by a Lease. If another scope chooses it, the hosts of the
-    /// first group let its runs end before the other group begins.
+    /// A limited scope requires [`sharding`](Self::sharding). Hosts with the same [`Sharding::name`] form a group and must have the same
+    /// scope. Scopes of different groups may overlap, because one group claims each Configurator with a Lease. If a Configurator moves to
+    /// another scope, the first group lets its runs finish before the other group starts.
     #[must_use]
     pub fn scope(mut self, scope: HostScope) -> Self {
         self.scope = scope;
         self
     }
 
-    /// Seals the states of objects in a machine. Default: a key that the secret store has, under `configurator.dev/state-key`; it
-    /// is made where there is none.
+    /// Sets the key that seals machine states. Default: the key in the secret store under `configurator.dev/state-key`, which is created if
+    /// missing.
     #[must_use]
     pub fn state_key(mut self, key: StateKey) -> Self {
         self.state_key = Some(key);
         self
     }
 
-    /// Builds the host. Nothing is started, and no server is spoken to.
+    /// Builds the host without starting it or contacting any server.
     ///
     /// # Errors
-    /// When there is no client, or the engine for modules cannot be started.
+    /// Fails if no client is set, the module engine cannot start, or for another reason in `BuildError`, such as a limited scope without
+    /// sharding.
     pub fn build(self) -> Result<Host, BuildError> {
         let cluster = self.cluster.ok_or(BuildError::NoClient)?;
         let clock = self.clock.unwrap_or_else(|| Arc::new(SystemClock));
@@ -612,7 +613,7 @@ impl HostBuilder {
 }
 
 impl Host {
-    /// Begins to build a host.
+    /// Returns a builder for a host.
     ///
     /// # Example
     /// ```no_run
@@ -630,32 +631,32 @@ impl Host {
         HostBuilder::default()
     }
 
-    /// What the host says of itself, from now on.
+    /// Subscribes to the host's status reports.
     #[must_use]
     pub fn report(&self) -> watch::Receiver<HostReport> {
         self.reports.subscribe()
     }
 
-    /// Returns a handle that shows changes before the host makes them. It works while the host runs.
+    /// Returns a handle that previews changes before the host makes them. It works while the host runs.
     #[must_use]
     pub fn previewer(&self) -> Previewer {
         Previewer::new(&self.shared)
     }
 
-    /// Numbers about the host.
+    /// Returns the host's metrics.
     #[must_use]
     pub fn metrics(&self) -> Arc<Metrics> {
         self.shared.metrics.clone()
     }
 
-    /// Ends the host at once when it is cancelled by [`Tasks::abort`]; for a second signal.
+    /// Returns the host's tasks. Call [`Tasks::abort`] on them to stop the host immediately, for example on a second signal.
     #[must_use]
     pub fn tasks(&self) -> Tasks {
         self.tasks.clone()
     }
 
-    /// Runs until `shutdown` resolves, then ends in two stages: nothing new begins and runs may finish; after the
-    /// grace period what still runs is dropped. Nothing half-done is left that the next start does not mend.
+    /// Runs until `shutdown` resolves, then stops in two stages. First, nothing new starts and current runs may finish. After the grace
+    /// period, the remaining tasks are dropped. The next start repairs any unfinished work.
     pub async fn run(self, shutdown: impl Future<Output = ()>) {
         let Self {
             shared,

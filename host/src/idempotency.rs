@@ -1,9 +1,9 @@
-//! Makes every HTTP request that may change something take effect once.
+//! Idempotency keys, which make each mutating HTTP request take effect once.
 //!
-//! The `Idempotency-Key` of a request names its effect: a MAC over the Configurator, the object, the cause of the run, the
-//! entry, the request's name, and its method, URL and body. The cause of a run is stored before its first such request
-//! is sent, and replaced when the [trigger](configurator_core::trigger) is another one. The request is stored sealed, and sent again as it
-//! was until an answer has come. Both are in the config store:
+//! The `Idempotency-Key` of a request identifies its effect. It is a MAC over the Configurator, the object, the cause of the run, the entry,
+//! and the request's name, method, URL and body. The host stores the cause of a run before it sends the first such request, and replaces the
+//! cause when the [trigger](configurator_core::trigger) changes. It also stores the request, sealed, and resends it unchanged until a
+//! response arrives. Both are in the config store:
 //!
 //! ```text
 //! effects/{uid of the configurator}/{uid of the object}/{scope}/cause      {"object", "trigger", "occasion", "cause"}
@@ -40,9 +40,9 @@ const EFFECTS: &str = "effects/";
 const CAUSE: &str = "cause";
 /// The header that carries the key.
 const HEADER: &str = "idempotency-key";
-/// The largest request that is stored, in bytes before it is sealed. For a larger one, the handler is called again.
+/// The largest request that is stored, in bytes before sealing. For a larger request, the host calls the handler again.
 const MAX_STORED: usize = 512 << 10;
-/// Objects of a batch whose causes are read at a time.
+/// The number of objects in a batch whose causes are read concurrently.
 const READS: usize = 16;
 
 /// The effects of one Configurator's HTTP requests.
@@ -50,10 +50,10 @@ pub(crate) struct Effects {
     store: Arc<dyn ConfigStore>,
     key: Arc<HostKey>,
     prefix: String,
-    /// Whether the Configurator may send HTTP requests.
+    /// True if the Configurator may send HTTP requests.
     is_used: bool,
     clock: SharedClock,
-    /// Keys of requests that were answered, and could not be removed.
+    /// The store keys of requests that got a response but could not be removed yet.
     answered: Mutex<HashSet<String>>,
 }
 
@@ -68,14 +68,14 @@ struct ObjectEffects {
     /// The prefix of its requests in the config store.
     prefix: String,
     cause: String,
-    /// The sealed requests without an answer, by their keys in the config store.
+    /// The sealed requests that have no response yet, by their keys in the config store.
     unanswered: BTreeMap<String, String>,
 }
 
 /// The keys of a plan's HTTP requests.
 #[derive(Debug, Default)]
 pub(crate) struct KeyedPlan {
-    /// The plan with earlier requests in place of those that are sent again. `None`: the plan is unchanged.
+    /// The plan with stored requests substituted for the requests that are resent. `None` if the plan is unchanged.
     pub(crate) plan: Option<Plan>,
     /// The `Idempotency-Key` of each request that has one, by name.
     pub(crate) keys: IdempotencyKeys,
@@ -87,7 +87,7 @@ pub(crate) struct KeyedPlan {
 struct Stored {
     uid: String,
     key: String,
-    /// Whether an earlier attempt may have sent it.
+    /// True if an earlier attempt may have sent the request.
     is_resent: bool,
 }
 
@@ -117,11 +117,11 @@ impl Effects {
         }
     }
 
-    /// Gives the HTTP requests of a plan their keys. When this returns, their cause is stored, and so is each request, which is sent
-    /// again unchanged until it has an answer. Does nothing for a plan without such requests.
+    /// Assigns idempotency keys to the HTTP requests of a plan. Before it returns, it stores their cause and each request, so that the
+    /// request is resent unchanged until it gets a response. Does nothing for a plan without such requests.
     ///
     /// # Errors
-    /// When one of the stores cannot be used. Then nothing may be sent.
+    /// Fails if a store is unavailable. The caller must then send nothing.
     pub(crate) async fn key(
         &self,
         plan: &Plan,
@@ -192,9 +192,8 @@ impl Effects {
         Ok(keyed)
     }
 
-    /// Removes the stored requests that have been answered. From then on, another request of the same name is another effect. If the
-    /// store cannot be written, they are removed with the next write; after a crash before that, such a request is sent once more under
-    /// its key.
+    /// Removes the stored requests that got a response. A later request with the same name then counts as a new effect. If the store write
+    /// fails, the next write removes them. After a crash before that write, the host resends such a request with the same key.
     pub(crate) async fn settle(
         &self,
         keyed: &KeyedPlan,
@@ -226,10 +225,10 @@ impl Effects {
         }
     }
 
-    /// Removes everything about an object.
+    /// Removes all stored data about an object.
     ///
     /// # Errors
-    /// When the config store cannot be written.
+    /// Fails if the config store cannot be written.
     pub(crate) async fn forget(&self, uid: &str, fences: &[Fence]) -> Result<(), Fault> {
         if !self.is_used {
             return Ok(());
@@ -246,10 +245,10 @@ impl Effects {
         self.is_used
     }
 
-    /// Returns the objects that a cause is stored for, with their uids.
+    /// Returns the objects that have a stored cause, with their uids.
     ///
     /// # Errors
-    /// When the config store cannot be read.
+    /// Fails if the config store cannot be read.
     pub(crate) async fn objects(&self) -> Result<BTreeSet<(ObjectRef, String)>, Fault> {
         if !self.is_used {
             return Ok(BTreeSet::new());
@@ -263,18 +262,18 @@ impl Effects {
         Ok(records.into_iter().filter_map(object).collect())
     }
 
-    /// Returns the uids of the Configurators that something is stored for.
+    /// Returns the uids of the Configurators that have stored data.
     ///
     /// # Errors
-    /// When the config store cannot be read.
+    /// Fails if the config store cannot be read.
     pub(crate) async fn owners(store: &dyn ConfigStore) -> Result<BTreeSet<String>, Fault> {
         segments_below(store, EFFECTS).await
     }
 
-    /// Removes everything about the objects of a Configurator that is gone.
+    /// Removes all stored data about the objects of a deleted Configurator.
     ///
     /// # Errors
-    /// When the config store cannot be written.
+    /// Fails if the config store cannot be written.
     pub(crate) async fn close(
         store: &dyn ConfigStore,
         configurator_uid: &str,
@@ -333,7 +332,7 @@ impl Effects {
             };
             return Ok((uid, effects, Vec::new()));
         }
-        // The time makes each cause unique, even if the same happens again or the record of the object was removed meanwhile.
+        // The timestamp makes each cause unique, even if the same trigger recurs or the object's record was removed in the meantime.
         let now = self.clock.now().to_string();
         let last = record.map(|record| record.cause).unwrap_or_default();
         let cause = digest_of([&trigger.digest, &last, &now].map(|part| part.as_bytes()));
@@ -356,7 +355,7 @@ impl Effects {
         Ok((uid, effects, writes))
     }
 
-    /// Writes, and removes answered requests in the same call.
+    /// Applies the writes, and removes completed requests in the same call.
     async fn write(&self, mut writes: Vec<Write>, fences: &[Fence]) -> Result<(), Fault> {
         let answered: Vec<String> = self.answered().iter().cloned().collect();
         let puts: HashSet<&String> = writes.iter().filter_map(put_key).collect();
@@ -384,7 +383,7 @@ impl RunEffects {
         Some(&mut self.objects.get_mut(uid)?.unanswered)
     }
 
-    /// Returns the cause of a request for these objects. It changes when the cause of one of them does.
+    /// Returns the combined cause of a request for these objects. It changes when the cause of any object changes.
     fn cause_of(&self, members: &[Member]) -> String {
         let causes = members.iter().filter_map(|member| {
             let effects = self.objects.get(&member.uid)?;
@@ -399,7 +398,7 @@ impl RunEffects {
     }
 }
 
-/// Returns the requests of a plan that get a key: those that may change something and have no key from the handler.
+/// Returns the requests of a plan that need a key: mutating requests for which the handler set no key.
 fn keyed_requests(plan: &Plan) -> impl Iterator<Item = (usize, &PlannedStep, &HttpRequest)> {
     plan.steps.iter().enumerate().filter_map(|(index, step)| {
         let (PlannedAction::Send(_), Operation::Http(request)) =
@@ -415,14 +414,14 @@ fn keyed_requests(plan: &Plan) -> impl Iterator<Item = (usize, &PlannedStep, &Ht
     })
 }
 
-/// Names a request of the entry that the run is in, as a segment of a key.
+/// Returns the key segment that identifies a request in the run's current entry.
 fn entry_of(run: &Run, request: &str) -> String {
     let entry = run.entry_id();
     let number = entry.number.to_string();
     digest_of([entry.phase, &number, request].map(str::as_bytes))
 }
 
-/// Returns the objects that a request is made for.
+/// Returns the objects that a request is sent for.
 fn members_of<'r>(step: &PlannedStep, run: &'r Run) -> &'r [Member] {
     let members = run.members();
     match &step.request.of {
@@ -434,7 +433,7 @@ fn members_of<'r>(step: &PlannedStep, run: &'r Run) -> &'r [Member] {
     }
 }
 
-/// Returns the part of a request that stays the same. Headers are left out, since they may hold a credential that expires.
+/// Returns the stable part of a request. Headers are omitted, since they may hold a credential that expires.
 fn without_headers(request: &HttpRequest) -> HttpRequest {
     HttpRequest {
         headers: Vec::new(),
@@ -442,14 +441,14 @@ fn without_headers(request: &HttpRequest) -> HttpRequest {
     }
 }
 
-/// Returns the earlier request with the headers of the one that the handler has just returned.
+/// Returns the stored request with the headers of the request that the handler just returned.
 fn resent(request: &HttpRequest, earlier: HttpRequest) -> HttpRequest {
     let mut headers = request.headers.clone();
     headers.retain(|(name, _)| !name.eq_ignore_ascii_case("content-length"));
     HttpRequest { headers, ..earlier }
 }
 
-/// Returns `None` for a request that is too large to be stored.
+/// Seals a request. Returns `None` if it is too large to store.
 fn seal(cipher: &Cipher, bound: &str, request: &HttpRequest) -> Result<Option<String>, Fault> {
     let text = serde_json::to_vec(request).map_err(|error| broken(&error))?;
     if text.len() > MAX_STORED {
@@ -459,7 +458,7 @@ fn seal(cipher: &Cipher, bound: &str, request: &HttpRequest) -> Result<Option<St
     Ok(Some(sealed))
 }
 
-/// Returns `None` for a request that was sealed for another cause, or with another key.
+/// Opens a sealed request. Returns `None` if it was sealed for another cause or with another key.
 fn open(cipher: &Cipher, bound: &str, sealed: &str) -> Option<HttpRequest> {
     serde_json::from_slice(&cipher.open(bound, sealed)?).ok()
 }

@@ -1,4 +1,4 @@
-//! Names the Configurator in its requests to Kubernetes, so that tests can count them and inject faults into them.
+//! Identifies the Configurator in its Kubernetes requests, so that tests can count the requests and inject faults.
 
 use configurator_core::request::ObjectRef;
 use http::header::{HeaderMap, HeaderName, HeaderValue};
@@ -6,7 +6,7 @@ use kube::Client;
 
 use crate::headers::with_headers;
 
-/// Holds `NAMESPACE/NAME`, or the `NAME` of a ClusterConfigurator.
+/// The header that holds `NAMESPACE/NAME`, or the `NAME` of a ClusterConfigurator.
 pub(crate) const HEADER: HeaderName = HeaderName::from_static("x-configurator");
 
 /// Adds the header. The API accepts only names that are valid in a header.

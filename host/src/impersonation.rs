@@ -1,6 +1,7 @@
 //! Impersonates ServiceAccounts in requests to Kubernetes.
 //!
-//! The API server checks the rights of the ServiceAccount, not those of the host. The host needs the right to impersonate it.
+//! The API server checks the permissions of the ServiceAccount instead of the host's. The host needs permission to impersonate the
+//! ServiceAccount.
 
 use configurator_core::service_account::ServiceAccount;
 use http::header::{HeaderMap, HeaderName, HeaderValue, InvalidHeaderValue};
@@ -23,7 +24,7 @@ pub(crate) fn impersonate(
     Ok(())
 }
 
-/// Returns a client that sends each request as this ServiceAccount. `None`: as the host.
+/// Returns a client that sends each request as this ServiceAccount, or as the host if `account` is `None`.
 pub(crate) fn acting_as(client: &Client, account: Option<&ServiceAccount>) -> Client {
     match account {
         Some(account) => acting_as_user(client, account.user(), Vec::new()),
@@ -42,11 +43,11 @@ pub(crate) fn acting_as_user(client: &Client, user: String, groups: Vec<String>)
     })
 }
 
-/// Checks that the API server treats requests of this client as those of the ServiceAccount, without further groups. A proxy may remove
-/// the header, and the kubeconfig of the host may add groups.
+/// Checks that the API server attributes this client's requests to the ServiceAccount, with no extra groups. A proxy may remove the header,
+/// and the host's kubeconfig may add groups.
 ///
 /// # Errors
-/// When the API server does not, or cannot be reached.
+/// Fails if the API server reports another identity or cannot be reached.
 pub(crate) async fn check(
     client: &Client,
     account: &ServiceAccount,
@@ -80,8 +81,8 @@ pub(crate) async fn check(
 
 /// Why the impersonation of a ServiceAccount failed.
 pub(crate) struct ImpersonationError {
-    /// Whether the API server has answered. If not, the impersonation may work.
+    /// True if the API server responded. If false, the impersonation may still work.
     pub(crate) is_answer: bool,
-    /// The answer, or the connection error.
+    /// The server's response, or the connection error.
     pub(crate) why: String,
 }

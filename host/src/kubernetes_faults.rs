@@ -1,4 +1,4 @@
-//! Classifies the answers of a Kubernetes API, for requests of handlers and for what the host writes itself.
+//! Classifies Kubernetes API errors, both for handler requests and for the host's own writes.
 
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use serde::Deserialize;
 
 use crate::objects;
 
-/// The HTTP status with which a server ends a watch, or refuses to begin one. `None`: it did not answer.
+/// Returns the HTTP status with which a server ended or refused a watch, or `None` if the server did not respond.
 pub(crate) fn watch_status(error: &watcher::Error) -> Option<u16> {
     use watcher::Error::{InitialListFailed, WatchError, WatchStartFailed};
     match error {
@@ -21,7 +21,7 @@ pub(crate) fn watch_status(error: &watcher::Error) -> Option<u16> {
     }
 }
 
-/// What a server says in a `Status`.
+/// The error details from a server's `Status` response.
 #[derive(Debug, Default, Deserialize)]
 pub(crate) struct Told {
     #[serde(default)]
@@ -67,8 +67,8 @@ impl Told {
         }
     }
 
-    /// Whether the server refused before it looked at the object, so that the message says nothing of what it holds: for want of a right, or
-    /// because the namespace is being deleted.
+    /// Returns whether the server refused the request before it read the object, because a permission is missing or the namespace is being
+    /// deleted. The message then reveals nothing about the object's content.
     pub(crate) fn is_before_reading(&self) -> bool {
         self.message.contains(" is forbidden: User \"") || self.is_terminating()
     }
@@ -82,7 +82,7 @@ impl Told {
         })
     }
 
-    /// What to tell a person of it.
+    /// Returns a human-readable description of the error.
     pub(crate) fn said(&self, status: StatusCode) -> String {
         let mut said = if self.message.is_empty() {
             status.to_string()
@@ -96,8 +96,8 @@ impl Told {
     }
 }
 
-/// Whether a 422 says that a precondition does not hold. The failed test of a JSON Patch is an error in the request,
-/// and none of a field; to other changes, a uid is a field that may not change.
+/// Returns whether a 422 means that a precondition failed. A failed JSON Patch test is reported as an error without a field. For other
+/// changes, a uid mismatch is reported as a change to an immutable field.
 pub(crate) fn is_mismatch(request: &KubernetesRequest, status: StatusCode, told: &Told) -> bool {
     let Some(precondition) = &request.precondition else {
         return false;
@@ -117,11 +117,11 @@ pub(crate) fn is_mismatch(request: &KubernetesRequest, status: StatusCode, told:
         }
 }
 
-/// What the server of an etcd says, or how that cannot be reached, as a Kubernetes API passes it on: in a 500 without a
-/// reason, as it answers an apply with fields of the wrong type.
+/// The message prefixes of etcd errors and etcd connection errors. A Kubernetes API passes them on in a 500 without a reason, which is also
+/// its response to an apply with wrongly typed fields.
 const OF_STORAGE: [&str; 3] = ["etcdserver: ", "rpc error: ", "context deadline exceeded"];
 
-/// Whether a 500 says that the server could not do it at the moment, and nothing of the request.
+/// Returns whether a 500 means a temporary server problem, as opposed to a problem with the request.
 fn is_overload(told: &Told) -> bool {
     let is_patience = told.details.as_ref().is_some_and(|details| {
         details
@@ -142,10 +142,10 @@ fn is_overload(told: &Told) -> bool {
 /// The end of the message with which Kubernetes refuses a new object whose CRD is being deleted.
 const TERMINATING_CRD: &str = "create not allowed while custom resource definition is terminating";
 
-/// The kind of fault of an answer: of its HTTP status, and where that is not enough of its reason.
+/// Returns the fault kind for a response, based on its HTTP status and, where needed, its reason.
 ///
-/// A server that does not know who asks (401) refuses the host as a whole: no change of an object mends that, and a
-/// credential may be replaced at any time. So it is away, as one that cannot be reached.
+/// A 401 rejects the host as a whole. Changing an object cannot fix that, and the credential may be replaced at any time. The server
+/// therefore counts as unavailable, like an unreachable one.
 fn kind_of(status: StatusCode, told: &Told, mutating: bool) -> FaultKind {
     let refused = if mutating {
         FaultKind::ResourceMutation
@@ -190,7 +190,7 @@ pub(crate) fn classify(
         .with_retry_after(retry_after)
 }
 
-/// The kind of fault when there was no answer.
+/// Returns the fault for a request that got no response.
 pub(crate) fn classify_error(what: &str, error: &kube::Error) -> Fault {
     let kind = match error {
         kube::Error::Api(_)
@@ -203,7 +203,7 @@ pub(crate) fn classify_error(what: &str, error: &kube::Error) -> Fault {
     Fault::new(kind, format!("{what}: {}", objects::explained(error)))
 }
 
-/// The fault of an error of the client, for what the host itself asks of the API: classified as requests are.
+/// Converts a client error from one of the host's own requests to a fault, with the same classification as for handler requests.
 pub(crate) fn fault_of(what: &str, mutating: bool, error: &kube::Error) -> Fault {
     let kube::Error::Api(status) = error else {
         return classify_error(what, error);
@@ -212,9 +212,8 @@ pub(crate) fn fault_of(what: &str, mutating: bool, error: &kube::Error) -> Fault
     classify(what, mutating, code, &HeaderMap::new(), &Told::of(status))
 }
 
-/// Whether a change was refused because the object whose uid was sent has gone: another has its name now, or none. Servers
-/// compare it before they store, and then it does not match (409), or while they validate, and then it may not be
-/// changed (422).
+/// Returns whether a change was refused because the object with the given uid was deleted, and possibly recreated under the same name. A
+/// server detects this either before storing, as a mismatch (409), or during validation, as a change to an immutable field (422).
 #[must_use]
 pub fn is_of_another(status: &kube::core::Status) -> bool {
     match status.code {

@@ -1,10 +1,10 @@
-//! Which objects have been handled, so that a deletion is noticed although nobody watched.
+//! The ledger of handled objects. It lets the host detect deletions that happened while no host was watching.
 //!
-//! One key for each object in the config store: `ledger/{uid of the configurator}/{uid}` with `{"namespace", "name", "life"}`. It is
-//! written before the first effect for the object, and removed when the deletion phases are done.
+//! The config store has one key per object: `ledger/{uid of the configurator}/{uid}` with `{"namespace", "name", "life"}`. The host writes
+//! it before the first effect for the object, and removes it when the deletion phases are done.
 //!
-//! An object can come back under its uid while its record is being removed, because a label selects it again. So each time that it is
-//! recorded begins a life, a random number, and the removal is carried out only on the life that ended.
+//! An object can reappear with the same uid while its record is being removed, because a label selects it again. Each new record therefore
+//! gets a random number, its *life*. A removal applies only to the life that ended.
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -20,7 +20,7 @@ use crate::sinks::configstore::{Condition, ConfigStore, Fence, segments_below};
 /// The prefix of records in the config store.
 const PREFIX: &str = "ledger/";
 
-/// The record of one Configurator.
+/// The ledger of one Configurator.
 #[derive(Clone)]
 pub struct Ledger {
     store: Arc<dyn ConfigStore>,
@@ -44,7 +44,7 @@ const fn is_zero(life: &u64) -> bool {
     *life == 0
 }
 
-/// A record that is to be removed. A later record of the same object has another life and stays.
+/// A record that is due for removal. A later record of the same object has another life and is kept.
 #[derive(Debug)]
 pub struct EndedRecord {
     key: String,
@@ -52,7 +52,7 @@ pub struct EndedRecord {
 }
 
 impl Ledger {
-    /// The record of the Configurator with this uid.
+    /// Creates the ledger for the Configurator with this uid.
     #[must_use]
     pub fn new(store: Arc<dyn ConfigStore>, configurator_uid: &str) -> Self {
         Self {
@@ -62,10 +62,10 @@ impl Ledger {
         }
     }
 
-    /// Everything that is recorded.
+    /// Returns all recorded objects with their uids.
     ///
     /// # Errors
-    /// When the store cannot be read.
+    /// Fails if the store cannot be read.
     pub async fn read(&self) -> Result<Vec<(ObjectRef, String)>, Fault> {
         let entries = self.store.scan(&self.prefix).await?;
         let mut found = Vec::with_capacity(entries.len());
@@ -94,10 +94,10 @@ impl Ledger {
         Ok(found)
     }
 
-    /// Records the objects that are not recorded yet, all in one transaction, which holds only while the fences stand.
+    /// Records the objects that are not recorded yet, in one transaction that commits only if the fences still hold.
     ///
     /// # Errors
-    /// When the store cannot be written; then nothing may be done for the objects.
+    /// Fails if the store cannot be written. The caller must then not act on the objects.
     pub async fn record(
         &self,
         objects: &[(ObjectRef, String)],
@@ -124,25 +124,25 @@ impl Ledger {
         Ok(())
     }
 
-    /// Removes the whole record, when the Configurator is gone.
+    /// Removes the whole ledger after the Configurator is deleted.
     ///
     /// # Errors
-    /// When the store cannot be written.
+    /// Fails if the store cannot be written.
     pub async fn close(self, fences: &[Fence]) -> Result<(), Fault> {
         self.store
             .write(vec![Write::DeletePrefix(self.prefix)], fences)
             .await
     }
 
-    /// Returns the uids of the Configurators that there are records for.
+    /// Returns the uids of the Configurators that have records.
     ///
     /// # Errors
-    /// When the store cannot be read.
+    /// Fails if the store cannot be read.
     pub async fn owners(store: &dyn ConfigStore) -> Result<BTreeSet<String>, Fault> {
         segments_below(store, PREFIX).await
     }
 
-    /// Another host records these objects from now on.
+    /// Releases the matching objects, which another host records from now on.
     pub fn let_go(&self, is_let_go: impl Fn(&str) -> bool) {
         let mut recorded = self.recorded.lock().unwrap_or_else(PoisonError::into_inner);
         recorded.retain(|uid, _| !is_let_go(uid));
@@ -163,7 +163,7 @@ impl Ledger {
     /// Removes a record, unless the object was recorded again meanwhile.
     ///
     /// # Errors
-    /// When the store cannot be written; the object will be found missing once more.
+    /// Fails if the store cannot be written. The host will then detect the deletion again.
     pub async fn remove(&self, ended: EndedRecord, fences: &[Fence]) -> Result<(), Fault> {
         let EndedRecord { key, text } = ended;
         let is_it = [Condition::is(key.as_str(), text)];
@@ -182,7 +182,7 @@ fn text(key: &ObjectRef, life: u64) -> String {
         name: key.name.clone(),
         life,
     };
-    // A record of texts and a number is always JSON.
+    // A record of strings and a number always serializes.
     serde_json::to_string(&record).unwrap_or_default()
 }
 
@@ -195,7 +195,7 @@ mod tests {
     use async_trait::async_trait;
     use configurator_core::fault::FaultKind;
 
-    /// Notes what is written, unless it is away.
+    /// A store that records writes, unless it is set to be unavailable.
     #[derive(Default)]
     struct Noting {
         is_away: AtomicBool,

@@ -1,7 +1,7 @@
 //! The embeddable configurator runtime.
 //!
-//! A handler decides, a host does: [`host::Host`] watches what Configurators name, calls their handlers in
-//! WebAssembly modules, and executes the requests that come back at the [`sinks`].
+//! Handlers decide and the host acts. [`host::Host`] watches the objects that Configurators select, calls their handlers in WebAssembly
+//! modules, and executes the returned requests through the [`sinks`].
 
 pub mod declaration;
 pub mod host;

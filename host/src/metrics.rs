@@ -1,4 +1,4 @@
-//! Numbers about a host, in the format of Prometheus.
+//! The host's Prometheus metrics.
 
 mod budgets;
 mod sets;
@@ -23,7 +23,7 @@ use self::sets::SetFamilies;
 pub(crate) use self::sets::{CountedIdle, MemberCounts, SetCounts, SetMetrics};
 use crate::answers::AnswerBudget;
 
-/// The metrics of one host. Every name begins with `configurator_`.
+/// The metrics of one host. Every name starts with `configurator_`.
 #[derive(Debug)]
 pub struct Metrics {
     registry: Registry,
@@ -111,7 +111,7 @@ struct SinkLabels {
 }
 
 impl Metrics {
-    /// The metrics of a host with these budgets.
+    /// Creates the metrics for a host with these budgets.
     #[must_use]
     pub fn new(guest: GuestRuntime, answers: AnswerBudget, background: Background) -> Self {
         let mut registry = Registry::with_prefix("configurator");
@@ -235,7 +235,7 @@ impl Metrics {
         }
     }
 
-    /// The text that Prometheus reads.
+    /// Encodes the metrics in the text format that Prometheus scrapes.
     #[must_use]
     pub fn encode(&self) -> String {
         let mut text = String::new();
@@ -272,7 +272,7 @@ impl Metrics {
         self.log_lines_dropped.inc_by(lines_dropped);
     }
 
-    /// What a machine has told.
+    /// Counts a notice from a machine.
     pub(crate) fn told(&self, configurator: &ObjectRef, notice: &Notice) {
         let configurator = ConfiguratorLabels::from(configurator);
         let (flow, outcome) = match notice {
@@ -359,7 +359,7 @@ impl Metrics {
         self.recordings_dropped.clone()
     }
 
-    /// The metrics of the sets of a Configurator.
+    /// Returns the metrics for the sets of a Configurator.
     pub(crate) fn sets_of(&self, configurator: &ObjectRef) -> SetMetrics {
         self.sets.of(configurator)
     }

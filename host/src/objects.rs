@@ -17,24 +17,24 @@ use serde_json::Value;
 
 /// How long a new kind may take until it is served.
 const SERVED_WITHIN: Duration = Duration::from_secs(10);
-/// The wait before the server is asked again for a new kind.
+/// The interval for polling whether a new kind is served.
 const ASK_AGAIN: Duration = Duration::from_millis(50);
 
 /// Why an object could not be reached or written.
 #[derive(Debug, thiserror::Error)]
 pub enum ObjectError {
-    /// The API refused it. The message is the server's own, which names the object and the field.
+    /// The API refused the request. The message is the server's own, which names the object and the field.
     #[error("{}", said(.0))]
     Refused(Box<Status>),
     /// The API has no such kind.
     #[error("the API has no kind {kind} in {api_version}")]
     NoKind {
-        /// As in `apps/v1`.
+        /// The API version, such as `apps/v1`.
         api_version: String,
         /// The kind.
         kind: String,
     },
-    /// The API could not be asked, or its answer not be read.
+    /// The API was unreachable, or its response was unreadable.
     #[error(transparent)]
     Client(kube::Error),
 }
@@ -48,10 +48,11 @@ impl From<kube::Error> for ObjectError {
     }
 }
 
-/// The objects of a kind: those of `namespace`, or of the client's own where it is empty; of a cluster-scoped kind, all.
+/// Returns the API for a kind in `namespace`, or in the client's default namespace if `namespace` is empty. A cluster-scoped kind ignores
+/// the namespace.
 ///
 /// # Errors
-/// When the API has no such kind, or cannot be asked.
+/// Fails if the API has no such kind, or is unreachable.
 pub async fn api(
     client: &Client,
     api_version: &str,
@@ -79,7 +80,7 @@ pub async fn api(
     })
 }
 
-/// Whether the API has no such group, version or kind.
+/// Returns whether the error means that the API has no such group, version or kind.
 pub(crate) fn is_missing(error: &kube::Error) -> bool {
     match error {
         kube::Error::Api(status) => status.code == 404,
@@ -94,7 +95,7 @@ pub(crate) fn next_page(params: ListParams, page: &ListMeta) -> Option<ListParam
     (!token.is_empty()).then(|| params.continue_token(token))
 }
 
-/// What an error says, with its causes; of an answer, what the server says.
+/// Formats an error with its causes. For an API error, returns the server's message.
 pub(crate) fn explained(error: &(dyn std::error::Error + 'static)) -> String {
     let mut message = error.to_string();
     let mut next = Some(error);
@@ -103,7 +104,7 @@ pub(crate) fn explained(error: &(dyn std::error::Error + 'static)) -> String {
             return said(status);
         }
         let text = cause.to_string();
-        // Some repeat what their causes say.
+        // Some errors repeat the message of their cause.
         if !message.contains(&text) {
             message.push_str(": ");
             message.push_str(&text);
@@ -123,7 +124,7 @@ fn said(status: &Status) -> String {
     }
 }
 
-/// The objects of a resource whose scope is told by the namespace: empty means cluster-scoped, or all namespaces.
+/// Returns the API for a resource in `namespace`. An empty namespace means cluster-scoped, or all namespaces.
 #[must_use]
 pub fn of(client: Client, resource: &ApiResource, namespace: &str) -> Api<DynamicObject> {
     if namespace.is_empty() {
@@ -181,10 +182,10 @@ async fn send_json<T: DeserializeOwned>(
         .await
 }
 
-/// Applies an object of any kind on the server. Of a CustomResourceDefinition, returns when its kind is served.
+/// Applies an object of any kind with server-side apply. For a CustomResourceDefinition, waits until its kind is served.
 ///
 /// # Errors
-/// When the API has no such kind, or refuses the object; when it does not serve a new kind after 10 s.
+/// Fails if the API has no such kind, refuses the object, or does not serve a new kind within 10 s.
 pub async fn apply(
     client: &Client,
     object: &Value,
@@ -207,8 +208,7 @@ pub async fn apply(
     Ok(())
 }
 
-/// Returns when every version of the definition is served: a server tells of new kinds a moment after it has accepted
-/// them.
+/// Waits until every version of the definition is served. A new kind appears in discovery shortly after the server accepts it.
 async fn served(client: &Client, definition: &Value) -> Result<(), ObjectError> {
     let group = text(definition, "/spec/group");
     let kind = text(definition, "/spec/names/kind");
@@ -238,14 +238,14 @@ async fn served(client: &Client, definition: &Value) -> Result<(), ObjectError> 
     Ok(())
 }
 
-/// Returns the items of the list at a JSON pointer, or none.
+/// Returns the items of the list at a JSON pointer, or an empty slice.
 #[must_use]
 pub fn items<'v>(object: &'v Value, pointer: &str) -> &'v [Value] {
     let list = object.pointer(pointer).and_then(Value::as_array);
     list.map_or(&[], Vec::as_slice)
 }
 
-/// The namespace and name of an object. One without a namespace has an empty one.
+/// Returns the namespace and name of an object. The namespace is empty if the object has none.
 #[must_use]
 pub fn key_of(object: &impl ResourceExt) -> ObjectRef {
     ObjectRef {
@@ -261,10 +261,10 @@ pub(crate) fn hash(value: impl Hash) -> u64 {
     hasher.finish()
 }
 
-/// The identity and version of an object after a write. Nothing else of the answer is read.
+/// The identity and version of an object after a write. The rest of the response is ignored.
 #[derive(Debug, Default)]
 pub(crate) struct Written {
-    /// Empty: the server sent none.
+    /// The UID, or empty if the server sent none.
     pub(crate) uid: String,
     pub(crate) resource_version: Option<String>,
 }
@@ -273,7 +273,7 @@ impl Written {
     /// Sends a request that writes one object.
     ///
     /// # Errors
-    /// As of all requests of this client.
+    /// Fails like any other request of this client.
     pub(crate) async fn by(client: &Client, request: WriteRequest) -> Result<Self, kube::Error> {
         #[derive(Deserialize)]
         struct Object {
@@ -295,5 +295,5 @@ impl Written {
     }
 }
 
-/// A request that writes an object, as [`kube::core::Request`] makes it.
+/// A request that writes an object, as [`kube::core::Request`] builds it.
 pub(crate) type WriteRequest = Result<http::Request<Vec<u8>>, kube::core::request::Error>;

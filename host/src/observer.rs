@@ -1,4 +1,4 @@
-//! Shows what runs do to whoever wants to see it: a terminal, the simulator, an embedder.
+//! Hooks that let a terminal, the simulator or an embedder observe runs.
 
 use std::sync::Arc;
 
@@ -11,80 +11,80 @@ pub use configurator_core::run::RunEnd;
 use configurator_core::run::{Call, Run};
 use configurator_guest::module::Module;
 
-/// Sees what runs do. Called on the tasks that drive them, so it must be quick; every method does nothing by default.
+/// An observer of runs. Its methods are called on the tasks that drive the runs, so they must be fast. Every method does nothing by default.
 ///
-/// Outputs and results are shown as they are, secrets included: what an observer keeps or prints of them it must
-/// redact.
+/// Outputs and results include secrets. An observer must redact anything that it stores or prints.
 pub trait RunObserver: Send + Sync + 'static {
-    /// Whether a handler may be called. Where it may not, the run rests there for good: for one who counts calls and ends the host.
+    /// Returns whether a handler may be called. If false, the run pauses permanently. Intended for an observer that counts calls and then
+    /// stops the host.
     fn may_call(&self, _run: &Run) -> bool {
         true
     }
 
-    /// A handler is about to be called in this module.
+    /// Called just before the host calls a handler in this module.
     fn calling(&self, _run: &Run, _call: &Call, _module: &Module) {}
 
-    /// May change the output of a handler before the host checks it. Mutation tests do.
+    /// May change the output of a handler before the host checks it. Mutation tests use this.
     fn alter(&self, _run: &Run, _call: &Call, _output: &mut HandlerOutput) {}
 
-    /// A handler was called.
+    /// Called after a handler call.
     fn called(&self, _run: &Run, _call: &Call, _result: &Result<HandlerOutput, CallFault>) {}
 
-    /// The requests of an output were executed, or refused one by one. An output that is refused as a whole shows in the
-    /// end of the run only.
+    /// Called after the requests of an output were executed or individually refused. If the whole output is refused, only the end of the run
+    /// reports that.
     fn executed(&self, _run: &Run, _phase: &str, _plan: &Plan, _results: &[RequestResult]) {}
 
-    /// A run ended or rests.
+    /// Called when a run ends or pauses.
     fn ended(&self, _run: &Run, _end: &RunEnd) {}
 
-    /// Something happened to the machine of an object.
+    /// Called with a notice about the machine of an object.
     fn told(&self, _configurator: &ObjectRef, _object: &ObjectRef, _notice: &MachineNotice) {}
 
-    /// Something happened that concerns a whole Configurator.
+    /// Called with a notice about a whole Configurator.
     fn noticed(&self, _configurator: &ObjectRef, _notice: &Notice) {}
 }
 
-/// Something that concerns a whole Configurator.
+/// An event that concerns a whole Configurator.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Notice {
-    /// Its module is being fetched and compiled.
+    /// The host is fetching and compiling the module.
     Loading {
         /// The module's source.
         module: String,
     },
-    /// It runs.
+    /// The Configurator is running.
     Started {
         /// The module's digest.
         digest: String,
         /// How many objects exist.
         objects: usize,
     },
-    /// Runs that begin are of another module than those before.
+    /// The module was swapped. New runs use the new module.
     Swapped {
-        /// The digest of the module before.
+        /// The digest of the previous module.
         before: String,
-        /// That of the new one.
+        /// The digest of the new module.
         digest: String,
     },
-    /// A canary started: new runs of some objects are of another module.
+    /// A canary started. New runs of some objects use the canary.
     CanaryStarted {
         /// The digest of the canary.
         digest: String,
         /// The percentage of objects that it handles.
         percent: u8,
     },
-    /// The canary was rolled back: new runs are of the stable module.
+    /// The canary was rolled back. New runs use the stable module.
     RolledBack {
         /// The digest of the canary.
         digest: String,
-        /// Why.
+        /// The reason for the rollback.
         message: String,
     },
-    /// It cannot run, or its new version cannot.
+    /// The Configurator, or its new version, cannot run.
     Refused {
         /// One CamelCase word.
         reason: String,
-        /// What is wrong.
+        /// A description of the problem.
         message: String,
     },
     /// Every object that existed at start has settled.
@@ -92,20 +92,20 @@ pub enum Notice {
         /// How many objects there are.
         objects: usize,
     },
-    /// It waits for something outside.
+    /// The Configurator is waiting for an external dependency.
     Waiting {
-        /// For what.
+        /// A description of the dependency.
         message: String,
     },
-    /// It is gone.
+    /// The Configurator has stopped.
     Stopped,
 }
 
-/// Sees nothing.
+/// An observer that does nothing.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct NoObserver;
 
 impl RunObserver for NoObserver {}
 
-/// An observer that is shared.
+/// A shared observer.
 pub type SharedObserver = Arc<dyn RunObserver>;

@@ -1,4 +1,4 @@
-//! The condition for an object to be ready, compiled.
+//! Compiled readiness conditions.
 
 use configurator_core::graph::health::{health, observed};
 use configurator_core::graph::observation::Health;
@@ -18,7 +18,7 @@ impl ReadyWhen {
     /// Compiles a condition.
     ///
     /// # Errors
-    /// When an expression does not compile.
+    /// Fails if an expression does not compile.
     pub(crate) fn new(readiness: &Readiness) -> Result<Self, String> {
         Ok(match readiness {
             Readiness::Healthy => Self::Healthy,
@@ -32,7 +32,7 @@ impl ReadyWhen {
         })
     }
 
-    /// Whether an object is ready. `is_status_older` says that its status is from before its last write.
+    /// Evaluates the readiness of an object. `is_status_older` is true if its status predates its last write.
     pub(crate) fn health(&self, object: &Value, is_status_older: bool) -> Health {
         match self {
             Self::Exists => Health::Ready,
@@ -42,7 +42,7 @@ impl ReadyWhen {
                 Health::Ready => match condition.holds(object) {
                     Ok(true) => Health::Ready,
                     Ok(false) => Health::Waiting(format!("{source} is false")),
-                    // What an expression is about may not be there yet.
+                    // The fields that the expression reads may not exist yet.
                     Err(error) => Health::Waiting(format!("{source}: {error}")),
                 },
                 waiting => waiting,

@@ -1,4 +1,4 @@
-//! Keeps the secrets that a run has seen out of what is logged and shown.
+//! Redacts the secrets that a run has seen from logs and messages.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -13,17 +13,17 @@ use configurator_core::request::{Operation, SinkName};
 use configurator_core::result::RequestResult;
 use serde_json::Value;
 
-/// What stands in the place of a secret.
+/// The text that replaces a secret.
 pub const REDACTED: &str = "[redacted]";
-/// Shorter values are not redacted: they would be found everywhere.
+/// The minimum length of a redacted value. Shorter values would match everywhere.
 pub const MIN_LENGTH: usize = 6;
 
-/// Replaces the secrets of one run by [`REDACTED`]: every string of at least [`MIN_LENGTH`] bytes in the value of a
-/// secret, as it is, as JSON writes it, and in base64. Without secrets it costs nothing.
+/// Replaces the secrets of one run with [`REDACTED`]. It matches every string of at least [`MIN_LENGTH`] bytes in a secret's value:
+/// verbatim, JSON-escaped, and in base64. Without secrets it costs nothing.
 #[derive(Debug, Clone, Default)]
 pub struct Redactor {
     needles: BTreeSet<String>,
-    /// Made when the first text is looked at: most runs have secrets and nothing to log.
+    /// Built on first use, because most runs that have secrets log nothing.
     finder: OnceLock<Option<AhoCorasick>>,
 }
 
@@ -36,7 +36,7 @@ impl Redactor {
         self.learn(secrets.flat_map(|result| &result.query_objects));
     }
 
-    /// Learns the secrets that a handler writes. Their answers may leave them out.
+    /// Learns the secrets that a handler writes, which the responses may omit.
     pub fn learn_written(&mut self, plan: &Plan) {
         let written = plan
             .steps
@@ -48,7 +48,7 @@ impl Redactor {
         self.learn_values(written);
     }
 
-    /// Learns the secrets in what the secret store answered.
+    /// Learns the secrets in responses from the secret store.
     pub fn learn<'a>(&mut self, answers: impl IntoIterator<Item = &'a Document>) {
         let answers = answers.into_iter().map(Document::to_value);
         self.add(answers.filter_map(|mut answer| Some(answer.get_mut("value")?.take())));
@@ -97,13 +97,13 @@ impl Redactor {
         }
     }
 
-    /// Whether there is anything to redact.
+    /// Returns whether the redactor knows no secrets.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.needles.is_empty()
     }
 
-    /// The text without secrets. Where they cannot be looked for, nothing of the text is left.
+    /// Returns the text with its secrets redacted. If the search cannot be built, redacts the whole text.
     #[must_use]
     pub fn redact(&self, text: &str) -> String {
         if self.is_empty() {
@@ -118,8 +118,8 @@ impl Redactor {
         }
     }
 
-    /// The value without secrets: strings and names of fields as [`redact`](Self::redact) returns them, and a number that
-    /// shows a secret as such a string. Where a secret is spread over several parts, nothing of the value is left.
+    /// Returns the value with its secrets redacted. Strings and field names go through [`redact`](Self::redact), and a number that contains
+    /// a secret becomes a redacted string. If a secret spans several parts, redacts the whole value.
     #[must_use]
     pub fn redact_value(&self, value: Value) -> Value {
         if self.is_empty() {
@@ -177,15 +177,15 @@ fn collect(value: &Value, needles: &mut BTreeSet<String>) {
     }
 }
 
-/// How a text of at least [`MIN_LENGTH`] bytes may be written elsewhere: as it is, in JSON as languages differ in writing it, and in
-/// base64. Of every text the same number, in the same order.
+/// Returns the encodings of a text of at least [`MIN_LENGTH`] bytes: verbatim, with the JSON escaping of different languages, and in base64.
+/// Every text yields the same number of encodings, in the same order.
 pub(crate) fn forms(text: &str) -> Vec<String> {
     let quoted = Value::from(text).to_string();
     let inside = quoted
         .strip_prefix('"')
         .and_then(|rest| rest.strip_suffix('"'));
     let plain = inside.unwrap_or(text);
-    // Python escapes everything that is not ASCII; Go what has a meaning in HTML.
+    // Python escapes all non-ASCII characters. Go escapes characters that are special in HTML.
     let ascii = escaped(plain, |one| !one.is_ascii());
     let html = escaped(plain, |one| {
         matches!(one, '<' | '>' | '&' | '\u{2028}' | '\u{2029}')
@@ -195,7 +195,7 @@ pub(crate) fn forms(text: &str) -> Vec<String> {
     forms
 }
 
-/// In base64: as a whole, and what can be known of it in the middle of something longer.
+/// Returns the base64 encodings of the bytes, both alone and as they appear inside a longer value.
 pub(crate) fn forms_of_bytes(bytes: &[u8]) -> Vec<String> {
     if bytes.len() < MIN_LENGTH {
         return Vec::new();
@@ -206,7 +206,7 @@ pub(crate) fn forms_of_bytes(bytes: &[u8]) -> Vec<String> {
         for before in 0..3 {
             let all = [&vec![0; before], bytes].concat();
             let encoded = alphabet.encode(&all);
-            // Three bytes are four characters; those that begin or end outside are of others too.
+            // Three bytes encode to four characters. Drop the edge characters, which also depend on neighboring bytes.
             let inside = encoded.get((before * 8).div_ceil(6)..all.len() * 8 / 6);
             forms.push(inside.unwrap_or_default().to_owned());
         }

@@ -1,5 +1,5 @@
-//! The resources Configurator and ClusterConfigurator, as they are written in YAML. [`configurator_core::configurator::Configurator`] is
-//! their checked form.
+//! The Configurator and ClusterConfigurator resources, as written in YAML. [`configurator_core::configurator::Configurator`] is their
+//! validated form.
 
 pub mod admission;
 mod capabilities;
@@ -87,56 +87,58 @@ pub use self::watch::{EventSpec, RelatedSpec, RelationSpec, WatchSpec};
         .field_path(".sets")
 )]
 pub struct ConfiguratorSpec {
-    /// Suspends the Configurator: no new runs start, except for deletions that a finalizer holds.
+    /// Suspends the Configurator. No new runs start, except for deletions that a finalizer is blocking.
     #[serde(default)]
     pub suspend: bool,
     /// The objects to watch.
     pub watch: WatchSpec,
     /// The WebAssembly component with the handlers.
     pub module: ModuleSpec,
-    /// Further modules by name, for steps of pipelines. At most 16. They share the capabilities and limits, and have no canary.
+    /// Additional modules for pipeline steps, by name. At most 16. They share the Configurator's capabilities and limits, and cannot have a
+    /// canary.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("maxProperties" = 16))]
     pub modules: BTreeMap<String, ModuleSpec>,
-    /// How long an instance of the module is used: for one call (`Fresh`), or for `limits.instanceCalls` of them (`Reuse`).
+    /// How long a module instance is used: for one call (`Fresh`), or for `limits.instanceCalls` calls (`Reuse`).
     #[serde(default)]
     pub instance_policy: InstancePolicySpec,
-    /// Whether runs are recorded for replay. Defaults to the setting of the host.
+    /// If true, runs are recorded for replay. Defaults to the host's setting.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub record: Option<bool>,
-    /// Parameters that each call receives.
+    /// Parameters that are passed to each handler call.
     #[serde(default)]
     #[schemars(schema_with = "any_object")]
     pub parameters: BTreeMap<String, serde_json::Value>,
-    /// ConfigMaps and Secrets with more parameters. A later source overrides an earlier one, and `parameters` overrides them all.
+    /// ConfigMaps and Secrets with additional parameters. A later source overrides an earlier one, and `parameters` overrides them all.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 16))]
     pub parameters_from: Vec<ParametersSourceSpec>,
-    /// Phases that each run passes, one after another. Set either this or `machine`.
+    /// A sequence of phases that each run passes through. Set either this or `machine`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub chain: Option<ChainSpec>,
-    /// A state machine: each object is in one of its phases, and its progress is persisted. Set either this or `chain`.
+    /// A state machine. Each object is in one of its phases, and the object's progress is persisted. Set either this or `chain`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub machine: Option<Box<MachineSpec>>,
     /// How the deletion of objects is handled.
     #[serde(default)]
     pub deletion: DeletionSpec,
-    /// Lets handlers return desired sets: the objects that the handled object is to have. Not valid with batches. Needs a watched kind that
-    /// may carry a finalizer.
+    /// Lets handlers return a desired set: the objects that should exist for the watched object. Not valid with batches. Requires a watched
+    /// kind that may carry a finalizer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sets: Option<SetsSpec>,
-    /// Rules that grant what requests may do, up to the policy of the host. Requests that no rule grants are refused.
+    /// Rules that grant permissions to the requests of handlers, within the limits of the host's policy. Requests that no rule grants are
+    /// refused.
     #[serde(default)]
     pub capabilities: CapabilitiesSpec,
-    /// The ServiceAccount of the namespace as which the Configurator reads and writes objects. Defaults to `default`. A ClusterConfigurator has
-    /// none: it acts as the host.
+    /// The ServiceAccount, in the Configurator's namespace, that is used to read and write objects. Defaults to `default`. Not valid in a
+    /// ClusterConfigurator, which acts as the host.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub service_account_name: Option<String>,
-    /// Limits of each call of a handler.
+    /// Limits for each handler call.
     #[serde(default)]
     pub limits: LimitsSpec,
-    /// The largest number of runs at a time, and of requests of one run at a time.
+    /// The maximum number of concurrent runs, and of concurrent requests within one run.
     #[serde(default = "default_concurrency")]
     #[schemars(range(min = 1, max = 1024))]
     pub concurrency: u32,
@@ -169,10 +171,10 @@ fn default_concurrency() -> u32 {
     4
 }
 
-/// The CustomResourceDefinitions of the kinds that a host knows.
+/// Returns the host's CustomResourceDefinitions.
 #[must_use]
 pub fn definitions() -> Vec<serde_json::Value> {
-    // Tests start many clusters, and generating the schemas is slow. Text takes the least memory.
+    // Cache the definitions, because tests start many clusters and generating the schemas is slow. Text takes the least memory.
     static TEXTS: LazyLock<Vec<String>> = LazyLock::new(|| {
         generated()
             .map(|definition| definition.to_string())
@@ -201,7 +203,8 @@ fn generated() -> impl Iterator<Item = serde_json::Value> {
     })
 }
 
-/// Numbers without a sign have a minimum; of their formats, Kubernetes knows none and warns.
+/// Replaces unsigned integer formats with `int64`, because Kubernetes warns about formats that it does not know. The schema's minimum still
+/// excludes negative values.
 fn know_formats(schema: &mut serde_json::Value) {
     match schema {
         serde_json::Value::Object(fields) => {

@@ -1,8 +1,8 @@
-//! The rights that the host needs in a cluster for itself and for each Configurator, and those that the ServiceAccounts of Configurators need.
+//! The RBAC permissions that the host needs for itself and for each Configurator, and that the ServiceAccounts of Configurators need.
 //!
-//! They follow from what the host sends: for itself (the supervisor, statuses, finalizers, Events), and by the kubernetes
-//! sink for each verb of a capability. What RBAC cannot express, the host's own check of capabilities goes on to hold;
-//! a note says where. `configurator rbac` prints them, and a keeper asks the cluster for them.
+//! The permissions follow from the requests that the host sends: its own (the supervisor, statuses, finalizers, Events), and the kubernetes
+//! sink's for each verb of a capability. Where RBAC cannot express a limit, the host's own capability check still enforces it, and a note
+//! records this. `configurator rbac` prints the permissions, and the reconciler checks them against the cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -20,24 +20,24 @@ use crate::resource::flow::{ClusterFlow, Flow};
 use crate::resource::object_set::ObjectSet;
 use crate::resource::policy::ConfiguratorPolicy;
 
-/// Where Events are about what has no namespace.
+/// The namespace for Events about cluster-scoped objects.
 const EVENTS_OF_CLUSTER: &str = "default";
 
 /// How a watched kind is served.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Watched {
-    /// Its plural name.
+    /// The plural name of the kind.
     pub plural: String,
-    /// Whether its objects have namespaces.
+    /// True if the kind is namespaced.
     pub is_namespaced: bool,
-    /// Whether it has a subresource `status`.
+    /// True if the kind has a `status` subresource.
     pub has_status: bool,
     /// The groups and plurals of the related kinds that the host watches in the same namespaces.
     pub related: Vec<(String, String)>,
 }
 
 impl Watched {
-    /// What discovery says of a kind.
+    /// Builds the description of a kind from its discovery data.
     #[must_use]
     pub fn of(resource: &ApiResource, capabilities: &ApiCapabilities) -> Self {
         Self {
@@ -52,23 +52,23 @@ impl Watched {
     }
 }
 
-/// A pattern of a capability that RBAC could hold only by a wildcard.
+/// The error for a capability pattern that RBAC can express only as a wildcard.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
     "{field}: {pattern:?} would need a wildcard in RBAC, which would grant what nobody has looked \
      at, and what is yet to be invented: list the names instead"
 )]
 pub struct WildcardError {
-    /// As in `spec.capabilities.kubernetes[0].apiGroups`.
+    /// The field path, such as `spec.capabilities.kubernetes[0].apiGroups`.
     pub field: String,
     /// The pattern.
     pub pattern: String,
 }
 
-/// Finds patterns where RBAC knows only wildcards. `path` is that of the rule.
+/// Checks that a rule has no pattern that would need an RBAC wildcard. `path` is the rule's field path.
 ///
 /// # Errors
-/// At the first one.
+/// Fails at the first such pattern.
 pub fn without_wildcards(path: &str, rule: &KubernetesRule) -> Result<(), WildcardError> {
     for (field, patterns) in [
         ("apiGroups", &rule.api_groups),
@@ -85,20 +85,20 @@ pub fn without_wildcards(path: &str, rule: &KubernetesRule) -> Result<(), Wildca
     Ok(())
 }
 
-/// One right, as a cluster is asked for it.
+/// One permission, in the form of an access review.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Right {
-    /// Empty: everywhere.
+    /// The namespace. Empty means cluster-wide.
     pub namespace: String,
-    /// Empty: the core group.
+    /// The API group. Empty means the core group.
     pub group: String,
-    /// Its plural name.
+    /// The plural name of the resource.
     pub resource: String,
-    /// Empty: the resource itself.
+    /// The subresource. Empty means the resource itself.
     pub subresource: String,
-    /// Empty: every object.
+    /// The object's name. Empty means every object.
     pub name: String,
-    /// As in `patch`.
+    /// The verb, such as `patch`.
     pub verb: &'static str,
 }
 
@@ -121,32 +121,32 @@ impl fmt::Display for Right {
     }
 }
 
-/// Where rights hold: in one namespace, or everywhere.
+/// The scope of a permission: one namespace, or the whole cluster.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Scope {
-    /// In every namespace, and of what has none.
+    /// All namespaces, and cluster-scoped objects.
     Everywhere,
-    /// In this namespace.
+    /// This namespace only.
     Namespace(String),
 }
 
-/// What rights are on. In this order they are printed.
+/// The target of a permission. Targets are printed in their sort order.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct On {
-    /// Empty: the core group.
+    /// The API group. Empty means the core group.
     pub group: String,
-    /// With its subresource, where it has one: `pods/status`.
+    /// The resource, with its subresource if any, such as `pods/status`.
     pub resource: String,
-    /// Empty: all.
+    /// The object names. Empty means all objects.
     pub names: BTreeSet<String>,
 }
 
-/// Everything that is granted.
+/// A set of granted permissions.
 #[derive(Debug, Clone, Default)]
 pub struct Rights {
-    /// By where it holds.
+    /// The granted verbs, by scope and target.
     pub granted: BTreeMap<Scope, BTreeMap<On, BTreeSet<&'static str>>>,
-    /// What RBAC cannot express.
+    /// Notes about limits that RBAC cannot express.
     pub notes: BTreeSet<String>,
 }
 
@@ -168,7 +168,7 @@ impl Rights {
         granted.entry(on).or_default().extend(verbs);
     }
 
-    /// What the host needs whatever it runs.
+    /// Grants the permissions that the host always needs, regardless of its Configurators.
     pub fn own(&mut self, namespace: &str) {
         let definitions = [
             resource::Configurator::crd_name(),
@@ -197,7 +197,7 @@ impl Rights {
         ] {
             self.grant(everywhere, group, resource, &[], &["list", "watch"]);
         }
-        // Whether the rights of a ServiceAccount that the host acts as have changed.
+        // Used to detect permission changes for the ServiceAccounts that the host impersonates.
         let rbac = "rbac.authorization.k8s.io";
         for resource in [
             "clusterrolebindings",
@@ -207,12 +207,12 @@ impl Rights {
         ] {
             self.grant(everywhere, rbac, resource, &[], &["list", "watch"]);
         }
-        // Whose a config store on etcd is, and which partitions of the stores belong to namespaces that are gone.
+        // Used to check which cluster owns an etcd config store, and to find the partitions of deleted namespaces.
         let verbs = ["get", "list", "watch"];
         self.grant(everywhere, "", "namespaces", &[], &verbs);
         let home = &Scope::Namespace(namespace.to_owned());
         let leases = "coordination.k8s.io";
-        // One for each shard and host; the names of hosts are not known before.
+        // Each shard and each host has a Lease. Host names are not known in advance.
         let verbs = ["create", "delete", "get", "list", "patch", "watch"];
         self.grant(home, leases, "leases", &[], &verbs);
         self.events(&Scope::Namespace(EVENTS_OF_CLUSTER.to_owned()));
@@ -222,7 +222,7 @@ impl Rights {
         self.grant(scope, "events.k8s.io", "events", &[], &["create", "patch"]);
     }
 
-    /// What the host itself does for a Configurator: it writes its status, publishes Events, and reads Commands.
+    /// Grants the permissions for the host's own work on a Configurator: writing its status, publishing Events, and reading Commands.
     pub fn configurator(&mut self, configurator: &Configurator, watched: &Watched) {
         let ObjectRef { namespace, name } = &configurator.key;
         let name = name.as_str();
@@ -237,7 +237,7 @@ impl Rights {
             self.grant(&scope, &group, &plural, &[name], &["patch"]);
         }
         if configurator.sets.is_some() {
-            // Whether a Configurator that is being deleted has sets.
+            // Used to check whether a Configurator that is being deleted has sets.
             self.grant(&scope, &group, "objectsets", &[], &["list"]);
         }
         if let Some(account) = &configurator.service_account {
@@ -270,7 +270,7 @@ impl Rights {
         let Some(mode) = &configurator.machine else {
             return;
         };
-        // Whether the API server checks who creates Commands.
+        // Used to find out whether the API server checks who creates Commands.
         let admission = "admissionregistration.k8s.io";
         for resource in [
             "validatingadmissionpolicies",
@@ -290,7 +290,7 @@ impl Rights {
         }
     }
 
-    /// Grants reading the sources of its modules.
+    /// Grants read access to the sources of a Configurator's modules.
     pub fn modules(&mut self, spec: &resource::ConfiguratorSpec) {
         for (_, plural, ObjectRef { namespace, name }) in spec
             .all_modules()
@@ -301,7 +301,7 @@ impl Rights {
         }
     }
 
-    /// What is read where its parameters come from.
+    /// Grants read access to the sources of a Configurator's parameters.
     pub fn parameters(&mut self, sources: &[resource::ParametersSourceSpec]) {
         let verbs = ["get", "list", "watch"];
         for source in sources {
@@ -318,7 +318,7 @@ impl Rights {
         }
     }
 
-    /// What its watch needs.
+    /// Grants the permissions for a Configurator's watch.
     pub fn reads(&mut self, configurator: &Configurator, watched: &Watched) {
         let group = &configurator.watch.group;
         for scope in watched_scopes(configurator, watched) {
@@ -329,8 +329,8 @@ impl Rights {
         }
     }
 
-    /// What its watch, and what is written to the watched objects, needs. `statuses` says whether handlers write
-    /// `statuses`.
+    /// Grants the permissions for a Configurator's watch and for writes to the watched objects. `statuses` is true if handlers write
+    /// statuses.
     pub fn watch(&mut self, configurator: &Configurator, watched: &Watched, statuses: bool) {
         self.reads(configurator, watched);
         let watch = &configurator.watch;
@@ -367,8 +367,8 @@ impl Rights {
         }
     }
 
-    /// What the kubernetes sink sends for this rule. Where group, resource or subresource is a pattern, it is asked for
-    /// by a wildcard.
+    /// Grants the permissions for the requests that the kubernetes sink sends under this rule. A pattern in the group, resource or
+    /// subresource becomes a wildcard.
     pub fn capability(&mut self, of: &str, path: &str, rule: &KubernetesRule) {
         if rule.names.is_empty() {
             return;
@@ -401,7 +401,7 @@ impl Rights {
         }
     }
 
-    /// One verb of a capability, as the sink sends it.
+    /// Grants the RBAC verbs that the sink needs for one verb of a capability.
     fn request(
         &mut self,
         scope: &Scope,
@@ -421,12 +421,12 @@ impl Rights {
             KubernetesVerb::Delete => self.grant(scope, group, resource, names, &["delete"]),
             KubernetesVerb::Patch => self.grant(scope, group, resource, names, &["patch"]),
             KubernetesVerb::Replace => self.grant(scope, group, resource, names, &["update"]),
-            // What is applied has its name in the path, also when that creates it.
+            // An apply has the object's name in its path, even when it creates the object.
             KubernetesVerb::Apply if !is_subresource => {
                 self.grant(scope, group, resource, names, &["create", "patch"]);
             }
             KubernetesVerb::Apply => self.grant(scope, group, resource, names, &["patch"]),
-            // RBAC knows no name of what is created.
+            // RBAC cannot restrict a create by name.
             KubernetesVerb::Create if !is_subresource => {
                 self.grant(scope, group, resource, &[], &["create"]);
             }
@@ -450,7 +450,7 @@ impl Rights {
         scopes.collect()
     }
 
-    /// The names that RBAC can hold; empty where it can hold none.
+    /// Returns the names for an RBAC rule, or an empty list if RBAC cannot express them.
     fn names<'r>(&mut self, of: &str, path: &str, names: &'r [String]) -> Vec<&'r str> {
         if names.iter().any(|name| is_anything(name)) {
             return Vec::new();
@@ -466,7 +466,7 @@ impl Rights {
         names.iter().map(String::as_str).collect()
     }
 
-    /// Drops what is granted more widely as well.
+    /// Removes permissions that a broader grant already covers.
     pub fn simplify(&mut self) {
         let everywhere = self
             .granted
@@ -495,7 +495,7 @@ impl Rights {
         self.granted.retain(|_, granted| !granted.is_empty());
     }
 
-    /// Every right by itself.
+    /// Returns the permissions as a flat list.
     pub fn each(&self) -> Vec<Right> {
         let mut rights = Vec::new();
         for (scope, granted) in &self.granted {
@@ -527,7 +527,7 @@ impl Rights {
     }
 }
 
-/// Where the watched objects are.
+/// Returns the scopes that contain the watched objects.
 fn watched_scopes(configurator: &Configurator, watched: &Watched) -> Vec<Scope> {
     let namespaces = &configurator.watch.namespaces;
     match watched.is_namespaced && !namespaces.is_empty() {
@@ -536,7 +536,8 @@ fn watched_scopes(configurator: &Configurator, watched: &Watched) -> Vec<Scope> 
     }
 }
 
-/// Where the Commands and the stored states of the objects of a scope are. Those of an object without a namespace are where its Events are.
+/// Returns the scope that holds the Commands and stored states for the objects of `scope`. For cluster-scoped objects, this is the namespace
+/// of their Events.
 fn beside(scope: &Scope, watched: &Watched) -> Scope {
     match watched.is_namespaced {
         true => scope.clone(),
@@ -555,7 +556,7 @@ fn pairs<'r>(
     })
 }
 
-/// A pattern as RBAC knows it.
+/// Converts a pattern to an RBAC wildcard.
 fn wildcard(pattern: &str) -> &str {
     if is_pattern(pattern) { "*" } else { pattern }
 }
@@ -564,7 +565,7 @@ fn is_pattern(text: &str) -> bool {
     text.contains('*')
 }
 
-/// Whether the pattern matches every name.
+/// Returns whether the pattern matches every name.
 fn is_anything(text: &str) -> bool {
     !text.is_empty() && text.chars().all(|character| character == '*')
 }

@@ -9,9 +9,9 @@ use crate::controller::namespaces::NamespaceSet;
 
 /// The Configurators that a host runs: by default all.
 ///
-/// A selector matches the labels of a Configurator's namespace, never those of the Configurator. So a user who can write Configurators in a
-/// namespace cannot choose the host that runs them, and with it their ceiling. For a ClusterConfigurator, a selector matches its own labels,
-/// which only administrators of the cluster can write. With [`namespaces`](Self::namespaces), no ClusterConfigurator is in scope.
+/// A selector matches the labels of a Configurator's namespace, never the Configurator's own labels. A user who can write Configurators in a
+/// namespace therefore cannot choose which host runs them, or which capability limit applies. For a ClusterConfigurator, a selector matches
+/// its own labels, which only cluster administrators can write. With [`namespaces`](Self::namespaces), no ClusterConfigurator is in scope.
 ///
 /// # Examples
 /// ```
@@ -49,8 +49,8 @@ impl HostScope {
         !self.namespaces.is_empty() || !self.selector.selects_all()
     }
 
-    /// Returns whether a Configurator with these labels is in scope. `None` for `namespaces`: they are unknown, and a selector matches none of
-    /// them.
+    /// Returns whether a Configurator with these labels is in scope. If `namespaces` is `None`, the namespaces are unknown and a selector
+    /// matches none of them.
     pub(crate) fn contains(
         &self,
         key: &ObjectRef,

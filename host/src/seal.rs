@@ -1,4 +1,4 @@
-//! Seals states, so that what somebody else wrote is not taken for the host's own.
+//! Seals states, so that the host can detect a state that it did not write.
 
 use std::sync::Arc;
 
@@ -16,10 +16,10 @@ use crate::sinks::secretstore::{self, SecretStore};
 /// [`Capabilities`](configurator_core::capability::Capabilities).
 const KEY_NAME: &str = "configurator.dev/state-key";
 
-/// The key that seals the states of objects in a machine. All hosts that share objects must have the same.
+/// The key that seals machine states. All hosts that share objects must use the same key.
 #[derive(Clone)]
 pub struct StateKey(
-    /// As HMAC takes it: filled up with zeros to a block of SHA-256.
+    /// The key in HMAC form: padded with zeros to one SHA-256 block.
     [u8; 64],
 );
 
@@ -30,7 +30,7 @@ impl std::fmt::Debug for StateKey {
 }
 
 impl StateKey {
-    /// A key of these bytes, which nobody may know who can write the states.
+    /// Creates a key from these bytes. Keep them secret from anyone who can write the states.
     #[must_use]
     pub fn new(bytes: [u8; 32]) -> Self {
         let mut block = [0; 64];
@@ -40,7 +40,7 @@ impl StateKey {
         Self(block)
     }
 
-    /// The seal of these parts, each after its length: 43 characters of URL-safe Base64.
+    /// Returns the seal of these parts, each prefixed with its length. The seal is 43 characters of URL-safe Base64.
     pub(crate) fn seal(&self, parts: &[&[u8]]) -> String {
         URL_SAFE_NO_PAD.encode(self.mac(parts).finalize().into_bytes())
     }
@@ -53,7 +53,7 @@ impl StateKey {
             .into()
     }
 
-    /// Whether this is the seal of these parts. Takes as long for every wrong one.
+    /// Returns whether `seal` is valid for these parts. The comparison takes constant time.
     pub(crate) fn is_seal(&self, parts: &[&[u8]], seal: &str) -> bool {
         URL_SAFE_NO_PAD
             .decode(seal)
@@ -70,15 +70,15 @@ impl StateKey {
     }
 }
 
-/// Returns random bytes of the operating system.
+/// Returns random bytes from the operating system.
 ///
 /// # Errors
-/// When it gives none.
+/// Fails if the operating system provides no random bytes.
 pub(crate) fn random<const N: usize>() -> Result<[u8; N], Fault> {
     secretstore::random().map_err(|error| Fault::new(FaultKind::ResourceGeneric, error.to_string()))
 }
 
-/// The key of a host: one that its embedder gave, or one that the secret store has.
+/// The host's state key, either set by the embedder or read from the secret store.
 pub(crate) struct HostKey {
     store: Arc<dyn SecretStore>,
     key: OnceCell<StateKey>,
@@ -97,10 +97,10 @@ impl HostKey {
         Self::new(store, self.key.get().cloned())
     }
 
-    /// The key. Where the secret store has none, it gets one.
+    /// Returns the key. Creates it if the secret store does not have one yet.
     ///
     /// # Errors
-    /// When the secret store cannot be reached, or what it has is no key.
+    /// Fails if the secret store is unreachable, or the stored value is not a valid key.
     pub(crate) async fn get(&self) -> Result<&StateKey, Fault> {
         self.key.get_or_try_init(|| self.read()).await
     }
@@ -112,7 +112,7 @@ impl HostKey {
             None => {
                 let text = URL_SAFE_NO_PAD.encode(random::<32>()?);
                 let text = Document::of(&text).map_err(|error| wrong(error.to_string()))?;
-                // Another host may have been first; then its key counts.
+                // If another host created the key first, its key wins.
                 self.store.create(KEY_NAME, text).await?.0
             }
         };

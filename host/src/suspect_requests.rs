@@ -1,8 +1,8 @@
-//! The limit on the requests that suspects of a Configurator have under way together.
+//! The shared limit on in-flight requests from the suspects of a Configurator.
 //!
-//! A server answers requests in about the order in which they arrive, so a request of another run waits behind those of suspects. The limit
-//! keeps these few, however many suspects run and however many requests each of them makes. A few requests that follow each other at once
-//! can still keep a fast server busy, so each is followed by a rest.
+//! A server handles requests roughly in arrival order, so the requests of other runs queue behind those of suspects. The limit keeps that
+//! queue short, regardless of how many suspects run and how many requests each makes. Even a few back-to-back requests can keep a fast
+//! server busy, so a pause follows each one.
 
 use std::time::Duration;
 
@@ -12,18 +12,18 @@ use tokio::sync::{Semaphore, SemaphorePermit};
 use crate::answers::RunAnswers;
 use crate::clock::Clock;
 
-/// How many requests at the start of each plan do not count. An object can be a suspect only because its last run failed. A run of it that makes
-/// few requests does not wait for a run that makes very many.
+/// The number of requests at the start of each plan that are exempt from the limit. An object can be a suspect merely because its last run
+/// failed. The exemption keeps a run with few requests from waiting behind a run with very many.
 const UNLIMITED: usize = 16;
-/// The length of the rest after a request, as a multiple of the time that the request took. With a fast server, the requests of suspects are under
-/// way for a quarter of the time. As long a rest as the request was too short: the writer of an embedded store stayed busy half of the time.
+/// The length of the pause after a request, as a multiple of the request's duration. With a fast server, the requests of suspects are in
+/// flight a quarter of the time. A multiple of 1 was too short: the writer of an embedded store stayed busy half of the time.
 const REST: u32 = 3;
-/// The longest rest after a request. A server that takes longer to answer is not kept busy by a few requests at a time.
+/// The longest pause after a request. A few concurrent requests cannot saturate a server that responds more slowly than this.
 const MAX_REST: Duration = Duration::from_millis(30);
 
-/// Limits the requests that suspects of a Configurator have under way together: for each sink, an eighth of the Configurator's `concurrency`,
-/// and at least two. After its answer a request counts for three times as long as it took, but for no more than 30 ms. The first 16 requests of
-/// each plan do not count.
+/// Limits the in-flight requests of all suspects of a Configurator. The limit per sink is an eighth of the Configurator's `concurrency`, and
+/// at least two unless `concurrency` is 1. After its response, a request keeps its slot for three times its duration, up to 30 ms. The first
+/// 16 requests of each plan are exempt.
 pub struct SuspectRequests {
     width: usize,
     kubernetes: Semaphore,
@@ -49,16 +49,16 @@ impl SuspectRequests {
         }
     }
 
-    /// Returns how many requests one run of a suspect has under way at a time.
+    /// Returns the maximum number of in-flight requests for one run of a suspect.
     pub(crate) const fn width(&self) -> usize {
         self.width
     }
 
-    /// Waits until the request with this index in its plan may be sent to the sink. It counts until the result is dropped, which is to be after
-    /// a [`rest`].
+    /// Waits until the request with this index in its plan may be sent to the sink. The request holds its slot until the result is dropped.
+    /// Drop it only after a [`rest`].
     ///
-    /// A run that has the reserve of `answers`, or gets it meanwhile, does not wait: requests that count may wait for the reserve. For the
-    /// same reason a request must not hold room for its answer while it waits here.
+    /// A run that holds the reserve of `answers`, or obtains it while waiting, proceeds immediately, because requests that hold a slot may
+    /// be waiting for the reserve. For the same reason, a request must not hold memory for its response while it waits here.
     pub(crate) async fn begin(
         &self,
         index: usize,
@@ -71,7 +71,7 @@ impl SuspectRequests {
         tokio::select! {
             biased;
             () = answers.obtained_reserve() => None,
-            // It is never closed.
+            // The semaphore is never closed.
             permit = self.semaphore(sink).acquire() => permit.ok(),
         }
     }
@@ -87,8 +87,8 @@ impl SuspectRequests {
     }
 }
 
-/// Rests after a request that counts and took this long. Clocks count milliseconds, so the rests after requests that take less have the right
-/// length on average.
+/// Pauses after a limited request that took `took`. Clocks count whole milliseconds, so the pauses after faster requests have the right
+/// length only on average.
 pub(crate) async fn rest(clock: &dyn Clock, took: Duration) {
     if !took.is_zero() {
         clock.sleep(took.saturating_mul(REST).min(MAX_REST)).await;

@@ -1,4 +1,4 @@
-//! The one place where tasks are spawned. Each has a kind, which says what becomes of it when the host stops.
+//! The only place where tasks are spawned. Each task has a kind, which determines what happens to it when the host stops.
 
 use std::future::Future;
 
@@ -7,26 +7,26 @@ use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-/// What a task is for.
+/// The purpose of a task.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum TaskKind {
-    /// Watches objects and drives their runs. Sees the token itself and ends when its runs have.
+    /// Watches objects and drives their runs. Observes the drain token itself, and ends when its runs have ended.
     Worker,
-    /// Watches something for all Configurators of the host. Dropped with the first stage.
+    /// Watches a resource for all Configurators of the host. Dropped in the first shutdown stage.
     Watch,
-    /// One run. Left to finish; ended with the second stage.
+    /// One run. It may finish during the first shutdown stage, and is dropped in the second.
     Run,
-    /// Sends declarative requests. Sees the token itself.
+    /// Sends declarative requests. Observes the drain token itself.
     Declarative,
-    /// Publishes Events and statuses. Ends when nobody is left who could send.
+    /// Publishes Events and statuses. Ends when all senders are dropped.
     Publisher,
-    /// Keeps a login at a server alive. Ends with whoever uses it.
+    /// Keeps a login at a server alive. Ends when its owner is dropped.
     Session,
-    /// Shares the objects with other hosts. Sees the token itself, and gives back what this host has.
+    /// Shares the objects with other hosts. Observes the drain token itself, and releases this host's shards.
     Election,
 }
 
-/// Tasks of one host, and the two stages of its end.
+/// The tasks of one host, and its two shutdown stages.
 #[derive(Debug, Clone, Default)]
 pub struct Tasks {
     tracker: TaskTracker,
@@ -35,7 +35,7 @@ pub struct Tasks {
 }
 
 impl Tasks {
-    /// Spawns a task. It is dropped at its next await when the second stage begins.
+    /// Spawns a task. It is dropped at its next await when the second stage starts.
     pub fn spawn<F>(&self, kind: TaskKind, future: F) -> JoinHandle<Option<F::Output>>
     where
         F: Future + Send + 'static,
@@ -43,13 +43,13 @@ impl Tasks {
     {
         let abort = self.abort.clone();
         tracing::trace!(?kind, "task");
-        // The futures around it would each hold a copy of a large future. A box is moved instead.
+        // Box the future. Otherwise each wrapping future would hold its own copy of a large future.
         let future = Box::pin(future);
         self.tracker
             .spawn(async move { abort.run_until_cancelled(future).await })
     }
 
-    /// Spawns a task that is dropped at its next await when the first stage begins.
+    /// Spawns a task that is dropped at its next await when the first stage starts.
     pub fn spawn_until_drained<F>(&self, kind: TaskKind, future: F) -> JoinHandle<Option<()>>
     where
         F: Future<Output = ()> + Send + 'static,
@@ -60,19 +60,19 @@ impl Tasks {
         })
     }
 
-    /// Cancelled when the first stage begins: nothing new starts.
+    /// Returns the token that is canceled in the first stage, after which nothing new starts.
     #[must_use]
     pub fn drain_token(&self) -> &CancellationToken {
         &self.drain
     }
 
-    /// The first stage: nothing new starts, what runs may finish.
+    /// Starts the first stage: nothing new starts, and running tasks may finish.
     pub fn drain(&self) {
         self.drain.cancel();
         self.tracker.close();
     }
 
-    /// The second stage: what runs is dropped at its next await.
+    /// Starts the second stage: running tasks are dropped at their next await.
     pub fn abort(&self) {
         self.drain();
         self.abort.cancel();
@@ -84,7 +84,7 @@ impl Tasks {
     }
 }
 
-/// Awaits the future; never returns without one.
+/// Awaits the future. Never completes if it is `None`.
 pub(crate) fn if_some<F: Future>(future: Option<F>) -> Either<F, Pending<F::Output>> {
     match future {
         Some(future) => Either::Left(future),

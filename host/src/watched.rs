@@ -19,24 +19,24 @@ use serde::{Deserialize, Deserializer};
 use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Map, Value};
 
-/// The annotation that, with the value `true`, cancels what a machine has under way.
+/// The annotation that cancels a machine's work in progress when set to `true`.
 const CANCELLED: &str = "cancelled";
-/// The field that names an object.
+/// The name of the metadata field.
 const METADATA: &str = "metadata";
 
-/// An object of any kind. At first only its name and version are read; of everything else what is declared, when it is observed.
+/// An object of any kind. Only its name and version are parsed at first. The declared fields are parsed when the object is observed.
 #[derive(Debug, Clone)]
 pub struct Watched {
     meta: ObjectMeta,
-    /// The fields, as they came.
+    /// The raw fields, as received.
     fields: Vec<(String, Box<RawValue>)>,
-    /// `metadata.labels`, as they came.
+    /// The raw `metadata.labels`, as received.
     labels: Option<Box<RawValue>>,
-    /// The metadata with the entries of `managedFields` that are a host's, once it was read.
+    /// The metadata, parsed on first use. Its `managedFields` keeps only the entries of hosts.
     metadata: OnceLock<Value>,
 }
 
-/// Why an object cannot be handled. It is left alone; the watch goes on.
+/// The reason why an object cannot be handled. The host skips the object and the watch continues.
 #[derive(Debug, thiserror::Error)]
 pub enum WatchedError {
     /// The server sent an object without a name or uid.
@@ -45,23 +45,23 @@ pub enum WatchedError {
     /// The object cannot be read.
     #[error("the object {key} cannot be read: {source}")]
     Unreadable {
-        /// Names the object.
+        /// The object's namespace and name.
         key: ObjectRef,
-        /// What is wrong.
+        /// The parse error.
         source: serde_json::Error,
     },
-    /// The object is nested too deep.
+    /// The object is nested too deeply.
     #[error("the object {key} cannot be shown to a handler: {source}")]
     Document {
-        /// Names the object.
+        /// The object's namespace and name.
         key: ObjectRef,
-        /// What is wrong.
+        /// The underlying error.
         source: DocumentError,
     },
 }
 
 impl Watched {
-    /// Names the object.
+    /// Returns the object's namespace and name.
     #[must_use]
     pub fn key(&self) -> ObjectRef {
         ObjectRef {
@@ -70,25 +70,25 @@ impl Watched {
         }
     }
 
-    /// Its identity; empty when the server sent none.
+    /// Returns the UID, or an empty string if the server sent none.
     #[must_use]
     pub fn uid(&self) -> &str {
         self.meta.uid.as_deref().unwrap_or_default()
     }
 
-    /// Its version; none if the server's versions are no numbers.
+    /// Returns the resource version, or `None` if the server's versions are not numbers.
     #[must_use]
     pub fn version(&self) -> Option<u64> {
         self.meta.resource_version.as_deref()?.parse().ok()
     }
 
-    /// The size of its fields in bytes, as received.
+    /// Returns the size of the raw fields, in bytes.
     #[must_use]
     pub fn size(&self) -> usize {
         self.fields.iter().map(|(_, text)| text.get().len()).sum()
     }
 
-    /// The value of a label. `None`: it has none of this name.
+    /// Returns the value of a label, or `None` if the object lacks it.
     #[must_use]
     pub fn label(&self, name: &str) -> Option<String> {
         let labels = self.labels.as_deref()?.get();
@@ -124,7 +124,7 @@ impl Watched {
         }
     }
 
-    /// Reads all of it but `managedFields`. A field that is not JSON is null.
+    /// Parses the whole object except `managedFields`. A field that is not valid JSON becomes null.
     #[must_use]
     pub fn to_value(&self) -> Value {
         let fields = self.fields.iter().map(|(name, text)| {
@@ -137,7 +137,7 @@ impl Watched {
         Value::Object(fields.collect())
     }
 
-    /// Whether it carries this finalizer.
+    /// Returns whether the object has this finalizer.
     #[must_use]
     pub fn has_finalizer(&self, finalizer: &str) -> bool {
         self.metadata()
@@ -146,7 +146,7 @@ impl Watched {
             .is_some_and(|finalizers| finalizers.iter().any(|found| found == finalizer))
     }
 
-    /// Whether it is marked as cancelled.
+    /// Returns whether the object is marked as canceled.
     #[must_use]
     pub fn is_cancelled(&self) -> bool {
         is_marked_cancelled(Some(self.metadata()))
@@ -165,10 +165,10 @@ impl Watched {
         found.map(|(_, text)| text.get())
     }
 
-    /// What the queue wants to know of it.
+    /// Extracts the data that the queue needs about the object.
     ///
     /// # Errors
-    /// When it has no name or uid, or is nested too deep.
+    /// Fails if the object has no name or uid, or is nested too deeply.
     pub fn observe(
         mut self,
         configurator: &Configurator,
@@ -188,7 +188,7 @@ impl Watched {
             .get("deletionTimestamp")
             .and_then(Value::as_str)
             .and_then(|at| at.parse().ok());
-        // The set of an owner ends with its Configurator as if the owner were deleted.
+        // When a Configurator ends, each owner's set ends as if the owner were deleted.
         let deleting_since = deleting_since
             .or(configurator.ending().map(|ending| ending.since))
             .filter(|_| self.has_finalizer(finalizer));
@@ -199,7 +199,8 @@ impl Watched {
             .and_then(|metadata| metadata.remove("managedFields"));
         let watch = &configurator.watch;
         let mut fields = Map::new();
-        // The items of a list of a built-in kind say neither, the events of a watch do: the content is the same.
+        // List items of built-in kinds omit `apiVersion` and `kind`, but watch events include them. Set both, so that the content is the
+        // same.
         let api_version = api_version(&watch.group, &watch.version);
         fields.insert("apiVersion".into(), api_version.into());
         fields.insert("kind".into(), watch.kind.clone().into());
@@ -222,7 +223,7 @@ impl Watched {
                 fields.insert(name, field);
             }
         }
-        // The mark counts also where annotations are not among the declared fields.
+        // The cancellation mark affects the digest even if annotations are not among the declared fields.
         const MARK: &str = "";
         if is_cancelled {
             fields.insert(MARK.into(), true.into());
@@ -248,7 +249,7 @@ impl Watched {
     }
 }
 
-/// Whether an object with this metadata is marked as cancelled.
+/// Returns whether an object with this metadata is marked as canceled.
 pub(crate) fn is_marked_cancelled(metadata: Option<&Value>) -> bool {
     let annotations = metadata.and_then(|metadata| metadata.get("annotations"));
     let mark = annotations.and_then(|all| all.get(CANCELLED));
@@ -261,7 +262,7 @@ impl<'de> Deserialize<'de> for Watched {
     }
 }
 
-/// Reads an object. In an event, Kubernetes says the type before the object, so that the object is read where it stands.
+/// A visitor that reads an object. Kubernetes sends an event's type before its object, so the object can be read in place.
 struct Object;
 
 impl<'de> Visitor<'de> for Object {
@@ -312,10 +313,10 @@ struct Name {
     labels: Option<Box<RawValue>>,
 }
 
-/// Reads an object as JSON has it, without `managedFields`.
+/// Parses an object from JSON, without `managedFields`.
 ///
 /// # Errors
-/// When it is not JSON.
+/// Fails if the text is not valid JSON.
 pub(crate) fn without_managed_fields(text: &str) -> Result<Value, serde_json::Error> {
     let mut text = serde_json::Deserializer::from_str(text);
     let fields = Fields {
@@ -325,7 +326,7 @@ pub(crate) fn without_managed_fields(text: &str) -> Result<Value, serde_json::Er
     fields.deserialize(&mut text)
 }
 
-/// Reads metadata. What is not JSON is null.
+/// Parses metadata. Invalid JSON becomes null.
 fn read_metadata(text: &str, managers: Managers) -> Value {
     let mut text = serde_json::Deserializer::from_str(text);
     let fields = Fields {
@@ -335,7 +336,7 @@ fn read_metadata(text: &str, managers: Managers) -> Value {
     fields.deserialize(&mut text).unwrap_or_default()
 }
 
-/// Where in an object a map stands.
+/// The position of a map within an object.
 #[derive(Clone, Copy)]
 enum Depth {
     Object,
@@ -347,9 +348,9 @@ enum Depth {
 /// The entries of `managedFields` that are kept.
 #[derive(Clone, Copy)]
 enum Managers {
-    /// None. Then the field is left out.
+    /// No entries. The field is omitted.
     None,
-    /// Those of hosts: nothing looks at the others, and they are often longer than the rest.
+    /// Only the entries of hosts. The other entries are unused, and often larger than the rest of the object.
     OfHosts,
 }
 

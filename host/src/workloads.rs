@@ -14,7 +14,7 @@ use crate::resource;
 pub const MODULE: &str = "workloads.wasm";
 /// The file name of the module that plays KWOK's Stages. The host loads it only when a Stage exists.
 pub const STAGES_MODULE: &str = "stages.wasm";
-/// The reserved ending of the names of the ClusterConfigurators.
+/// The reserved name suffix of the ClusterConfigurators.
 const SUFFIX: &str = ".workloads.configurator.dev";
 const DEFINITIONS: &str = include_str!("../../configurators/workloads/crd.yaml");
 const CONFIGURATORS: &str = include_str!("../../configurators/workloads/configurator.yaml");
@@ -40,7 +40,7 @@ pub enum WorkloadsError {
 /// The API must have the [definitions](crate::resource::definitions). Never use this on a real cluster, whose own controllers would fight these.
 ///
 /// # Errors
-/// When the API is unavailable or refuses an object. It is safe to call this again.
+/// Fails if the API is unavailable or refuses an object. Retrying is safe.
 pub async fn install(client: &Client) -> Result<Vec<String>, WorkloadsError> {
     let configurators = parse(CONFIGURATORS)?;
     let names: Vec<String> = configurators

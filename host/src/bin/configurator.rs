@@ -1,4 +1,4 @@
-//! The program `configurator`. Everything is in the library.
+//! The `configurator` binary. All of its logic is in the library.
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

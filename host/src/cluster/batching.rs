@@ -26,7 +26,7 @@ const LARGE_BATCH: usize = 32 << 10;
 pub(super) enum Reads {
     /// As soon as data arrives.
     Immediate,
-    /// The first data after a silence is read at once. What follows within [`PAUSE`] is read together.
+    /// Reads the first data after an idle period immediately. Data that follows within [`PAUSE`] is read as one batch.
     Batched,
 }
 

@@ -1,4 +1,4 @@
-//! From rules to checked capabilities.
+//! Validates capability rules.
 
 use configurator_core::capability::{
     Capabilities, ConfigstoreRule, ExtensionRule, HttpRule, KubernetesRule, SecretstoreRule,
@@ -8,10 +8,10 @@ use configurator_core::request::{ConfigVerb, KubernetesVerb, SecretVerb};
 use super::{DeclarationError, wrong};
 use crate::resource::{CapabilitiesSpec, ConfigVerbSpec, KubernetesVerbSpec, SecretVerbSpec};
 
-/// Checks capabilities: of a Configurator, or of a host's policy.
+/// Validates the capabilities of a Configurator or of a host's policy.
 ///
 /// # Errors
-/// When a method is not in upper case.
+/// Fails if an HTTP method is not in upper case.
 pub fn capabilities(spec: &CapabilitiesSpec) -> Result<Capabilities, DeclarationError> {
     for (index, rule) in spec.http.iter().enumerate() {
         if let Some(method) = rule
@@ -79,7 +79,7 @@ pub fn capabilities(spec: &CapabilitiesSpec) -> Result<Capabilities, Declaration
     })
 }
 
-/// The verb of the sink; `watch` is none.
+/// Returns the corresponding sink verb, or `None` for `watch`, which the sink does not execute.
 fn kubernetes_verb(verb: KubernetesVerbSpec) -> Option<KubernetesVerb> {
     Some(match verb {
         KubernetesVerbSpec::Get => KubernetesVerb::Get,

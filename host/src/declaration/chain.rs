@@ -1,4 +1,4 @@
-//! From a list of phases to a checked chain.
+//! Validates the phases of a chain.
 
 use configurator_core::configurator::{BatchOptions, Phase};
 
@@ -17,7 +17,7 @@ pub(super) fn root_chain(specs: &[ChainPhaseSpec]) -> Result<Vec<Phase>, Declara
     phases("spec.chain.phases", specs)
 }
 
-/// Checks phases: each has a name of its own, and the handler that is declared, or the one of the same name.
+/// Checks that each phase has a unique name. A phase without a declared handler uses the handler with the phase's name.
 pub(super) fn phases(path: &str, specs: &[ChainPhaseSpec]) -> Result<Vec<Phase>, DeclarationError> {
     let mut phases: Vec<Phase> = Vec::with_capacity(specs.len());
     for (index, spec) in specs.iter().enumerate() {

@@ -1,4 +1,4 @@
-//! The flows that are resources of their own.
+//! The flows that are defined as separate resources.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ pub type Flows = BTreeMap<String, FlowSpec>;
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct FlowSet {
     flows: BTreeMap<ObjectRef, (String, FlowSpec)>,
-    /// How often the flows of each namespace have changed; without a namespace, the ClusterFlows.
+    /// The number of changes to the flows of each namespace. The empty namespace counts changes to ClusterFlows.
     changes: BTreeMap<String, u64>,
 }
 
@@ -35,7 +35,7 @@ impl FlowSet {
         }
     }
 
-    /// Keeps the Flows of which this is true.
+    /// Keeps only the Flows for which `is_kept` returns true.
     pub fn retain(&mut self, is_kept: impl Fn(&ObjectRef) -> bool) {
         let gone = self.flows.keys().filter(|key| !is_kept(key));
         for key in gone.cloned().collect::<Vec<_>>() {
@@ -48,7 +48,7 @@ impl FlowSet {
         *changes = changes.saturating_add(1);
     }
 
-    /// How often the flows that Configurators of this namespace can use have changed.
+    /// Returns the number of changes to the flows that Configurators in this namespace can use.
     #[must_use]
     pub fn changes(&self, namespace: &str) -> u64 {
         let of = |namespace: &str| self.changes.get(namespace).copied().unwrap_or_default();
@@ -58,11 +58,11 @@ impl FlowSet {
         }
     }
 
-    /// The flows that Configurators of this namespace can use: those of the namespace, and those of the cluster with other names. For
-    /// ClusterConfigurators the namespace is empty.
+    /// Returns the flows that Configurators in this namespace can use. A Flow in the namespace overrides a ClusterFlow with the same name.
+    /// For ClusterConfigurators, pass an empty namespace.
     #[must_use]
     pub fn of_namespace(&self, namespace: &str) -> Flows {
-        // Those without a namespace come first.
+        // ClusterFlows sort first, so Flows with the same name override them.
         let all = self.flows.iter();
         let usable = all.filter(|(key, _)| key.namespace.is_empty() || key.namespace == namespace);
         usable.map(|(_, flow)| flow.clone()).collect()

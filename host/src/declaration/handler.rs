@@ -50,7 +50,7 @@ fn steps(path: &str, specs: &[PipelineStepSpec]) -> Result<Vec<PipelineStep>, De
     Ok(steps)
 }
 
-/// Checks the parameters of a phase, a node or a step. `None`: there are none.
+/// Validates the parameters of a phase, a node or a step. Returns `None` if they are empty.
 pub(super) fn parameters(
     path: &str,
     spec: &BTreeMap<String, Value>,

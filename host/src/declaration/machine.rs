@@ -1,4 +1,4 @@
-//! From `spec.machine` to a checked [`Machine`].
+//! Validates `spec.machine` and converts it to a [`Machine`].
 
 mod tree;
 
@@ -20,9 +20,9 @@ use crate::resource::machine::{
     StatePlaceSpec, StateSpec,
 };
 
-/// The wait before a failure that is not fatal is retried, unless one is declared.
+/// The default delay before a non-fatal failure is retried.
 const REQUEUE_AFTER: Duration = Duration::from_secs(60);
-/// Attempts of a remedy, unless a number is declared.
+/// The default number of attempts for a remedy.
 const REMEDY_ATTEMPTS: u32 = 3;
 
 /// Checks `spec.machine`.
@@ -49,7 +49,7 @@ pub(super) fn check(spec: &MachineSpec, shared: &Flows) -> Result<MachineMode, D
         None => REQUEUE_AFTER,
     };
     let trees = Trees::new(&spec.flows, shared);
-    // A flow that nothing uses is checked as well.
+    // Check unused flows as well.
     for name in spec.flows.keys() {
         trees.check_flow(name)?;
     }
@@ -226,7 +226,7 @@ fn checks(path: &str, spec: &PhaseSpec, names: &[&str]) -> Result<Vec<Check>, De
     checks.collect()
 }
 
-/// Each phase must be reachable from the initial one.
+/// Checks that each phase is reachable from the initial phase.
 fn reached(spec: &MachineSpec, initial: &str) -> Result<(), DeclarationError> {
     let mut reached = BTreeSet::from([initial]);
     let mut ahead = vec![initial];
@@ -320,7 +320,7 @@ fn place(spec: Option<&StateSpec>) -> Result<StatePlace, DeclarationError> {
     })
 }
 
-/// Names of fields: `.status.phase`.
+/// Parses a status field path, such as `.status.phase`, into field names.
 fn status_field(path: &str, text: &str) -> Result<Vec<String>, DeclarationError> {
     let names: Vec<String> = text
         .strip_prefix('.')

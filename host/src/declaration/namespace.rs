@@ -1,4 +1,4 @@
-//! A Configurator does not reach beyond its namespace.
+//! Confines a Configurator to its namespace.
 
 use configurator_core::capability::Capabilities;
 use configurator_core::configurator::Watch;
@@ -10,10 +10,10 @@ use crate::resource::{ConfiguratorSpec, DeclaredModule, ParametersSourceSpec};
 
 /// The field with the name of the ServiceAccount.
 const ACCOUNT: &str = "spec.serviceAccountName";
-/// The ServiceAccount of a Configurator that names none.
+/// The ServiceAccount of a Configurator that does not specify one.
 const DEFAULT_ACCOUNT: &str = "default";
 
-/// As whom it acts. A ClusterConfigurator, which has no namespace, acts as the host.
+/// Returns the ServiceAccount that a Configurator acts as. A ClusterConfigurator has no namespace and acts as the host.
 pub(super) fn service_account(
     spec: &ConfiguratorSpec,
     namespace: &str,
@@ -38,7 +38,7 @@ pub(super) fn service_account(
 
 /// Checks the name of a ServiceAccount.
 pub(super) fn check_account_name(name: &str) -> Result<(), DeclarationError> {
-    // Nothing else can be the name of an object, nor be sent as another user.
+    // Other characters are invalid in an object name and cannot be sent as an impersonated user.
     let is_name =
         |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b"-.".contains(&byte);
     if name.is_empty() || name.len() > 253 || !name.bytes().all(is_name) {
@@ -52,7 +52,7 @@ pub(super) fn check_account_name(name: &str) -> Result<(), DeclarationError> {
     Ok(())
 }
 
-/// Limits what is watched to the namespace.
+/// Restricts the watch to the namespace.
 pub(super) fn confine_watch(watch: &mut Watch, namespace: &str) -> Result<(), DeclarationError> {
     check("spec.watch.namespaces", &watch.namespaces, namespace)?;
     let selects = [
@@ -77,7 +77,7 @@ pub(super) fn confine_watch(watch: &mut Watch, namespace: &str) -> Result<(), De
     Ok(())
 }
 
-/// Limits what requests may do to the namespace. A rule without namespaces grants its own.
+/// Restricts the capability rules to the namespace. A rule without namespaces applies to the Configurator's own namespace.
 pub(super) fn confine_rules(
     rules: &mut Capabilities,
     namespace: &str,
@@ -89,13 +89,13 @@ pub(super) fn confine_rules(
     }
     for (path, namespaces) in partitions(rules) {
         check(&path, &*namespaces, namespace)?;
-        // Its own partition.
+        // An empty list means the Configurator's own partition.
         namespaces.clear();
     }
     Ok(())
 }
 
-/// Checks that rules for the partitions of namespaces name each of them in full.
+/// Checks that rules for namespace partitions use full namespace names.
 pub(super) fn check_partitions(rules: &mut Capabilities) -> Result<(), DeclarationError> {
     for (path, namespaces) in partitions(rules) {
         if let Some(other) = namespaces.iter().find(|name| !is_namespace(name)) {

@@ -1,4 +1,4 @@
-//! From a ConfiguratorPolicy to a checked policy.
+//! Validates a ConfiguratorPolicy.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,38 +14,38 @@ use super::{DeclarationError, bytes, capabilities, count, format_bytes, span, wa
 use crate::module_source::ModulePolicy;
 use crate::resource::policy::{ConfiguratorPolicySpec, ModulePolicySpec, PolicyLimitsSpec};
 
-/// A checked ConfiguratorPolicy.
+/// A validated ConfiguratorPolicy.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Policy {
-    /// The ServiceAccount of Configurators that name none.
+    /// The ServiceAccount for Configurators that do not specify one.
     pub service_account: Option<String>,
-    /// Patterns of names of ServiceAccounts.
+    /// Name patterns of the allowed ServiceAccounts.
     pub service_accounts: Vec<String>,
-    /// What requests may do. Rules without namespaces are for that of the Configurator.
+    /// The allowed capabilities. Rules without namespaces apply to the Configurator's namespace.
     pub capabilities: Arc<Capabilities>,
-    /// Limits of Configurators.
+    /// The upper bounds for each Configurator's limits.
     pub limits: PolicyLimits,
-    /// Which modules Configurators may run.
+    /// The rules for which modules Configurators may run.
     pub modules: Arc<ModulePolicy>,
-    /// The share of the CPU time of modules, relative to other namespaces. `None`: 1.
+    /// The namespace's share of module CPU time, relative to other namespaces. `None` means 1.
     pub weight: Option<u32>,
-    /// Limits what the Configurators of a namespace use together.
+    /// The limits on the combined usage of all Configurators in a namespace.
     pub quotas: Quotas,
 }
 
-/// What the Configurators of a namespace may use together. `None`: any number.
+/// The limits on the combined usage of all Configurators in a namespace. `None` means unlimited.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Quotas {
-    /// The number of Configurators that run.
+    /// The maximum number of running Configurators.
     pub configurators: Option<usize>,
-    /// The number of watched objects.
+    /// The maximum number of watched objects.
     pub objects: Option<u64>,
-    /// The number of runs that begin per second.
+    /// The maximum number of runs started per second.
     pub runs_per_second: Option<u32>,
 }
 
 impl Quotas {
-    /// The lower ones of both.
+    /// Returns the lower value of each quota.
     #[must_use]
     pub fn lowest(self, other: Self) -> Self {
         Self {
@@ -56,7 +56,7 @@ impl Quotas {
     }
 }
 
-/// The lower one of two limits, of which either may be absent.
+/// Returns the lower of two optional limits.
 pub(crate) fn lower<T: Ord>(one: Option<T>, other: Option<T>) -> Option<T> {
     match (one, other) {
         (Some(one), Some(other)) => Some(one.min(other)),
@@ -64,7 +64,7 @@ pub(crate) fn lower<T: Ord>(one: Option<T>, other: Option<T>) -> Option<T> {
     }
 }
 
-/// The highest values that a Configurator may have; `None`: any.
+/// The highest values that a Configurator may set. `None` means unlimited.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct PolicyLimits {
     memory: Option<u64>,
@@ -73,7 +73,7 @@ pub struct PolicyLimits {
 }
 
 impl PolicyLimits {
-    /// The lower ones of both.
+    /// Returns the lower value of each limit.
     #[must_use]
     pub fn lowest(self, other: Self) -> Self {
         Self {
@@ -86,7 +86,7 @@ impl PolicyLimits {
     /// Checks the limits of a Configurator.
     ///
     /// # Errors
-    /// At the first one that is higher.
+    /// Fails on the first limit that exceeds the policy.
     pub fn check(&self, configurator: &Configurator) -> Result<(), DeclarationError> {
         let limits = &configurator.limits;
         let exceeds = |path: &str, value: String, most: String| {
@@ -128,7 +128,7 @@ impl Policy {
     /// Checks the resource.
     ///
     /// # Errors
-    /// At the first thing that is wrong.
+    /// Returns the first validation error.
     pub fn check(name: &str, spec: &ConfiguratorPolicySpec) -> Result<Self, DeclarationError> {
         if let Some(account) = &spec.service_account_name {
             check_account_name(account)?;
@@ -180,7 +180,7 @@ impl Policy {
         })
     }
 
-    /// What requests of a Configurator of this namespace may do.
+    /// Returns the capabilities allowed for a Configurator in this namespace.
     #[must_use]
     pub fn capabilities_in(&self, namespace: &str) -> Arc<Capabilities> {
         let is_whole = |rules: &Capabilities| {
@@ -201,7 +201,7 @@ impl Policy {
         Arc::new(rules)
     }
 
-    /// Whether a Configurator may act as a ServiceAccount with this name.
+    /// Returns whether a Configurator may act as the ServiceAccount with this name.
     #[must_use]
     pub fn allows_account(&self, name: &str) -> bool {
         self.service_accounts
@@ -236,7 +236,7 @@ mod tests {
     #[test]
     fn a_policy_with_an_error_is_refused() {
         check(json!({}), expect!["valid"]);
-        // Without values it would select no namespace, and so limit none.
+        // Without values, the selector would match no namespace, so the policy would limit nothing.
         let expressions = json!([{"key": "tenant", "operator": "In"}]);
         check(
             json!({"namespaceSelector": {"matchExpressions": expressions}}),

@@ -1,4 +1,4 @@
-//! From `spec.watch` to a checked [`Watch`].
+//! Validates `spec.watch` and converts it to a [`Watch`].
 
 use std::time::Duration;
 
@@ -93,7 +93,7 @@ fn related((index, spec): (usize, &RelatedSpec)) -> Result<RelatedKind, Declarat
     })
 }
 
-/// Checks a selector. In the syntax of `kubectl get --selector` some characters separate expressions, so no key or value may contain them.
+/// Validates a selector. Keys and values must not contain the characters that separate expressions in `kubectl get --selector` syntax.
 pub(super) fn selector(path: &str, spec: &LabelSelector) -> Result<Selector, DeclarationError> {
     let labels = spec.match_labels.iter().flatten();
     let labels = labels.flat_map(|(key, value)| [key, value]);

@@ -1,4 +1,4 @@
-//! The targets of declarative requests under way.
+//! The targets of declarative requests in progress.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -7,19 +7,19 @@ use tokio::sync::Notify;
 
 use super::{DeclarativeJob, MAX_TARGETS, MAX_TARGETS_OF_NAMESPACE};
 
-/// What one request under way changes.
+/// The resource that one request in progress changes.
 #[derive(Default)]
 pub(super) struct Target {
     /// The namespace of the Configurator. Empty for a ClusterConfigurator.
     pub(super) namespace: String,
-    /// What is to be sent after the attempt that is under way.
+    /// The request to send after the attempt in flight.
     pub(super) next: Option<DeclarativeJob>,
     pub(super) owner: Option<String>,
     pub(super) is_cancelled: bool,
     pub(super) changed: Arc<Notify>,
 }
 
-/// The targets by their names, limited in number.
+/// A bounded map of targets by name.
 #[derive(Default)]
 pub(super) struct Targets {
     by_name: HashMap<String, Target>,
@@ -31,7 +31,7 @@ impl Targets {
     /// Adds a new target.
     ///
     /// # Errors
-    /// With the limit, if there are too many.
+    /// Fails if there are too many targets. The error is the limit that was reached.
     pub(super) fn insert(&mut self, name: String, target: Target) -> Result<(), usize> {
         if self.by_name.len() >= MAX_TARGETS {
             return Err(MAX_TARGETS);

@@ -17,7 +17,7 @@ pub struct Change {
     /// The fields that differ, ordered by path. Values of secrets are redacted.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub fields: Vec<FieldChange>,
-    /// Why the real change may differ. `None`: it is exact, unless something else changes first.
+    /// The reason why the real change may differ. `None` means that the change is exact, unless something else changes first.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub approximate: Option<Approximation>,
 }
@@ -47,14 +47,14 @@ pub enum ChangeAction {
 pub struct FieldChange {
     /// A JSON Pointer (RFC 6901). A list that changes its length counts as one field.
     pub path: String,
-    /// `None`: the field is added.
+    /// The old value, or `None` if the field is added.
     #[serde(
         default,
         deserialize_with = "present",
         skip_serializing_if = "Option::is_none"
     )]
     pub before: Option<Value>,
-    /// `None`: the field is removed.
+    /// The new value, or `None` if the field is removed.
     #[serde(
         default,
         deserialize_with = "present",
@@ -63,7 +63,7 @@ pub struct FieldChange {
     pub after: Option<Value>,
 }
 
-/// Tells `null` from an absent field.
+/// Distinguishes `null` from an absent field.
 fn present<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Value>, D::Error> {
     Value::deserialize(from).map(Some)
 }
@@ -72,25 +72,25 @@ fn present<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Value>, D::Error
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Approximation {
-    /// The same plan writes its Namespace, ServiceAccount or CustomResourceDefinition, so the server cannot check it.
+    /// The same plan writes the object's Namespace, ServiceAccount or CustomResourceDefinition, so the server cannot check the change.
     Prerequisite,
-    /// The same plan has written the object before, which the server does not know.
+    /// The same plan already wrote the object, and the server is unaware of that write.
     EarlierWrite,
     /// A webhook or the endpoint does not support dry runs.
     NoDryRun,
-    /// The current object may not be read.
+    /// Permission to read the current object is missing.
     Unreadable,
-    /// It contains names, addresses or uids that are generated again.
+    /// The change contains generated names, addresses or uids, which the real run generates again.
     Generated,
     /// The host has simulated the write, because the stores have no dry run.
     Store,
-    /// Its handler was called with simulated results.
+    /// The handler was called with simulated results.
     LaterPhase,
-    /// The real input of its handler differs: the owner is new, is part of a batch, or is in the middle of a phase.
+    /// The handler's real input differs because the owner is new, is part of a batch, or is in the middle of a phase.
     Input,
     /// The real run may use a canary or a pinned module.
     Module,
-    /// It is the status of the owner, which the server has not checked.
+    /// The change is to the owner's status, which the server has not checked.
     Status,
 }
 

@@ -15,11 +15,11 @@ use crate::sinks::configstore::{
     Condition, ConfigStore, ConfigTransaction, Fence, Transacted, is_host_key,
 };
 
-/// Reads from a store, with the planned writes laid over it.
+/// A view of a store with the planned writes applied on top.
 pub(crate) struct ConfigOverlay {
     store: Arc<dyn ConfigStore>,
     journal: Arc<Journal>,
-    /// `None` is a deleted key.
+    /// The planned writes. `None` marks a deleted key.
     written: Mutex<BTreeMap<String, Option<String>>>,
 }
 

@@ -34,7 +34,7 @@ pub(crate) fn diff(before: Option<&Value>, after: Option<&Value>) -> Vec<FieldCh
     fields
 }
 
-/// Like [`diff`], without volatile metadata, the marks of sets, and the values of a Secret.
+/// Like [`diff`], but ignores volatile metadata and set marks, and redacts the values of a Secret.
 pub(super) fn diff_objects(
     before: Option<&Value>,
     after: &Value,

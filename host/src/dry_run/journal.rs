@@ -15,9 +15,9 @@ struct State {
     notes: Vec<String>,
     redactor: Redactor,
     request: String,
-    /// Replaces the name of the request.
+    /// A reason to record instead of the request name.
     reason: Option<String>,
-    /// Applies to all further changes.
+    /// The approximation that applies to all further changes.
     approximate: Option<Approximation>,
 }
 
@@ -54,12 +54,12 @@ impl Journal {
         });
     }
 
-    /// Adds a remark, such as why the preview ends early.
+    /// Adds a note, such as why the preview ends early.
     pub(crate) fn note(&self, note: impl Into<String>) {
         self.state().notes.push(note.into());
     }
 
-    /// Attributes the changes of this work to a reason.
+    /// Runs `work` and attributes its changes to `reason`.
     pub(crate) async fn because<T>(&self, reason: String, work: impl Future<Output = T>) -> T {
         self.state().reason = Some(reason);
         let done = work.await;
@@ -80,7 +80,7 @@ impl Journal {
         self.state().changes.is_empty()
     }
 
-    /// Returns whether a request was left unsent, so that its answer is unknown.
+    /// Returns whether a request was not sent, which leaves its response unknown.
     pub(crate) fn has_unsent(&self) -> bool {
         self.state()
             .changes

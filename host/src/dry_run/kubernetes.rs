@@ -25,12 +25,12 @@ use crate::objects::text;
 use crate::sinks::kubernetes::KubernetesSink;
 use crate::sinks::{Scope, Sink, misrouted};
 
-/// The subresources that are known to honor a dry run. A proxy, for example, would pass the request on.
+/// The subresources that are known to honor a dry run. Others may not: a proxy, for example, would forward the request.
 const SUBRESOURCES: [&str; 2] = ["scale", "status"];
-/// The resources in which the server generates addresses, labels or names of volumes.
+/// The resources for which the server generates addresses, labels or volume names.
 const GENERATING: [&str; 3] = ["jobs", "pods", "services"];
 
-/// Sends writes as dry runs. A later `get` returns the planned object, but a `list` shows only stored ones.
+/// A sink that sends writes as dry runs. A later `get` returns the planned object, but a `list` shows only stored objects.
 pub(crate) struct DryRunKubernetes {
     sink: KubernetesSink,
     client: Client,
@@ -54,7 +54,7 @@ enum Planned {
 /// The expected effect of a write.
 struct Effect {
     before: Option<Value>,
-    /// `None`: the object is deleted.
+    /// The object after the write, or `None` if it is deleted.
     after: Option<Value>,
     approximate: Option<Approximation>,
 }
@@ -176,7 +176,7 @@ impl DryRunKubernetes {
         answer(effect.after.as_ref().or(effect.before.as_ref()), changed)
     }
 
-    /// Asks the server for the effect of a write. `earlier` is the object after an earlier write of the same plan.
+    /// Requests the effect of a write from the server. `earlier` is the object after an earlier write in the same plan.
     async fn ask(
         &self,
         operation: &AuthorizedOperation,
@@ -217,7 +217,7 @@ impl DryRunKubernetes {
                 approximate: None,
             });
         }
-        // The server has applied the write to the stored object instead of the planned one.
+        // The server applied the write to the stored object instead of the planned one.
         if let (Some(stored), Some(planned)) = (&before, &earlier)
             && stored.get("kind") == planned.get("kind")
             && !diff_objects(Some(stored), planned, false).is_empty()
@@ -239,7 +239,7 @@ impl DryRunKubernetes {
             ),
             (is_generated, Approximation::Generated),
         ];
-        // An unreadable object counts as updated, in unknown fields.
+        // An unreadable object counts as updated, and the changed fields are unknown.
         let unknown = answered
             .clone()
             .filter(|_| is_unreadable && request.verb != KubernetesVerb::Create);
@@ -259,7 +259,7 @@ impl DryRunKubernetes {
             .await
     }
 
-    /// Returns why the server refuses a dry run although the real write may succeed.
+    /// Returns the reason why the server rejected a dry run even though the real write may succeed.
     async fn excuse(
         &self,
         request: &KubernetesRequest,
@@ -411,7 +411,7 @@ fn predict(call: &KubernetesCall, before: Option<Value>, why: Approximation) -> 
             .unwrap_or_else(|| json!({"metadata": {"uid": "planned"}}));
         let body = call.body().unwrap_or_default();
         match serde_json::from_str::<json_patch::Patch>(body) {
-            // An operation may rely on a default of the server. Then the object stays as it was.
+            // An operation may depend on a server default. If the patch fails, the object stays unchanged.
             Ok(operations) => drop(json_patch::patch(&mut object, &operations)),
             Err(_) => {
                 json_patch::merge(&mut object, &serde_json::from_str(body).unwrap_or_default())

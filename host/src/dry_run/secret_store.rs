@@ -12,11 +12,11 @@ use super::Journal;
 use super::change::{Approximation, ChangeAction};
 use crate::sinks::secretstore::{Secret, SecretStore, is_host_secret, other_version};
 
-/// Reads from a store, with the planned writes laid over it. The journal gets no values.
+/// A view of a store with the planned writes applied on top. Secret values are not recorded as changes in the journal.
 pub(crate) struct SecretOverlay {
     store: Arc<dyn SecretStore>,
     journal: Arc<Journal>,
-    /// `None` is a deleted secret.
+    /// The planned writes. `None` marks a deleted secret.
     written: Mutex<BTreeMap<String, Option<Secret>>>,
 }
 

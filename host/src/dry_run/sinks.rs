@@ -11,7 +11,7 @@ use super::Journal;
 use super::change::{Approximation, ChangeAction};
 use crate::sinks::{Scope, Sink};
 
-/// Records each request without sending it. Even an HTTP `GET` may have an effect.
+/// A sink that records each request without sending it, because even an HTTP `GET` may have side effects.
 pub(crate) struct Unsent(pub(crate) Arc<Journal>);
 
 #[async_trait]
@@ -31,7 +31,7 @@ impl Sink for Unsent {
     }
 }
 
-/// Tells the journal which request the next changes belong to.
+/// A sink wrapper that attributes the next changes in the journal to the current request.
 pub(crate) struct Attributed {
     pub(crate) sink: Arc<dyn Sink>,
     pub(crate) journal: Arc<Journal>,

@@ -1,4 +1,4 @@
-//! Carries out a plan with the strategy `graph`.
+//! Executes a plan with the strategy `graph`.
 
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
@@ -16,7 +16,7 @@ use super::{Executed, Executor, Sending, StepResult};
 use crate::objects::{hash, text};
 use crate::readiness::ReadyWhen;
 
-/// The conditions by which the objects of a plan are ready, one for each step.
+/// The readiness conditions for the objects of a plan, one per step.
 #[derive(Default)]
 pub(crate) struct ReadyConditions(Vec<Option<ReadyWhen>>);
 
@@ -24,7 +24,7 @@ impl ReadyConditions {
     /// Compiles the conditions of a plan.
     ///
     /// # Errors
-    /// When an expression does not compile; the message names the request.
+    /// Fails if an expression does not compile. The message names the request.
     pub(crate) fn of(plan: &Plan) -> Result<Self, Fault> {
         if plan.order.is_none() {
             return Ok(Self::default());
@@ -50,7 +50,7 @@ impl ReadyConditions {
     }
 }
 
-/// One attempt to carry out a plan that has an order.
+/// One attempt to execute a plan that has a dependency order.
 #[derive(Clone, Copy)]
 pub(crate) struct GraphPlan<'a> {
     pub(crate) plan: &'a Plan,
@@ -58,7 +58,7 @@ pub(crate) struct GraphPlan<'a> {
     pub(crate) ready_when: &'a ReadyConditions,
 }
 
-/// One step of it.
+/// One step of a graph plan.
 #[derive(Clone, Copy)]
 struct GraphStep<'a> {
     graph: GraphPlan<'a>,
@@ -67,7 +67,7 @@ struct GraphStep<'a> {
 }
 
 impl GraphStep<'_> {
-    /// Returns a read of the object that a result is about. `None`: nothing is to be waited for.
+    /// Returns an operation that reads the object of a result, or `None` if there is nothing to wait for.
     fn reading(self, result: &RequestResult) -> Option<Operation> {
         let Self { graph, index, step } = self;
         match step.request.operation.object_name() {
@@ -90,8 +90,8 @@ impl GraphStep<'_> {
 }
 
 impl Executor {
-    /// Carries out as much of a plan as can be without a wait for an object: each request when what it depends on is ready, side by side within
-    /// the Configurator's concurrency.
+    /// Executes as much of a plan as possible without waiting for an object. Sends each request once its dependencies are ready, up to the
+    /// Configurator's concurrency at a time.
     pub(crate) async fn execute_graph(
         &self,
         graph: GraphPlan<'_>,
@@ -130,7 +130,7 @@ impl Executor {
         executed
     }
 
-    /// Carries out one step. Returns what its request came to, if it was sent.
+    /// Executes one step. Also returns the result of its request, if it was sent.
     async fn carry_out(
         &self,
         step: GraphStep<'_>,
@@ -157,7 +157,7 @@ impl Executor {
         }
     }
 
-    /// Finds out whether the object of a step is ready.
+    /// Checks whether the object of a step is ready.
     async fn look(
         &self,
         step: GraphStep<'_>,
@@ -184,7 +184,7 @@ impl Executor {
             None => {
                 let object = first(&query_objects);
                 if is_deletion {
-                    // One that is not being deleted is another of the same name.
+                    // An object that is not being deleted is a new object with the same name.
                     return match text(&object, "/metadata/deletionTimestamp") {
                         "" => StepEnd::Ready(result),
                         _ => deleted(result),
@@ -202,7 +202,7 @@ impl Executor {
     }
 }
 
-/// How a step ends whose request came to this.
+/// Returns how a step ends, given the result of its request.
 fn end_of(step: GraphStep<'_>, settled: &StepResult, sending: Sending<'_>) -> StepEnd {
     let request = &step.step.request;
     let result = settled.result.clone();
@@ -218,7 +218,7 @@ fn end_of(step: GraphStep<'_>, settled: &StepResult, sending: Sending<'_>) -> St
     let Some(read) = step.reading(&result) else {
         return StepEnd::Ready(result);
     };
-    // Without the right to read it, the answer has no more than the identity of the object.
+    // Without permission to read the object, the response contains only its identity.
     if let PlannedAction::Refuse(fault) = sending.run.with_operation(step.step, read).action {
         return failed(result, fault);
     }

@@ -37,10 +37,10 @@ impl Drop for CountedIdle {
     }
 }
 
-/// The numbers of one set.
+/// The counts of one set.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct SetCounts {
-    /// As in the status of the ObjectSet.
+    /// The state, as in the status of the ObjectSet.
     pub(crate) state: String,
     pub(crate) members: MemberCounts,
 }
@@ -49,12 +49,12 @@ pub(crate) struct SetCounts {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(crate) struct MemberCounts {
     pub(crate) ready: u32,
-    /// Those that are written, read, or not ready yet.
+    /// Members that are being written or read, or are not ready yet.
     pub(crate) waiting: u32,
-    /// Those that wait for others.
+    /// Members that wait for other members.
     pub(crate) blocked: u32,
     pub(crate) failed: u32,
-    /// Those that have no entry any more, or no owner.
+    /// Members that no longer have an entry or an owner.
     pub(crate) deleting: u32,
 }
 
@@ -123,7 +123,7 @@ impl SetFamilies {
 }
 
 impl SetMetrics {
-    /// Replaces the numbers of a set in the metrics.
+    /// Replaces the counts of a set in the metrics.
     pub(crate) fn count(&self, before: Option<&SetCounts>, after: Option<&SetCounts>) {
         for (counts, sign) in [(before, -1), (after, 1)] {
             let Some(counts) = counts else { continue };
@@ -159,13 +159,13 @@ impl SetMetrics {
         refused.inc();
     }
 
-    /// Counts a member that others had changed and that the host corrected.
+    /// Counts a member that the host repaired after another writer changed it.
     pub(crate) fn repaired(&self) {
         let repairs = self.families.repairs.get_or_create(&self.configurator);
         repairs.inc();
     }
 
-    /// Counts a member that others change again and again.
+    /// Counts a member that another writer keeps changing.
     pub(crate) fn fight_began(&self) {
         let fights = self.families.fights.get_or_create(&self.configurator);
         fights.inc();

@@ -1,4 +1,4 @@
-//! Modules that are in ConfigMaps.
+//! Modules stored in ConfigMaps.
 
 use async_trait::async_trait;
 use k8s_openapi::api::core::v1::ConfigMap;
@@ -9,16 +9,16 @@ use super::{Fetched, ModulePolicies, ModuleSource, SourceError};
 use crate::objects;
 use crate::resource::ModuleSpec;
 
-/// Modules are binary data of ConfigMaps, which Kubernetes limits to 1 MiB.
+/// A source that reads modules from the binary data of ConfigMaps, which Kubernetes limits to 1 MiB.
 ///
-/// A Configurator pins such a module by its digest, so nothing is asked again while it runs.
+/// A Configurator pins such a module by its digest, so the host does not poll for changes.
 #[derive(Clone)]
 pub struct ConfigMaps {
     client: Client,
 }
 
 impl ConfigMaps {
-    /// Those of this cluster.
+    /// Creates a source for the ConfigMaps of this cluster.
     #[must_use]
     pub const fn new(client: Client) -> Self {
         Self { client }

@@ -1,4 +1,4 @@
-//! Copies of modules that were fetched, for when their source is away or has another one.
+//! A disk cache of fetched modules, for use when their source is unavailable or now serves a different module.
 
 use std::io::ErrorKind;
 use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _};
@@ -14,23 +14,23 @@ use serde::de::DeserializeOwned;
 
 use super::file_threads::FileThreads;
 
-/// How many bytes of modules are kept unless something else is said: 1 GiB.
+/// The default size limit for cached modules: 1 GiB.
 pub const DEFAULT_COPIES: u64 = 1 << 30;
-/// How many records are kept, each of a name that modules were fetched by.
+/// The maximum number of records. Each record belongs to one name that modules were fetched by.
 const MAX_RECORDS: usize = 1_000;
-/// What files of modules end in.
+/// The suffix of module files.
 const MODULE: &str = ".wasm";
-/// What records end in.
+/// The suffix of record files.
 const RECORD: &str = ".json";
-/// What files begin with that are being written.
+/// The prefix of temporary files that are still being written.
 const ASIDE: &str = ".";
-/// For how long a file may be written; after that, nobody does any more.
+/// The age after which a temporary file counts as abandoned.
 const MAX_WRITING: Duration = Duration::from_secs(3600);
 
-/// A folder of modules by their digests, and of what names stood for when they were last asked for.
+/// A folder that caches modules by digest, and records what each name last resolved to.
 ///
-/// A module is taken from it only when it has its digest. Records are trusted, so the folder must belong to this user, and nobody else may write
-/// to it. What was used least lately goes first when there are too many bytes.
+/// The cache verifies a module's digest on every read. Records are trusted, so the folder must belong to the current user and must not be
+/// writable by others. When the cache exceeds its size limit, it evicts the least recently used modules first.
 #[derive(Debug)]
 pub struct Copies {
     folder: PathBuf,
@@ -39,10 +39,10 @@ pub struct Copies {
 }
 
 impl Copies {
-    /// Those in this folder, which is made where there is none, with at most so many bytes of modules.
+    /// Opens the cache in this folder, and creates the folder if it is missing. `max_size` limits the total bytes of modules.
     ///
     /// # Errors
-    /// When the folder cannot be made, is of another user, or others may write to it.
+    /// Fails if the folder cannot be created, belongs to another user, or is writable by others.
     pub fn open(folder: impl Into<PathBuf>, max_size: u64) -> io::Result<Self> {
         let folder = folder.into();
         let named = |error: io::Error| {
@@ -74,7 +74,7 @@ impl Copies {
         Ok(copies)
     }
 
-    /// Does this on a thread that may wait for files. `None`: it could not be done.
+    /// Runs `work` on a thread that may block on files. Returns `None` if the work did not complete.
     pub(super) async fn on_thread<T: Send + 'static>(
         self: Arc<Self>,
         work: impl FnOnce(&Self) -> T + Send + 'static,
@@ -83,7 +83,7 @@ impl Copies {
         threads.run(move || work(&self)).await.ok()
     }
 
-    /// The module of this digest. One that is damaged is removed.
+    /// Returns the module with this digest. Removes the file if it is corrupt.
     #[must_use]
     pub fn get(&self, digest: &str) -> Option<ModuleBytes> {
         let path = self.path(digest, MODULE)?;
@@ -97,7 +97,7 @@ impl Copies {
         Some(bytes)
     }
 
-    /// Keeps a module. That it could not be kept is only logged: nothing runs worse for it now.
+    /// Stores a module. A failure is only logged, because it does not affect running modules.
     pub fn put(&self, bytes: &ModuleBytes) {
         let digest = bytes.digest().to_string();
         let Some(path) = self.path(&digest, MODULE) else {
@@ -112,7 +112,7 @@ impl Copies {
         }
     }
 
-    /// What was recorded of this name.
+    /// Returns the record for this name.
     #[must_use]
     pub fn record<R: DeserializeOwned>(&self, name: &str) -> Option<R> {
         let path = self.record_path(name)?;
@@ -121,7 +121,7 @@ impl Copies {
         Some(record)
     }
 
-    /// Records something of this name, in place of what was there.
+    /// Stores a record for this name, replacing any earlier one.
     pub fn put_record<R: Serialize>(&self, name: &str, record: &R) {
         let Some(path) = self.record_path(name) else {
             return;
@@ -142,16 +142,16 @@ impl Copies {
         self.path(&Digest::of(name.as_bytes()).to_string(), RECORD)
     }
 
-    /// A digest is nothing that leads elsewhere.
+    /// Returns the file path for a digest. Only well-formed digests are accepted, so the path cannot leave the folder.
     fn path(&self, digest: &str, ending: &str) -> Option<PathBuf> {
         let hex = digest.strip_prefix("sha256:")?;
         let is_hex = hex.len() == 64 && hex.bytes().all(|byte| byte.is_ascii_hexdigit());
         is_hex.then(|| self.folder.join(format!("sha256-{hex}{ending}")))
     }
 
-    /// Writes aside and renames, so that nobody reads half of it.
+    /// Writes a temporary file and renames it, so that readers never see a partial file.
     fn write(&self, path: &Path, bytes: &[u8]) -> io::Result<()> {
-        // Hosts that share the folder may be containers, in which all have the same number.
+        // Use a random name: hosts that share the folder may be containers with the same process ID.
         let number = getrandom::u64().map_err(io::Error::other)?;
         let aside = self.folder.join(format!("{ASIDE}{number:016x}"));
         let written = fs::write(&aside, bytes).and_then(|()| fs::rename(&aside, path));
@@ -161,7 +161,7 @@ impl Copies {
         written
     }
 
-    /// Removes what was being written when a host crashed.
+    /// Removes temporary files left by a crashed host.
     fn sweep(&self) -> io::Result<()> {
         let oldest = now().checked_sub(MAX_WRITING);
         for entry in fs::read_dir(&self.folder)? {
@@ -180,7 +180,7 @@ impl Copies {
         Ok(())
     }
 
-    /// Removes modules until they have no more bytes than they may; the newest stays.
+    /// Evicts modules until the cache fits its size limit. Never evicts `newest`.
     fn evict(&self, newest: &Path) -> io::Result<()> {
         let mut files = self.files(MODULE)?;
         let mut size: u64 = files.iter().map(|(_, size, _)| size).sum();
@@ -207,7 +207,7 @@ impl Copies {
             .try_for_each(|(_, _, path)| fs::remove_file(path))
     }
 
-    /// Time of use, bytes and path of the files that end so.
+    /// Returns the last-use time, size and path of each file with this suffix.
     fn files(&self, ending: &str) -> io::Result<Vec<(SystemTime, u64, PathBuf)>> {
         let mut files = Vec::new();
         for entry in fs::read_dir(&self.folder)? {
@@ -224,7 +224,7 @@ impl Copies {
     }
 }
 
-/// The time of its last use decides what goes; not worth a warning where it cannot be set.
+/// Updates a file's last-use time, which determines the eviction order. A failure is ignored.
 fn used(path: &Path) {
     if let Ok(file) = fs::File::open(path) {
         let _ = file.set_modified(now());

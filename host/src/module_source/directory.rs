@@ -1,4 +1,4 @@
-//! Modules that are files.
+//! Modules stored in files.
 
 use std::fs::OpenOptions;
 use std::io::{ErrorKind, Read as _};
@@ -14,7 +14,7 @@ use super::file_threads::FileThreads;
 use super::{Fetched, MAX_MODULE, ModulePolicies, ModuleSource, SourceError};
 use crate::resource::ModuleSpec;
 
-/// Modules are files under one of some directories. Names cannot lead out of them.
+/// A source that reads modules from files under a list of directories. A name cannot escape these directories.
 #[derive(Debug, Clone)]
 pub struct ModuleDirectory {
     roots: Vec<PathBuf>,
@@ -23,13 +23,13 @@ pub struct ModuleDirectory {
 }
 
 impl ModuleDirectory {
-    /// The modules under this directory.
+    /// Creates a source for the modules under this directory.
     #[must_use]
     pub fn new(root: impl Into<PathBuf>) -> Self {
         Self::of(vec![root.into()])
     }
 
-    /// The modules under these directories; of two with the same name, that of the earlier one.
+    /// Creates a source for the modules under these directories. If a name exists in several, the first directory wins.
     #[must_use]
     pub fn of(roots: Vec<PathBuf>) -> Self {
         Self {
@@ -39,14 +39,14 @@ impl ModuleDirectory {
         }
     }
 
-    /// As this, but looked at so often for modules that have changed.
+    /// Sets how often the host polls for changed modules.
     #[must_use]
     pub fn every(mut self, interval: Duration) -> Self {
         self.interval = interval;
         self
     }
 
-    /// Where the file may be, in the order in which it is looked for.
+    /// Returns the possible paths of the file, in search order.
     fn candidates(&self, module: &ModuleSpec) -> Result<Vec<PathBuf>, SourceError> {
         let file = module.file.as_deref().ok_or_else(no_file)?;
         let is_plain = Path::new(file)
@@ -88,7 +88,7 @@ impl ModuleSource for ModuleDirectory {
         Err(missing)
     }
 
-    /// Its length and when it was written, which a rename changes as well.
+    /// Returns the file's path, size and modification time. A rename also changes this version.
     async fn version(
         &self,
         module: &ModuleSpec,
@@ -114,13 +114,13 @@ impl ModuleSource for ModuleDirectory {
     }
 }
 
-/// Reads and hashes a file, no further than a module may go.
+/// Reads and hashes a file, up to the maximum module size.
 fn read(path: &Path) -> Result<ModuleBytes, SourceError> {
     let io = |source| SourceError::Io {
         path: path.to_owned(),
         source,
     };
-    // To open a pipe would otherwise wait for somebody who writes to it.
+    // Without this flag, opening a pipe would block until it has a writer.
     let flags = OFlags::NONBLOCK.bits().cast_signed();
     let file = OpenOptions::new().read(true).custom_flags(flags).open(path);
     let file = file.map_err(io)?;
@@ -140,7 +140,7 @@ fn read(path: &Path) -> Result<ModuleBytes, SourceError> {
     if found.len() > MAX_MODULE {
         return Err(too_large(found.len()));
     }
-    // It may grow while it is read.
+    // The file may grow while it is read.
     let mut bytes = Vec::new();
     let read = file.take(MAX_MODULE + 1).read_to_end(&mut bytes);
     match read.map_err(io)? as u64 {

@@ -5,13 +5,13 @@ use std::sync::Arc;
 use tokio::sync::Semaphore;
 use tokio::task::JoinError;
 
-/// How many files are waited for at a time.
+/// The maximum number of concurrent file operations.
 const THREADS: usize = 4;
 
-/// Runs work that waits for files, on few threads at a time.
+/// Runs blocking file operations on a limited number of threads.
 ///
-/// A host looks at the files of all its Configurators again and again. With a thread for each, these would hold more memory than everything else.
-/// Clones share the threads.
+/// A host repeatedly polls the files of all its Configurators. One thread per file would use more memory than the rest of the host. Clones
+/// share the threads.
 #[derive(Debug, Clone)]
 pub(super) struct FileThreads(Arc<Semaphore>);
 
@@ -22,17 +22,17 @@ impl Default for FileThreads {
 }
 
 impl FileThreads {
-    /// Does the work in its turn.
+    /// Runs `work` once a thread is free.
     ///
     /// # Errors
-    /// When it panics, or the runtime ends.
+    /// Fails if `work` panics or the runtime shuts down.
     pub(super) async fn run<T: Send + 'static>(
         &self,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, JoinError> {
-        // It is never closed.
+        // The semaphore is never closed.
         let turn = self.0.clone().acquire_owned().await;
-        // The turn lasts as long as the work, even where nobody waits for it any more.
+        // The permit is held until the work ends, even if the caller stops waiting.
         let work = move || {
             let _turn = turn;
             work()

@@ -1,4 +1,4 @@
-//! A source whose panics end with the call.
+//! A module source wrapper that catches panics.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -10,7 +10,7 @@ use futures::FutureExt as _;
 use super::{Fetched, ModulePolicies, ModuleSource, SourceError};
 use crate::resource::ModuleSpec;
 
-/// A source that answers that it is away where it panics: what strangers and embedders write must not end who keeps a Configurator.
+/// A source that reports a panic as an unavailable source. Code from third parties and embedders must not crash a Configurator's reconciler.
 pub(crate) struct Guarded(pub(crate) Arc<dyn ModuleSource>);
 
 async fn guarded<T>(
@@ -18,7 +18,7 @@ async fn guarded<T>(
 ) -> Result<T, SourceError> {
     let answered = AssertUnwindSafe(asked).catch_unwind().await;
     answered.unwrap_or_else(|_| {
-        // What a panic says may quote anything; it is on the standard error of the host.
+        // A panic message may contain anything, so it is left out. It appears on the host's standard error.
         Err(SourceError::Unavailable(
             "the source of the module has panicked, which is a bug: what the host wrote to its standard error says where"
                 .to_owned(),

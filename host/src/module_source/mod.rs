@@ -1,4 +1,4 @@
-//! Where modules come from: files, ConfigMaps, registries of OCI artifacts; and copies of what was fetched.
+//! Module sources (files, ConfigMaps and OCI registries), and a cache of fetched modules.
 
 mod config_map;
 mod copies;
@@ -29,17 +29,17 @@ use crate::resource::ModuleSpec;
 /// The largest module that is read, in bytes.
 pub const MAX_MODULE: u64 = 128 << 20;
 
-/// A module as its source has it.
+/// A module fetched from its source.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Fetched {
     /// The component.
     pub bytes: ModuleBytes,
-    /// Why it may be older than what the source has, where it is a copy: the source cannot be asked.
+    /// The reason why the source was unavailable, if the module is a cached copy that may be outdated.
     pub copied: Option<String>,
 }
 
 impl From<ModuleBytes> for Fetched {
-    /// What the source has now.
+    /// Wraps a module that is current at the source.
     fn from(bytes: ModuleBytes) -> Self {
         Self {
             bytes,
@@ -49,30 +49,31 @@ impl From<ModuleBytes> for Fetched {
 }
 
 impl From<Vec<u8>> for Fetched {
-    /// What the source has now.
+    /// Wraps a module that is current at the source.
     fn from(bytes: Vec<u8>) -> Self {
         ModuleBytes::from(bytes).into()
     }
 }
 
-/// Fetches the bytes of modules. An embedder may bring its own.
+/// Fetches the bytes of modules. An embedder can provide its own source.
 #[async_trait]
 pub trait ModuleSource: Send + Sync + 'static {
     /// Fetches the module that a Configurator names, if the policies for its namespace allow it. The host checks the digest.
     ///
     /// # Errors
-    /// When there is none, or it may not be had.
+    /// Fails if the module does not exist or access to it is not allowed.
     async fn fetch(
         &self,
         module: &ModuleSpec,
         policies: &ModulePolicies,
     ) -> Result<Fetched, SourceError>;
 
-    /// Names what [`fetch`](Self::fetch) would return now, without fetching it: another name means that it is worth fetching again. It is
-    /// asked every [`interval`](Self::interval), so it must be cheap. By default nothing is known, and what runs goes on.
+    /// Returns a version string for the module that [`fetch`](Self::fetch) would return now, without fetching it. A changed version tells
+    /// the host to fetch again. The host calls this every [`interval`](Self::interval), so it must be cheap. The default returns `None`, and
+    /// the current module keeps running.
     ///
     /// # Errors
-    /// When the source cannot be asked: what runs goes on, and the Configurator's status says why it may be old.
+    /// Fails if the source is unavailable. The current module keeps running, and the Configurator's status reports why it may be outdated.
     async fn version(
         &self,
         _module: &ModuleSpec,
@@ -81,7 +82,7 @@ pub trait ModuleSource: Send + Sync + 'static {
         Ok(None)
     }
 
-    /// How often the version of this module is asked for. Default: every second.
+    /// Returns how often the host polls this module's version. Default: every second.
     fn interval(&self, _module: &ModuleSpec) -> Duration {
         Duration::from_secs(1)
     }
@@ -90,41 +91,41 @@ pub trait ModuleSource: Send + Sync + 'static {
 /// Why a module could not be fetched.
 #[derive(Debug, thiserror::Error)]
 pub enum SourceError {
-    /// The resource names no source that this host has.
+    /// The resource names no source that this host supports.
     #[error("the module has no source that this host knows: name one of {known}")]
     NoSource {
-        /// The fields of the sources that it has.
+        /// The field names of the supported sources.
         known: String,
     },
-    /// The name leads out of the module directory.
+    /// The name escapes the module directory.
     #[error("module.file {file:?} must be a plain relative path inside the module directory")]
     Outside {
         /// The name.
         file: String,
     },
-    /// The operating system refused.
+    /// The module file could not be read.
     #[error("the module {path} cannot be read: {source}", path = path.display())]
     Io {
         /// The file.
         path: PathBuf,
-        /// What the operating system said.
+        /// The operating system's error.
         source: std::io::Error,
     },
-    /// It is too large.
+    /// The module is too large.
     #[error("the module {name} has {size} bytes; {MAX_MODULE} are allowed")]
     TooLarge {
-        /// The file, or where else it is.
+        /// The path or other location of the module.
         name: String,
-        /// Its bytes.
+        /// The size in bytes.
         size: u64,
     },
-    /// A policy does not allow it.
+    /// A policy does not allow the module.
     #[error(transparent)]
     Policy(#[from] PolicyError),
-    /// The source answers that there is none, or that this host may not have it; or what it has is no module.
+    /// The source reports that the module does not exist or that access is denied, or its content is not a module.
     #[error("{0}")]
     Refused(String),
-    /// The source cannot be asked now.
+    /// The source is temporarily unavailable.
     #[error("{0}")]
     Unavailable(String),
 }

@@ -9,8 +9,8 @@ use configurator_core::capability::Capabilities;
 use super::{Fetched, ModulePolicies, ModuleSource, PolicyError, SourceError};
 use crate::resource::ModuleSpec;
 
-/// Holds the objects that a module's source names to the host's policy: the author of a Configurator has no rights of
-/// their own in the namespaces that `configMap` and `pullSecret` name.
+/// Checks the objects that a module's source refers to against the host's policy. The author of a Configurator has no permissions of their
+/// own in the namespaces that `configMap` and `pullSecret` name.
 pub(crate) struct Permitted {
     pub(crate) source: Arc<dyn ModuleSource>,
     pub(crate) policy: Arc<Capabilities>,
@@ -73,7 +73,7 @@ mod tests {
         }
     }
 
-    /// What comes of each module, under a policy that lets Secrets and ConfigMaps of `modules` be read.
+    /// Checks each module under a policy that allows reading Secrets and ConfigMaps in `modules`.
     #[tokio::test]
     async fn a_module_names_no_object_that_the_policy_does_not_let_be_read() {
         let rule = KubernetesRule {

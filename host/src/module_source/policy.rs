@@ -1,4 +1,4 @@
-//! Which modules policies allow, whatever Configurators state.
+//! Policies that limit which modules may run, regardless of what Configurators specify.
 
 use std::fmt;
 use std::sync::Arc;
@@ -9,14 +9,14 @@ use serde::Deserialize;
 use super::oci::Signer;
 use crate::resource::ModuleSpec;
 
-/// Without registries nothing verifies a signature.
+/// A placeholder. Without registry support, signatures are never verified.
 #[cfg(not(feature = "oci"))]
 type Signer = String;
 
-/// Whose policy it is.
+/// The origin of a policy.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub enum PolicyOwner {
-    /// That of the operator of the host.
+    /// The policy of the host's operator.
     #[default]
     Host,
     /// The ConfiguratorPolicy of this name.
@@ -32,31 +32,31 @@ impl fmt::Display for PolicyOwner {
     }
 }
 
-/// Which modules one policy allows: the part `modules` of the policy of a host or of a ConfiguratorPolicy.
+/// The modules that one policy allows: the `modules` section of a host's policy or of a ConfiguratorPolicy.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ModulePolicy {
     #[serde(skip)]
     owner: PolicyOwner,
-    /// Registries, or repositories in them, that modules may be pulled from: `ghcr.io/our-team/greeter`, or all below something as in
-    /// `ghcr.io/our-team/*`. Where it is not given, any.
+    /// The registries or repositories that modules may be pulled from. Use `ghcr.io/our-team/greeter` for one repository, or
+    /// `ghcr.io/our-team/*` for everything under a path. If omitted, all are allowed.
     registries: Option<Vec<String>>,
-    /// Public keys in PEM. Where one is given, every module that is not a file must have a signature by one of them.
+    /// Public keys in PEM. If any are set, every module that is not a file must be signed by one of them.
     #[serde(default)]
     signers: Vec<Signer>,
 }
 
-/// What a policy does not allow.
+/// A violation of a module policy.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum PolicyError {
-    /// The repository is none of those that are listed.
+    /// The repository is not in the allowed list.
     #[error("{policy} allows no modules of {repository}: modules.registries lists {listed}")]
     Registry {
-        /// Whose policy.
+        /// The policy that was violated.
         policy: PolicyOwner,
         /// Registry and repository.
         repository: String,
-        /// What is listed.
+        /// The allowed registries and repositories.
         listed: String,
     },
     /// The source names an object that may not be read.
@@ -67,18 +67,18 @@ pub enum PolicyError {
         /// The rule that is missing.
         missing: String,
     },
-    /// It has no signature by one who is listed.
+    /// The module has no signature from a listed signer.
     #[error("{policy} wants modules to be signed by one of modules.signers: {why}")]
     Unsigned {
-        /// Whose policy.
+        /// The policy that was violated.
         policy: PolicyOwner,
-        /// What is missing.
+        /// The details of the missing signature.
         why: String,
     },
 }
 
 impl PolicyError {
-    /// Returns whose policy does not allow it.
+    /// Returns the owner of the violated policy.
     #[must_use]
     pub const fn owner(&self) -> &PolicyOwner {
         match self {
@@ -89,10 +89,10 @@ impl PolicyError {
 }
 
 impl ModulePolicy {
-    /// Makes that of a ConfiguratorPolicy.
+    /// Creates the module policy of a ConfiguratorPolicy.
     ///
     /// # Errors
-    /// When a signer is no public key in PEM. The message says why.
+    /// Fails if a signer is not a public key in PEM. The message gives the reason.
     pub fn of_resource(
         name: &str,
         registries: Option<Vec<String>>,
@@ -107,15 +107,15 @@ impl ModulePolicy {
         })
     }
 
-    /// Checks that a module of this repository may be pulled: registry and repository, as `ghcr.io/our-team/greeter`.
+    /// Checks that modules may be pulled from this repository. The name includes the registry, as in `ghcr.io/our-team/greeter`.
     ///
     /// # Errors
-    /// When it may not.
+    /// Fails if the policy does not allow the repository.
     pub fn check_repository(&self, repository: &str) -> Result<(), PolicyError> {
         let Some(listed) = &self.registries else {
             return Ok(());
         };
-        // What is below something is not what only begins like it.
+        // Match whole path segments, not just a string prefix.
         let allows = |pattern: &String| match pattern.strip_suffix("/*") {
             Some(above) => repository
                 .strip_prefix(above)
@@ -135,14 +135,14 @@ impl ModulePolicy {
         })
     }
 
-    /// Returns who may sign. Nobody has to if it is empty.
+    /// Returns the trusted signers. If the list is empty, no signature is required.
     #[cfg(feature = "oci")]
     #[must_use]
     pub fn signers(&self) -> &[Signer] {
         &self.signers
     }
 
-    /// Makes the error for a module without a valid signature.
+    /// Creates the error for a module without a valid signature.
     pub(crate) fn unsigned(&self, why: impl Into<String>) -> PolicyError {
         PolicyError::Unsigned {
             policy: self.owner.clone(),
@@ -150,10 +150,10 @@ impl ModulePolicy {
         }
     }
 
-    /// Checks that a module of this source, which has no signatures, may be run.
+    /// Checks that a module from a source without signatures may run.
     ///
     /// # Errors
-    /// When it may not.
+    /// Fails if the policy requires a signature and the module is not a file.
     pub fn check_unsigned(&self, module: &ModuleSpec) -> Result<(), PolicyError> {
         if self.signers.is_empty() || module.file.is_some() {
             return Ok(());
@@ -175,21 +175,21 @@ impl FromIterator<Arc<ModulePolicy>> for ModulePolicies {
 }
 
 impl ModulePolicies {
-    /// Adds one.
+    /// Returns these policies with `policy` added.
     #[must_use]
     pub fn and(&self, policy: &Arc<ModulePolicy>) -> Self {
         self.iter().chain([policy]).cloned().collect()
     }
 
-    /// Returns each of them.
+    /// Iterates over the policies.
     pub fn iter(&self) -> impl Iterator<Item = &Arc<ModulePolicy>> {
         self.0.iter()
     }
 
-    /// Checks each by [`ModulePolicy::check_unsigned`].
+    /// Calls [`ModulePolicy::check_unsigned`] on each policy.
     ///
     /// # Errors
-    /// At the first that does not allow it.
+    /// Fails with the error of the first policy that rejects the module.
     pub fn check_unsigned(&self, module: &ModuleSpec) -> Result<(), PolicyError> {
         self.iter()
             .try_for_each(|policy| policy.check_unsigned(module))

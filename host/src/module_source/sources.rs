@@ -1,4 +1,4 @@
-//! All sources of a host as one.
+//! Combines all module sources of a host into one.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,10 +14,10 @@ use super::{
 };
 use crate::resource::ModuleSpec;
 
-/// The sources of a host, each for the Configurators that name it: `spec.module.file`, `configMap` or `oci`.
+/// The module sources of a host. A Configurator selects one with `spec.module.file`, `configMap` or `oci`.
 ///
-/// With copies, a module that `spec.module.digest` pins is also found where its source has another one by now, or cannot be asked. What came from
-/// one kind of source is never found for another: each kind has rules of its own for what may run.
+/// With a cache, a module pinned by `spec.module.digest` is found even if its source has changed or is unavailable. A module cached from one
+/// kind of source is never returned for another kind, because each kind has its own rules for what may run.
 #[derive(Default)]
 pub struct ModuleSources {
     files: Option<ModuleDirectory>,
@@ -29,27 +29,27 @@ pub struct ModuleSources {
 }
 
 impl ModuleSources {
-    /// None yet.
+    /// Creates an empty set of sources.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// With files.
+    /// Adds the source for files.
     #[must_use]
     pub fn files(mut self, files: ModuleDirectory) -> Self {
         self.files = Some(files);
         self
     }
 
-    /// With ConfigMaps.
+    /// Adds the source for ConfigMaps.
     #[must_use]
     pub fn config_maps(mut self, config_maps: ConfigMaps) -> Self {
         self.config_maps = Some(config_maps);
         self
     }
 
-    /// With registries of OCI artifacts, which have the policy of these.
+    /// Adds the source for OCI registries, which carries its own policy.
     #[cfg(feature = "oci")]
     #[must_use]
     pub fn registries(mut self, registries: Registries) -> Self {
@@ -57,21 +57,21 @@ impl ModuleSources {
         self
     }
 
-    /// With copies of what was fetched.
+    /// Sets the cache for fetched modules.
     #[must_use]
     pub fn copies(mut self, copies: Arc<Copies>) -> Self {
         self.copies = Some(copies);
         self
     }
 
-    /// With a policy for all of them.
+    /// Sets the policy for files and ConfigMaps. The registry source carries its own policy.
     #[must_use]
     pub fn policy(mut self, policy: Arc<ModulePolicy>) -> Self {
         self.policy = policy;
         self
     }
 
-    /// The source that a Configurator names, and its kind.
+    /// Returns the source that a Configurator names, and its kind.
     fn source(
         &self,
         module: &ModuleSpec,
@@ -101,7 +101,7 @@ impl ModuleSources {
         })
     }
 
-    /// Keeps a module that this kind of source has given.
+    /// Caches a module that came from this kind of source.
     async fn keep(&self, kind: &'static str, bytes: ModuleBytes) {
         if let Some(copies) = self.copies.clone() {
             let keep = move |copies: &Copies| {
@@ -112,7 +112,7 @@ impl ModuleSources {
         }
     }
 
-    /// The module of this digest, where this kind of source has given it before.
+    /// Returns the cached module with this digest, if it came from this kind of source.
     async fn copy(&self, kind: &'static str, digest: &str) -> Option<ModuleBytes> {
         let copies = self.copies.clone()?;
         let digest = digest.to_owned();
@@ -124,7 +124,7 @@ impl ModuleSources {
     }
 }
 
-/// Under what name it is recorded that a kind of source has given the module of this digest.
+/// Returns the name of the record that links a module digest to a kind of source.
 fn origin(kind: &str, digest: &str) -> String {
     format!("{kind} {digest}")
 }
@@ -137,7 +137,7 @@ impl ModuleSource for ModuleSources {
         policies: &ModulePolicies,
     ) -> Result<Fetched, SourceError> {
         let (kind, source) = self.source(module)?;
-        // A registry has copies of its own, and vouches for them: only it knows who has signed them.
+        // The registry source manages its own cache, because only it knows who signed the cached modules.
         if module.oci.is_some() {
             return source.fetch(module, policies).await;
         }
@@ -208,7 +208,7 @@ mod tests {
             .unwrap();
         assert_eq!(*fetched.bytes, *b"one");
 
-        // The file has something else, has gone, or has another name by now.
+        // The file has since been changed, deleted or renamed.
         std::fs::write(&file, b"two").unwrap();
         for name in ["a.wasm", "b.wasm"] {
             let fetched = sources
@@ -217,7 +217,7 @@ mod tests {
                 .unwrap();
             assert_eq!(*fetched.bytes, *b"one");
         }
-        // What is there without ever having been a file came from a source with other rules.
+        // A cached module that never was a file came from a source with other rules.
         copies.put(&b"three".into());
         let fetched = sources
             .fetch(&named("a.wasm", b"three"), &policies)

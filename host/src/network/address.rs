@@ -5,7 +5,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use ipnet::{Ipv4Net, Ipv6Net};
 
-/// The class of an IP address, by the special-purpose registries of IANA and the address plans of clouds.
+/// The class of an IP address, based on IANA's special-purpose registries and the address plans of cloud providers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum AddressClass {
     /// Reachable from the whole internet.
@@ -14,27 +14,27 @@ pub enum AddressClass {
     Private,
     /// Shared by the customers of a carrier (RFC 6598), and used by some clusters for Pods.
     Shared,
-    /// Set aside for documentation, benchmarks, protocols or the future.
+    /// Reserved for documentation, benchmarks, protocols or future use.
     Reserved,
     /// This machine.
     Loopback,
     /// The local link, where clouds also serve metadata.
     LinkLocal,
-    /// A metadata service of a cloud, outside of the local link.
+    /// A cloud metadata service outside the link-local range.
     Metadata,
-    /// No address, which connects to this machine on many systems.
+    /// The unspecified address, which connects to this machine on many systems.
     Unspecified,
     /// A group of machines.
     Multicast,
     /// All machines of the local network.
     Broadcast,
-    /// An IPv6 address that leads to another address inside of it: 6to4, Teredo, ISATAP, and NAT64 within a network.
+    /// An IPv6 address that tunnels to an embedded address: 6to4, Teredo, ISATAP, and local-use NAT64.
     Tunnel,
 }
 
 impl AddressClass {
-    /// The class of an address. An IPv4 address that is written as an IPv6 address, or is reached through NAT64, has the
-    /// class of the IPv4 address.
+    /// Returns the class of an address. An IPv4 address that is written as an IPv6 address, or is reached through NAT64, has the class of
+    /// the IPv4 address.
     #[must_use]
     pub fn of(address: IpAddr) -> Self {
         match address {
@@ -43,8 +43,8 @@ impl AddressClass {
         }
     }
 
-    /// Whether an address of this class is permitted only when an operator lists the address itself, and never as a part
-    /// of a class or a network.
+    /// Returns whether an operator must list an address of this class exactly to permit it. Listing a class or a network never permits such
+    /// an address.
     #[must_use]
     pub const fn needs_exact_address(self) -> bool {
         match self {
@@ -59,7 +59,7 @@ impl AddressClass {
         }
     }
 
-    /// The name of the class in settings and logs.
+    /// Returns the name of the class in settings and logs.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -106,13 +106,13 @@ impl fmt::Display for AddressClass {
     }
 }
 
-/// What decides the class of an IPv6 address.
+/// The rule that determines the class of an IPv6 address.
 enum Inside {
-    /// Its network.
+    /// The network determines the class.
     Class(AddressClass),
-    /// The IPv4 address in its last 32 bits.
+    /// The IPv4 address in the last 32 bits determines the class.
     V4,
-    /// The same. The form is obsolete, so no such address is public.
+    /// Like `V4`, but the form is obsolete, so such an address is never public.
     ObsoleteV4,
 }
 
@@ -125,8 +125,7 @@ const fn v6(segments: [u16; 8], length: u8) -> Ipv6Net {
     Ipv6Net::new_assert(Ipv6Addr::new(a, b, c, d, e, f, g, h), length)
 }
 
-/// IPv4 networks that are not public; the first that contains an address counts.
-/// <https://www.iana.org/assignments/iana-ipv4-special-registry>
+/// The IPv4 networks that are not public. The first match wins. <https://www.iana.org/assignments/iana-ipv4-special-registry>
 const SPECIAL_V4: [(Ipv4Net, AddressClass); 19] = [
     // Azure, Alibaba Cloud, Oracle Cloud Classic.
     (v4(168, 63, 129, 16, 32), AddressClass::Metadata),
@@ -155,7 +154,7 @@ const SPECIAL_V4: [(Ipv4Net, AddressClass); 19] = [
     (v4(240, 0, 0, 0, 4), AddressClass::Reserved),
 ];
 
-/// IPv6 networks that are not public, or hold IPv4 addresses; the first that contains an address counts.
+/// The IPv6 networks that are not public or that embed IPv4 addresses. The first match wins.
 /// <https://www.iana.org/assignments/iana-ipv6-special-registry>
 const SPECIAL_V6: [(Ipv6Net, Inside); 20] = [
     (v6([0; 8], 128), Inside::Class(AddressClass::Unspecified)),
@@ -167,13 +166,13 @@ const SPECIAL_V6: [(Ipv6Net, Inside); 20] = [
     (v6([0, 0, 0, 0, 0, 0xffff, 0, 0], 96), Inside::V4),
     (v6([0, 0, 0, 0, 0xffff, 0, 0, 0], 96), Inside::ObsoleteV4),
     (v6([0; 8], 96), Inside::ObsoleteV4),
-    // NAT64: the prefix for all networks, and the one for use within a network, where the place of the IPv4 address varies.
+    // NAT64: the well-known prefix, and the local-use prefix, in which the position of the IPv4 address varies.
     (v6([0x64, 0xff9b, 0, 0, 0, 0, 0, 0], 96), Inside::V4),
     (
         v6([0x64, 0xff9b, 1, 0, 0, 0, 0, 0], 48),
         Inside::Class(AddressClass::Tunnel),
     ),
-    // Discarded, and the dummy prefix.
+    // The discard prefix and the dummy prefix.
     (
         v6([0x100, 0, 0, 0, 0, 0, 0, 0], 63),
         Inside::Class(AddressClass::Reserved),
@@ -240,7 +239,7 @@ fn last_v4(address: Ipv6Addr) -> Ipv4Addr {
     Ipv4Addr::new(a, b, c, d)
 }
 
-/// Whether the last half of an address holds an IPv4 address by ISATAP (RFC 5214), under any prefix.
+/// Returns whether the last 64 bits embed an IPv4 address in ISATAP format (RFC 5214), under any prefix.
 const fn is_isatap(address: Ipv6Addr) -> bool {
     matches!(address.segments(), [_, _, _, _, 0 | 0x200, 0x5efe, _, _])
 }

@@ -1,4 +1,4 @@
-//! HTTP clients whose connections are pooled, and checked when they are made.
+//! HTTP clients that pool their connections and check each address when they connect.
 
 use std::collections::HashMap;
 use std::error::Error;
@@ -18,16 +18,16 @@ use super::address::AddressClass;
 use super::names::{NameResolver, SystemNames};
 use super::{DEFAULT_IDLE_CONNECTIONS, DEFAULT_IDLE_TIMEOUT, DEFAULT_SERVERS, Reach};
 
-/// How often an HTTP/2 connection on which something is awaited is pinged, and how long the answer may take.
+/// The ping interval and ping timeout of an HTTP/2 connection with pending requests.
 const PING: Duration = Duration::from_secs(4);
 
 /// Clients by trust domain and server.
 ///
 /// # Guarantees
-/// - Each connection goes to an address that was checked for exactly this host and port when the connection was made.
-///   A request that reuses a connection goes to the address that was checked.
-/// - A trust domain never uses a connection or a resolved name of another one.
-/// - A client follows no redirects, so each URL is checked on its own.
+/// - Each connection goes to an address that was checked for exactly this host and port when the connection was opened. A request that
+///   reuses a connection goes to that checked address.
+/// - A trust domain never uses the connections or resolved names of another trust domain.
+/// - A client follows no redirects, so each URL is checked separately.
 pub(crate) struct Clients {
     options: Arc<ClientOptions>,
     /// Reading the system's certificates takes milliseconds, so all clients share them.
@@ -35,27 +35,27 @@ pub(crate) struct Clients {
     pools: Mutex<Pools>,
 }
 
-/// How clients are made.
+/// The options for creating clients.
 pub(crate) struct ClientOptions {
-    /// The addresses that may be connected to.
+    /// The addresses that clients may connect to.
     pub reach: Reach,
-    /// The setting that permits inner addresses, for messages.
+    /// The name of the setting that permits internal addresses, for error messages.
     pub setting: &'static str,
-    /// Resolves names where `reach` is not [`Reach::Anywhere`].
+    /// The name resolver. Unused if `reach` is [`Reach::Anywhere`].
     pub names: Arc<dyn NameResolver>,
-    /// Authorities that are trusted beside those of the system.
+    /// Certificate authorities to trust in addition to the system's.
     pub authorities: Vec<CertificateDer<'static>>,
-    /// The most servers of one trust domain that connections are kept to. One more displaces the least recently used.
+    /// The maximum number of servers with pooled connections per trust domain. A further server evicts the least recently used one.
     pub servers: usize,
-    /// The most idle connections to one server.
+    /// The maximum number of idle connections per server.
     pub idle_connections: usize,
     /// How long an idle connection is kept.
     pub idle_timeout: Duration,
-    /// Changes each client.
+    /// Customizes each client's builder.
     pub customize: fn(ClientBuilder) -> ClientBuilder,
 }
 
-/// Why a server cannot be connected to. No text names the server or an address.
+/// An error in connecting to a server. No message reveals the server's name or address.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum NetworkError {
     #[error(
@@ -99,7 +99,7 @@ impl Default for ClientOptions {
 }
 
 impl NetworkError {
-    /// The reason within an error of a client.
+    /// Finds the network error among the causes of a client error.
     pub fn within(error: &reqwest::Error) -> Option<&Self> {
         let mut cause = error.source();
         while let Some(current) = cause {
@@ -112,7 +112,7 @@ impl NetworkError {
     }
 }
 
-/// The host of a URL, with its port unless it is the default port of the scheme.
+/// Returns the host of a URL, with its port unless that is the scheme's default.
 pub(crate) fn authority(url: &Url) -> String {
     let host = url.host_str().unwrap_or_default();
     match url.port() {
@@ -123,7 +123,7 @@ pub(crate) fn authority(url: &Url) -> String {
 
 impl Clients {
     pub fn new(options: ClientOptions) -> Self {
-        // Without one, a client cannot be made. An error says that another part has just installed one.
+        // Creating a client requires a crypto provider. An error means that other code has just installed one.
         if CryptoProvider::get_default().is_none() {
             let _ = rustls::crypto::ring::default_provider().install_default();
         }
@@ -137,18 +137,18 @@ impl Clients {
         }
     }
 
-    /// The client for requests of a trust domain to the server of a URL.
+    /// Returns the client for a trust domain's requests to the server of a URL.
     ///
     /// # Errors
-    /// When the URL has an address that may not be connected to, or TLS cannot be used. A name is checked when a connection is
-    /// made; the request then fails, and [`NetworkError::within`] has the reason.
+    /// Fails if the URL contains a forbidden address, or TLS cannot be set up. A host name is checked later, on connecting. If that check
+    /// fails, the request fails, and [`NetworkError::within`] returns the reason.
     pub fn client(&self, domain: &str, url: &Url) -> Result<Client, NetworkError> {
         let guard = Guard {
             options: self.options.clone(),
             domain: domain.to_owned(),
             authority: authority(url),
         };
-        // An address in a URL is connected to without being resolved.
+        // An IP address in a URL bypasses the resolver, so check it here.
         let host = url.host_str().unwrap_or_default();
         let host = host.trim_start_matches('[').trim_end_matches(']');
         if let Ok(address) = host.parse() {
@@ -218,7 +218,7 @@ impl Clients {
 }
 
 impl Pools {
-    /// Drops the clients of domains that have not been used for so long that no idle connection is left.
+    /// Drops the clients of domains that have been unused for so long that no idle connection remains.
     fn sweep(&mut self, idle: Duration) {
         if self.swept.elapsed() > idle {
             self.domains
@@ -251,7 +251,7 @@ impl Guard {
         if is_permitted {
             return Ok(());
         }
-        // Only the operator learns the address: it would map the inner network.
+        // Only the operator sees the address, because it would reveal the layout of the internal network.
         tracing::warn!(
             domain = self.domain,
             host = self.authority,
@@ -265,8 +265,8 @@ impl Guard {
         })
     }
 
-    /// Resolves a name to all its addresses. One address that is not permitted refuses the name, so that no mix of addresses
-    /// gets a forbidden one through.
+    /// Resolves a name to all its addresses. If any address is forbidden, the whole name is refused, so a mix of addresses cannot bypass the
+    /// check.
     async fn resolve(&self, name: &str) -> Result<Vec<SocketAddr>, NetworkError> {
         let found = self.options.names.resolve(name).await;
         let found = found.map_err(NetworkError::Unresolved)?;

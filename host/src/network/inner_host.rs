@@ -1,4 +1,4 @@
-//! Hosts at inner addresses that an operator permits.
+//! Hosts at internal addresses that an operator permits.
 
 use std::fmt;
 use std::net::IpAddr;
@@ -11,11 +11,11 @@ use serde::{Deserialize, Serialize};
 
 use super::address::AddressClass;
 
-/// A host, or a pattern of hosts, that may have inner addresses, and which ones: `HOST` or `HOST = ADDRESS…`.
+/// A host or host pattern, and the internal addresses that it may resolve to: `HOST` or `HOST = ADDRESS…`.
 ///
-/// `HOST` is a name or an address as a URL has it, with `:port` unless it is the default port of the scheme. `*` stands
-/// for any run of characters. Each `ADDRESS` is the class `private` or `shared`, a network such as `10.0.0.0/8`, or an
-/// exact address. Without `=`, a host that is an address stands for this address, and any other for `private`.
+/// `HOST` is a name or an address as written in a URL, with `:port` unless the port is the scheme's default. `*` matches any sequence of
+/// characters. Each `ADDRESS` is the class `private` or `shared`, a network such as `10.0.0.0/8`, or an exact address. Without `=`, a host
+/// that is an IP address permits that address, and any other host permits `private`.
 ///
 /// A class or a network never includes an address that [needs to be listed itself](AddressClass::needs_exact_address),
 /// such as a loopback, link-local or metadata address.
@@ -37,7 +37,7 @@ pub struct InnerHost {
     addresses: Vec<Addresses>,
 }
 
-/// A text that is not an [`InnerHost`].
+/// An error in parsing an [`InnerHost`].
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{text:?}: {reason}")]
 pub struct InnerHostError {
@@ -45,7 +45,7 @@ pub struct InnerHostError {
     reason: String,
 }
 
-/// Some addresses.
+/// A set of addresses.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Addresses {
     Class(AddressClass),
@@ -54,7 +54,7 @@ enum Addresses {
 }
 
 impl InnerHost {
-    /// Whether this host may have this address. `host` is written as in [`InnerHost`], in lower case.
+    /// Returns whether this host may resolve to this address. `host` is in lower case, in the format of [`InnerHost`].
     #[must_use]
     pub fn permits(&self, host: &str, address: IpAddr) -> bool {
         let class = AddressClass::of(address);
@@ -146,7 +146,7 @@ impl FromStr for InnerHost {
     }
 }
 
-/// The host as URLs have it, and its address if it is one.
+/// Parses a host into its URL form. Also returns its address if the host is an IP address.
 fn pattern(text: &str) -> Result<(String, Option<IpAddr>), String> {
     let is_plain = |letter: char| letter.is_ascii_alphanumeric() || "-._*:[]".contains(letter);
     if text.is_empty() || !text.chars().all(is_plain) {

@@ -1,7 +1,7 @@
-//! The guard of outgoing HTTP: which addresses a host's name may lead to, and the clients that hold to it.
+//! The guard for outgoing HTTP: the addresses that a host name may resolve to, and the clients that enforce this.
 //!
-//! Handlers and authors of Configurators choose URLs, and whoever runs a DNS zone chooses addresses. Every connection that
-//! they can cause goes through `Clients`, which checks the address that is connected to.
+//! Handlers and authors of Configurators choose URLs, and the owner of a DNS zone chooses addresses. Every connection that they can trigger
+//! goes through `Clients`, which checks the address that it connects to.
 
 mod address;
 mod clients;
@@ -15,21 +15,21 @@ pub(crate) use self::clients::{ClientOptions, Clients, NetworkError, authority};
 pub use self::inner_host::{InnerHost, InnerHostError};
 pub use self::names::{NameResolver, SystemNames};
 
-/// Default number of servers of one trust domain that connections are kept to.
+/// The default number of servers with pooled connections per trust domain.
 pub const DEFAULT_SERVERS: usize = 16;
-/// The default of how many idle connections are kept to one server.
+/// The default number of idle connections kept per server.
 pub const DEFAULT_IDLE_CONNECTIONS: usize = 8;
-/// The default of how long an idle connection is kept. Servers close idle connections too, common ones after 5 s, and a
-/// request that meets such a close may have been received or not. So this side closes first.
+/// The default idle timeout of a connection. Servers also close idle connections, commonly after 5 s. If a request races with that close, it
+/// is unknown whether the server received it, so the client closes first.
 pub const DEFAULT_IDLE_TIMEOUT: Duration = Duration::from_secs(4);
 
-/// The addresses that may be connected to.
+/// The addresses that clients may connect to.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Reach {
-    /// [Public](AddressClass::Public) addresses, and these hosts at the inner addresses that they may have. Connections
-    /// are made directly: proxies that the environment names are not used, since a proxy would resolve names itself.
+    /// [Public](AddressClass::Public) addresses, plus the permitted internal addresses of these hosts. Clients connect directly and ignore
+    /// proxies from the environment, since a proxy would resolve names itself.
     Public(Vec<InnerHost>),
-    /// Any address, also through the proxies that the environment names: for a person at their own machine.
+    /// Any address, including through proxies from the environment. Intended for a user on their own machine.
     Anywhere,
 }
 

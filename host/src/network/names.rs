@@ -6,13 +6,13 @@ use std::net::IpAddr;
 
 use async_trait::async_trait;
 
-/// Resolves names to addresses. An embedder may bring its own.
+/// Resolves names to addresses. An embedder can provide its own resolver.
 #[async_trait]
 pub trait NameResolver: fmt::Debug + Send + Sync + 'static {
     /// Returns every address of a name, the preferred one first.
     ///
     /// # Errors
-    /// When the name does not exist or cannot be resolved at the moment. The text is shown to handlers.
+    /// Fails if the name does not exist or cannot be resolved at the moment. Handlers see the error text.
     async fn resolve(&self, name: &str) -> io::Result<Vec<IpAddr>>;
 }
 

@@ -1,13 +1,13 @@
-//! The reasons why there is no preview.
+//! Errors that prevent a preview.
 
 use configurator_core::fault::Fault;
 
 use crate::objects;
 
-/// Why a preview could not be made. A run that would fail is not an error: see [`OwnerPreview::errors`](super::OwnerPreview::errors).
+/// The reason why a preview failed. A run that would fail is not a preview error: see [`OwnerPreview::errors`](super::OwnerPreview::errors).
 #[derive(Debug, thiserror::Error)]
 pub enum PreviewError {
-    /// The request names something that does not exist, or the host refuses the Configurator.
+    /// The request refers to something that does not exist, or the host rejects the Configurator.
     #[error("{0}")]
     Invalid(String),
     /// A manifest is malformed.

@@ -20,7 +20,7 @@ use crate::controller::missing_handler;
 use crate::controller::state_store::{Found, StateStore};
 use crate::watched::is_marked_cancelled;
 
-/// The most events of one preview. A handler that polls would never see the effect of its writes.
+/// The maximum number of events in one preview. A handler that polls would otherwise loop, because it never sees the effect of its writes.
 const MAX_EVENTS: usize = 200;
 
 type Results = Vec<(String, ResultEntry)>;
@@ -130,7 +130,7 @@ impl MachinePreview<'_> {
         match action {
             Action::Enter(entry) => return self.enter(*entry).await.map(Some),
             Action::Check { token, index } => {
-                // After a phase of work, a check would see the old status and start the same work again.
+                // After an active phase, a check would see the old status and restart the same work.
                 let is_so = self.results.is_empty() && self.check(token, index).await?;
                 return Ok(Some(Event::Checked { token, is_so }));
             }

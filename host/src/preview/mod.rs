@@ -1,8 +1,8 @@
-//! Shows the changes of a Configurator before it makes them, and undoes the last change of a set. `docs/plan.md` has the how-to.
+//! Previews the changes that a Configurator would make, and undoes the last change of a set. See `docs/plan.md` for usage.
 //!
-//! A preview calls the real handlers, and checks their output like a run. It executes reads, sends writes to Kubernetes as dry runs, keeps
-//! writes to the stores in memory, and sends nothing to HTTP endpoints or extensions. It bypasses
-//! [decorated sinks](crate::host::HostBuilder::decorate_sinks).
+//! A preview calls the real handlers and checks their output as a run does. It executes reads, sends Kubernetes writes as dry runs, keeps
+//! store writes in memory, and sends nothing to HTTP endpoints or extensions. It bypasses [decorated
+//! sinks](crate::host::HostBuilder::decorate_sinks).
 
 mod error;
 mod machine;
@@ -31,10 +31,10 @@ use crate::host::Shared;
 use crate::impersonation::{acting_as, acting_as_user};
 use crate::{objects, resource};
 
-/// The number of owners that are previewed at a time. Each sends one request at a time.
+/// The number of owners that are previewed concurrently. Each sends one request at a time.
 const CONCURRENCY: usize = 4;
 
-/// Makes previews on a running host, one at a time.
+/// A handle that computes previews on a running host, one at a time.
 ///
 /// A request may name any declaration and module, so its author can read everything that the host can. Accept requests only from operators.
 #[derive(Clone)]
@@ -59,11 +59,11 @@ impl Previewer {
         self.answer(request, false).await
     }
 
-    /// Like [`plan`](Self::plan) for [`Subject::Undone`] or [`Subject::Released`]. If the preview has no errors, also annotates the owner, so
-    /// that the host executes it.
+    /// Like [`plan`](Self::plan), for [`Subject::Undone`] or [`Subject::Released`]. If the preview has no errors, also annotates the owner
+    /// so that the host executes the plan.
     ///
     /// # Errors
-    /// As for `plan`, and when the owner cannot be annotated.
+    /// Fails in the same cases as `plan`, or if the owner cannot be annotated.
     pub async fn undo(&self, request: PreviewRequest) -> Result<Preview, PreviewError> {
         self.answer(request, true).await
     }
@@ -156,14 +156,15 @@ async fn preview_owner(
     Ok(preview)
 }
 
-/// Returns the Configurator of a request, and its spec before the change. A changed declaration keeps the uid of the stored one, by which its sets are found.
+/// Returns the Configurator of a request and its spec before the change. A changed declaration keeps the stored uid, because its sets are
+/// looked up by that uid.
 async fn declaration(
     client: &Client,
     request: &PreviewRequest,
 ) -> Result<(resource::Configurator, resource::ConfiguratorSpec), PreviewError> {
     let key = &request.configurator;
     let kind = resource::kind_of(key);
-    // A host may list Configurators, but need not have the right to get one.
+    // The host can list Configurators but might not have permission to get one.
     let named = ListParams::default().fields(&format!("metadata.name={}", key.name));
     let stored = objects::of(client.clone(), &kind, &key.namespace)
         .list(&named)

@@ -1,4 +1,4 @@
-//! Finds the owners of a preview, in the state that it assumes.
+//! Finds the owners of a preview, in the state that the preview assumes.
 
 use configurator_core::handler::WatchEvent;
 use configurator_core::request::ObjectRef;
@@ -28,15 +28,15 @@ pub(super) struct Owner {
     pub(super) origin: Origin,
 }
 
-/// The source of an owner's state.
+/// The origin of an owner's state.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Origin {
     Stored,
-    /// A dry run of a manifest has changed it.
+    /// A dry run of a manifest changed the owner.
     Changed,
-    /// A manifest has changed it, but the real result may differ or be unwatched.
+    /// A manifest changed the owner, but the real result may differ or may not be watched.
     Unchecked,
-    /// It does not exist yet.
+    /// The owner does not exist yet.
     New,
 }
 
@@ -54,12 +54,12 @@ pub(super) struct Owners<'a> {
     pub(super) previewed: &'a Previewed,
     pub(super) client: &'a Client,
     pub(super) now: Timestamp,
-    /// True for a changed declaration, after which handlers see every object as added.
+    /// True if the declaration changed. Handlers then see every object as added.
     pub(super) is_restarted: bool,
 }
 
 impl Owners<'_> {
-    /// Returns the owners. Listing stops when there are `enough`.
+    /// Returns the owners. Stops listing after `enough` owners.
     pub(super) async fn find(
         &self,
         subject: &Subject,
@@ -151,14 +151,14 @@ impl Owners<'_> {
         let (mut params, patch) = patch_for(stored.as_ref(), manifest);
         params.field_validation = Some(ValidationDirective::Strict);
         let api = objects::of(dry_run_client(self.client), resource, &key.namespace);
-        // For built-in kinds kubectl merges lists, which a merge patch replaces.
+        // For built-in kinds, kubectl merges lists, but a merge patch replaces them.
         let is_strategic = matches!(patch, Patch::Merge(_))
             && (!resource.group.contains('.') || resource.group.ends_with(".k8s.io"));
         let is_exact = !is_strategic && self.previewed.configurator.watch.field_selector.is_empty();
         let (object, origin) = match (api.patch(&key.name, &params, &patch).await, &patch) {
             (Ok(object), _) if is_exact => (object, Origin::Changed),
             (Ok(object), _) => (object, Origin::Unchecked),
-            // A Configurator rarely has the right to create the objects that it watches.
+            // A Configurator rarely has permission to create the objects that it watches.
             (Err(kube::Error::Api(status)), Patch::Apply(body) | Patch::Merge(body))
                 if status.code == 403 && status.message.contains(" cannot ") =>
             {
@@ -180,7 +180,7 @@ impl Owners<'_> {
         }
     }
 
-    /// Uses a list, because a Configurator need not have the right to get its objects.
+    /// Fetches one object with a list request, because a Configurator might not have permission to get its objects.
     async fn get(
         &self,
         key: &ObjectRef,
@@ -260,7 +260,7 @@ fn key_in(object: &Value) -> ObjectRef {
     }
 }
 
-/// Applies a manifest in the way that the object was applied before. Otherwise the fields that it drops would stay.
+/// Returns a patch that applies a manifest the same way the object was last applied. Otherwise, fields that the manifest drops would remain.
 fn patch_for(stored: Option<&DynamicObject>, manifest: &Value) -> (PatchParams, Patch<Value>) {
     let last_applied = stored.and_then(|stored| {
         serde_json::from_str::<Value>(stored.annotations().get(LAST_APPLIED)?).ok()
@@ -285,7 +285,7 @@ fn patch_for(stored: Option<&DynamicObject>, manifest: &Value) -> (PatchParams, 
     )
 }
 
-/// Sets the fields of a merge patch to `null` that only the earlier manifest has. Labels and annotations of others stay.
+/// Sets the fields that only the earlier manifest has to `null` in a merge patch. Keeps labels and annotations from other writers.
 fn remove_dropped(earlier: &Value, patch: &mut Value) {
     let (Value::Object(earlier), Value::Object(patch)) = (earlier, patch) else {
         return;

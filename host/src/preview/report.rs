@@ -30,9 +30,9 @@ pub struct OwnerPreview {
     pub irreversible: Vec<String>,
     /// The changes and waits, in an order that the host may use.
     pub changes: Vec<Change>,
-    /// Remarks, such as why the preview ends before the owner has settled.
+    /// Notes, such as why the preview ends before the owner has settled.
     pub notes: Vec<String>,
-    /// The failures that the run would meet, including missing permissions.
+    /// The failures that the run would encounter, including missing permissions.
     pub errors: Vec<String>,
 }
 

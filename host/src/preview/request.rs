@@ -1,4 +1,4 @@
-//! The question that a preview answers.
+//! The request for a preview.
 
 use configurator_core::request::ObjectRef;
 use serde::{Deserialize, Serialize};
@@ -9,7 +9,7 @@ pub const DEFAULT_LIMIT: usize = 100;
 /// The default deadline of a preview, in seconds.
 pub const DEFAULT_TIMEOUT_SECONDS: u64 = 300;
 
-/// Selects the owners of a preview, and the changes to assume.
+/// A request that selects the owners to preview and the changes to assume.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct PreviewRequest {
@@ -22,11 +22,11 @@ pub struct PreviewRequest {
     pub module: Option<Vec<u8>>,
     /// The owners.
     pub subject: Subject,
-    /// The user whose rights Kubernetes checks. `None`: the Configurator's ServiceAccount, or else the host.
+    /// The user whose permissions Kubernetes checks. `None` means the Configurator's ServiceAccount, or else the host.
     pub user: Option<String>,
-    /// The groups of that user.
+    /// The groups of `user`.
     pub groups: Vec<String>,
-    /// The most owners that [`Subject::All`] covers.
+    /// The maximum number of owners that [`Subject::All`] covers.
     pub limit: usize,
     /// The deadline, including the wait for other previews.
     pub timeout_seconds: u64,
@@ -44,11 +44,11 @@ pub enum Subject {
     Applied(Vec<Value>),
     /// These objects, as if they were deleted.
     Deleted(Vec<ObjectRef>),
-    /// One object, as if its set went back to an earlier revision.
+    /// One object, as if its set were restored to an earlier revision.
     Undone {
         /// The object.
         owner: ObjectRef,
-        /// The revision. `None`: the newest earlier one that was ready.
+        /// The revision. `None` means the newest earlier revision that was ready.
         to: Option<u64>,
     },
     /// One object, as if the hold of its undo were released.

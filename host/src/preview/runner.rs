@@ -52,9 +52,9 @@ pub(super) struct Runner<'a> {
     _events: mpsc::Receiver<HostEvent>,
 }
 
-/// The reason why a run does not reach its end.
+/// The reason why a run ends early.
 pub(super) enum Halt {
-    /// The journal has a note that explains it.
+    /// The preview stopped, and a note in the journal explains why.
     Stopped,
     Failed(Vec<String>),
 }
@@ -248,7 +248,7 @@ impl<'a> Runner<'a> {
         })
     }
 
-    /// Takes a run to its end, or to its first failure.
+    /// Drives a run to completion or to its first failure.
     pub(super) async fn drive(
         &self,
         run: &mut Run,
@@ -341,7 +341,7 @@ impl<'a> Runner<'a> {
             .called_module()
             .get()
             .ok_or_else(|| Halt::of("the module is not loaded"))?;
-        // The calls of real runs go first.
+        // Calls of real runs take priority.
         let (guest, limits) = (
             &self.shared.guest,
             CallLimits {

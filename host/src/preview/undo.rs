@@ -19,7 +19,7 @@ pub(super) struct SignedUndo {
     annotation: String,
 }
 
-/// Returns the request that restores a revision.
+/// Returns the signed request that restores a revision.
 pub(super) async fn request(
     runner: &Runner<'_>,
     owner: &Owner,
@@ -62,7 +62,7 @@ pub(super) async fn request(
     }
 }
 
-/// Previews the owner with the annotation, or without it.
+/// Previews the owner with the undo annotation set or removed.
 pub(super) async fn preview(
     runner: &Runner<'_>,
     owner: &Owner,
@@ -111,7 +111,7 @@ pub(super) async fn preview(
     Ok(preview)
 }
 
-/// Sets or removes the annotation. This is the only write of this module.
+/// Sets or removes the annotation. This is the only write in this module.
 pub(super) async fn annotate(
     client: &Client,
     resource: &ApiResource,

@@ -1,11 +1,11 @@
-//! Recordings that wait in memory until they turn out to be needed.
+//! Recordings that are buffered in memory until they are needed.
 
 use std::collections::VecDeque;
 use std::sync::{Mutex, PoisonError};
 
 use futures::future::BoxFuture;
 
-/// The most runs that wait. One more displaces the oldest.
+/// The maximum number of buffered runs. A further run evicts the oldest.
 const MAX_RUNS: usize = 5_000;
 
 type Write = BoxFuture<'static, ()>;

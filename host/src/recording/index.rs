@@ -11,9 +11,9 @@ use serde::{Deserialize, Serialize};
 use super::{ReadError, Recording};
 use crate::resource::segment_of;
 
-/// The file of the index, with one entry in each line.
+/// The name of the index file, which has one entry per line.
 pub(super) const FILE: &str = "index.jsonl";
-/// The most targets of one entry.
+/// The maximum number of targets per entry.
 const MAX_TARGETS: usize = 16;
 
 /// The recordings of a folder.
@@ -92,10 +92,11 @@ impl Index {
         folder.join(FILE).is_file()
     }
 
-    /// Reads the index of a folder. The files decide: an entry without a file is left out, and a recording without an entry is read.
+    /// Reads the index of a folder. The files take precedence: an entry without a file is skipped, and a recording without an entry is read
+    /// from its file.
     ///
     /// # Errors
-    /// When the folder cannot be read.
+    /// Fails if the folder cannot be read.
     pub fn read(folder: &Path) -> Result<Self, ReadError> {
         let text = fs::read_to_string(folder.join(FILE)).unwrap_or_default();
         let listed = text

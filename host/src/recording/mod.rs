@@ -1,4 +1,4 @@
-//! Runs as files, from which their calls can be made again bit for bit.
+//! Recordings: runs stored as files, from which their calls can be replayed bit for bit.
 
 mod backlog;
 mod index;
@@ -28,20 +28,20 @@ use configurator_core::time::Timestamp;
 use configurator_guest::digest::Digest;
 use serde::{Deserialize, Serialize};
 
-/// The version of the form of recordings.
+/// The version of the recording format.
 pub const VERSION: u32 = 1;
 
-/// A run, or the part of one between two rests.
+/// A recorded run, or the part of a run between two pauses.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Recording {
-    /// [`VERSION`].
+    /// The format version. See [`VERSION`].
     pub version: u32,
     /// The namespace and name of the Configurator.
     pub configurator: ObjectRef,
     /// The run's id.
     pub run: String,
-    /// When the first handler was called.
+    /// The time of the first handler call.
     pub time: Timestamp,
     /// The digest of the module: `sha256:` and 64 hexadecimal digits.
     pub module: String,
@@ -54,14 +54,14 @@ pub struct Recording {
     pub uids: Vec<String>,
     /// The calls, in order.
     pub calls: Vec<RecordedCall>,
-    /// What the run came to, in a word.
+    /// The outcome of the run, as one word.
     pub end: String,
 }
 
-/// A call of a handler, and what became of what it asked for.
+/// A handler call and the results of its requests.
 ///
-/// Where a secret was in what the handler has seen or returned, this is of a second call, which was given stand-ins of the same length and kinds of
-/// characters, and another seed. What it has asked the secret store to keep is there as a digest only.
+/// If the handler's input or output contained a secret, this records a second call instead. That call received a different seed, and
+/// stand-ins of the same length and character classes. Values that the handler writes to the secret store are recorded only as digests.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct RecordedCall {
@@ -70,18 +70,18 @@ pub struct RecordedCall {
     /// The digest of its module, if that is one of `spec.modules`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub module: Option<String>,
-    /// All that it was given.
+    /// The handler's complete input.
     pub input: HandlerInput,
-    /// What it has returned.
+    /// The handler's output or fault.
     pub result: Result<HandlerOutput, CallFault>,
-    /// What became of its requests.
+    /// The results of the handler's requests.
     pub results: Vec<RequestResult>,
-    /// Whether there are stand-ins.
+    /// True if stand-ins replace secrets in this call.
     pub has_stand_ins: bool,
 }
 
 impl RecordedCall {
-    /// Finds the request that a result of this call answers. In a pipeline it may be a read, or a request of an earlier step.
+    /// Finds the request that a result of this call belongs to. In a pipeline it may be a read, or a request of an earlier step.
     pub(crate) fn request(&self, name: &str) -> Option<&Request> {
         let output = self.result.as_ref().ok()?;
         let planned = self
@@ -97,10 +97,10 @@ impl RecordedCall {
     }
 }
 
-/// What a handler has returned, as recordings have it: without the values of secrets that it has made.
+/// Converts a handler's result to its recorded form, in which digests replace the secret values that it wrote.
 pub fn kept(result: Result<HandlerOutput, CallFault>) -> Result<HandlerOutput, CallFault> {
     let mut output = result?;
-    // A file cannot tell the document `null` from none.
+    // The file format cannot distinguish the document `null` from a missing document.
     for document in [&mut output.data, &mut output.output, &mut output.details] {
         document.take_if(|document| document.as_str() == "null");
     }

@@ -1,4 +1,4 @@
-//! What modules, servers and people have written in a call: that is where a secret may stand.
+//! The parts of a call that modules, servers and users wrote, and that can therefore contain secrets.
 
 use std::slice;
 
@@ -15,25 +15,25 @@ use configurator_core::result::{HttpResponse, RequestResult, ResultEntry};
 
 use crate::objects::text;
 
-/// A place of a call.
+/// A part of a call.
 pub enum Part<'p> {
     /// A document of any kind.
     Document(&'p mut Document),
-    /// What the secret store has answered.
+    /// A response from the secret store.
     Answer(&'p mut Document),
     /// The value of a secret.
     Secret(&'p mut Document),
-    /// A Kubernetes Secret, or what is changed in one.
+    /// A Kubernetes Secret, or a patch to one.
     KubernetesSecret(&'p mut Document),
     /// A text.
     Text(&'p mut String),
-    /// A body of HTTP.
+    /// An HTTP body.
     Body(&'p mut Vec<u8>),
-    /// What a module has called something, by which it finds it again.
+    /// A name that a module chose, and later uses for lookups.
     Name(&'p str),
 }
 
-/// Those of what a handler is given.
+/// Returns the parts of a handler's input.
 pub fn of_input(input: &mut HandlerInput) -> Vec<Part<'_>> {
     let HandlerInput {
         resource_object,
@@ -87,7 +87,7 @@ pub fn of_input(input: &mut HandlerInput) -> Vec<Part<'_>> {
     parts
 }
 
-/// Those of what has become of requests.
+/// Returns the parts of request results.
 pub fn of_results(results: &mut [RequestResult]) -> Vec<Part<'_>> {
     let mut parts = Vec::new();
     results
@@ -140,7 +140,7 @@ fn of_result<'p>(result: &'p mut RequestResult, parts: &mut Vec<Part<'p>>) {
     }
 }
 
-/// Those of what a handler asks for.
+/// Returns the parts of a handler's requests and desired set.
 pub fn of_output(output: &mut HandlerOutput) -> Vec<Part<'_>> {
     let mut parts = Vec::new();
     of_requests(&mut output.requests.resource_requests, &mut parts);
@@ -222,7 +222,7 @@ fn of_content<'p>(content: &'p mut Content, parts: &mut Vec<Part<'p>>) {
     }
 }
 
-/// Whether a document is a Secret of Kubernetes.
+/// Returns whether a document is a Kubernetes Secret.
 fn is_secret(object: &Document) -> bool {
     let object = object.to_value();
     text(&object, "/kind") == "Secret" && text(&object, "/apiVersion") == "v1"

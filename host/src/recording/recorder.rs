@@ -25,7 +25,7 @@ pub const DEFAULT_RECORDINGS: u64 = 1 << 30;
 /// The default time for which a recording is kept: seven days.
 pub const DEFAULT_RECORDING_AGE: Duration = Duration::from_hours(7 * 24);
 
-/// The time between two searches for recordings that have passed the age limit.
+/// The interval between checks for recordings that exceed the age limit.
 const EXPIRY_INTERVAL: Duration = Duration::from_mins(10);
 
 /// Why runs cannot be recorded.
@@ -36,12 +36,12 @@ pub struct RecordError {
     reason: String,
 }
 
-/// Writes runs to a folder. New ones displace the oldest.
+/// Writes runs to a folder. New recordings evict the oldest.
 #[derive(Debug)]
 pub struct Recorder {
     ring: Mutex<Ring>,
     records_all: bool,
-    /// The key of the stand-ins of secrets.
+    /// The key from which stand-ins for secrets are derived.
     key: [u8; 32],
     number: AtomicU64,
     /// True after a failed write, so that the log has one line for a series of them.
@@ -51,11 +51,11 @@ pub struct Recorder {
 }
 
 impl Recorder {
-    /// Creates a recorder for a folder, which is made with the first file. `max_size` is in bytes, and includes modules and files that are
-    /// there already, but not the index.
+    /// Creates a recorder for a folder. The folder is created with the first file. `max_size` is in bytes, and includes modules and existing
+    /// files, but not the index.
     ///
     /// # Errors
-    /// When the system has no random numbers, or the folder cannot be read.
+    /// Fails if the system provides no random numbers, or the folder cannot be read.
     pub fn new(folder: impl Into<PathBuf>, max_size: u64) -> Result<Self, RecordError> {
         let folder = folder.into();
         let failed = |reason: String| RecordError {
@@ -76,7 +76,7 @@ impl Recorder {
         })
     }
 
-    /// Sets the age at which a recording is removed. An idle host does so up to ten minutes late. Default: [`DEFAULT_RECORDING_AGE`].
+    /// Sets the age at which a recording is removed. An idle host removes it up to ten minutes late. Default: [`DEFAULT_RECORDING_AGE`].
     #[must_use]
     pub fn max_age(mut self, max_age: Duration) -> Self {
         self.ring
@@ -99,20 +99,20 @@ impl Recorder {
         self
     }
 
-    /// As this, but only for Configurators that ask for it: with `spec.record`.
+    /// Records only the Configurators that opt in with `spec.record`.
     #[must_use]
     pub fn where_asked(mut self) -> Self {
         self.records_all = false;
         self
     }
 
-    /// Whether it is for every Configurator that does not say otherwise.
+    /// Returns whether every Configurator is recorded unless it opts out.
     #[must_use]
     pub const fn records_all(&self) -> bool {
         self.records_all
     }
 
-    /// Keeps a module, without which its runs cannot be made again.
+    /// Stores a module, which is needed to replay its runs.
     pub async fn keep_module(self: &Arc<Self>, bytes: ModuleBytes) {
         let this = self.clone();
         let write = async move {
@@ -150,7 +150,7 @@ impl Recorder {
         }
     }
 
-    /// Begins to record a run.
+    /// Starts recording a run.
     pub(crate) fn begin<'a, M: Clone + Send + 'static>(
         self: &Arc<Self>,
         run: &Run,
@@ -191,7 +191,7 @@ impl Recorder {
             run,
             ..
         } = recording;
-        // Files of one folder are in the order of their runs.
+        // File names in a folder sort in the order of their runs.
         let name = format!("{time}-{number:06}-{run}.json").replace(':', "");
         let file = Path::new(&segment_of(configurator)).join(name);
         let text = serde_json::to_vec_pretty(recording);

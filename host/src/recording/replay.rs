@@ -1,4 +1,4 @@
-//! Makes the calls of recordings again.
+//! Replays the calls of recordings.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -13,36 +13,36 @@ use serde_json::Value;
 
 use super::{MODULES, RecordedCall, Recording, VERSION, kept};
 
-/// How exactly a call must give what was recorded.
+/// How closely a replayed call must match the recording.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Exactness {
-    /// Byte for byte: for the module that was recorded.
+    /// Byte for byte. Use this for the recorded module.
     Bytes,
-    /// The same, but for how its documents are written: for another module.
+    /// Equal values, ignoring how documents are formatted. Use this for a different module.
     Values,
 }
 
-/// A call that gives something else than what was recorded.
+/// A replayed call whose output differs from the recording.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Difference {
-    /// Which call of the run, from 0.
+    /// The index of the call in the run, starting at 0.
     pub call: usize,
     /// The phase, or the node's path.
     pub node: String,
     /// The handler.
     pub handler: String,
-    /// What it gave, as YAML.
+    /// The recorded output, as YAML.
     pub recorded: String,
-    /// What it gives now, as YAML.
+    /// The replayed output, as YAML.
     pub found: String,
 }
 
-/// What has come of making calls again.
+/// The outcome of a replay.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Replayed {
-    /// The calls that give something else.
+    /// The calls whose output differs.
     pub differences: Vec<Difference>,
-    /// Calls that could not be compared, because a limit of the machine was exceeded.
+    /// The number of calls that were not compared, because they exceeded a hardware-dependent limit.
     pub not_compared: usize,
 }
 
@@ -55,10 +55,10 @@ pub struct ReadError {
 }
 
 impl Recording {
-    /// The recordings below a folder, in order; or the one that is this file.
+    /// Returns the recordings under a folder, in order. If `path` is a file, returns only that file.
     ///
     /// # Errors
-    /// When a folder cannot be read.
+    /// Fails if a folder cannot be read.
     pub fn find(path: &Path) -> Result<Vec<PathBuf>, ReadError> {
         let failed = |error: std::io::Error| ReadError {
             path: path.to_owned(),
@@ -81,10 +81,10 @@ impl Recording {
         Ok(found)
     }
 
-    /// Reads one.
+    /// Reads a recording.
     ///
     /// # Errors
-    /// When the file cannot be read, or is none of this version.
+    /// Fails if the file cannot be read, or is not a recording of this version.
     pub fn read(path: &Path) -> Result<Self, ReadError> {
         let failed = |reason: String| ReadError {
             path: path.to_owned(),
@@ -104,8 +104,8 @@ impl Recording {
 
     /// Repeats the calls of the main module, each with its recorded input and in a fresh instance, and returns those whose output differs.
     ///
-    /// A limit of time, memory or stack that was exceeded depends on the machine, and such a call is not compared. Where another module exceeds one that
-    /// the recorded one did not, that is a difference.
+    /// Exceeding a time, memory or stack limit depends on the hardware, so such a call is not compared. If a different module exceeds a
+    /// limit that the recorded module did not, that counts as a difference.
     #[must_use]
     pub fn replay(
         &self,
@@ -187,7 +187,7 @@ fn of_the_machine(result: &Result<HandlerOutput, CallFault>) -> bool {
     )
 }
 
-/// All of it, with documents as what they say.
+/// Converts a result to a JSON value, so that documents compare by content.
 pub(crate) fn said(result: &Result<HandlerOutput, CallFault>) -> Value {
     match result {
         Ok(output) => serde_json::to_value(output),
@@ -196,7 +196,7 @@ pub(crate) fn said(result: &Result<HandlerOutput, CallFault>) -> Value {
     .unwrap_or(Value::Null)
 }
 
-/// Both as people read them: without what is not there, unless that is the difference.
+/// Formats both results for display. Omits empty fields, unless they are the difference.
 fn shown(
     recorded: &Result<HandlerOutput, CallFault>,
     found: &Result<HandlerOutput, CallFault>,
@@ -214,12 +214,12 @@ fn shown(
     if one != other {
         return (one, other);
     }
-    // Documents that say the same and are written otherwise.
+    // The documents have equal values but different formatting.
     let [one, other] = both.map(|result| format!("{result:#?}"));
     (one, other)
 }
 
-/// Opens texts that are JSON, and leaves out what is empty.
+/// Expands strings that contain JSON, and removes empty values.
 fn open(value: &mut Value) {
     match value {
         Value::String(text) if text.starts_with(['{', '[']) => {

@@ -1,4 +1,4 @@
-//! A folder of recordings with a limit of bytes and of age. New recordings displace the oldest.
+//! A folder of recordings with size and age limits. New recordings evict the oldest.
 
 use std::collections::{HashMap, VecDeque};
 use std::fs;
@@ -11,7 +11,7 @@ use configurator_core::time::Timestamp;
 
 use super::index::{self, Index, IndexEntry};
 
-/// The folder of the modules, inside that of the recordings. No Configurator can have this name.
+/// The subfolder for modules. No Configurator can have this name.
 pub const MODULES: &str = ".modules";
 
 #[derive(Debug)]
@@ -19,18 +19,18 @@ pub(super) struct Ring {
     folder: PathBuf,
     max_size: u64,
     pub(super) max_age: Duration,
-    /// The bytes of all files but the index.
+    /// The total size of all files except the index, in bytes.
     size: u64,
     entries: VecDeque<IndexEntry>,
-    /// The lines of the index. Zero until this ring has written it.
+    /// The number of lines in the index. Zero until this ring has written the index.
     lines: usize,
     pub(super) dropped: u64,
-    /// The modules that only earlier hosts have run, with the number of their recordings. Each goes after its last recording.
+    /// The modules that only earlier hosts ran, with the number of their recordings. Each can be deleted once its last recording is.
     old_modules: HashMap<PathBuf, usize>,
 }
 
 impl Ring {
-    /// Takes over a folder, which need not exist.
+    /// Opens a folder, which need not exist.
     pub(super) fn open(folder: PathBuf, max_size: u64, max_age: Duration) -> io::Result<Self> {
         let Index { entries, dropped } = match folder.exists() {
             true => Index::read(&folder).map_err(io::Error::other)?,
@@ -105,7 +105,7 @@ impl Ring {
 
     fn add_file(&mut self, path: &Path, bytes: &[u8]) -> io::Result<()> {
         let size = bytes.len() as u64;
-        // A file that can never fit displaces nothing.
+        // A file that can never fit evicts nothing.
         let fits = size <= self.max_size;
         while self.size + size > self.max_size {
             if !(fits && (self.drop_unused_module() || self.drop_oldest())) {
@@ -120,7 +120,7 @@ impl Ring {
         Ok(())
     }
 
-    /// Returns false if there is no recording.
+    /// Removes the oldest recording. Returns false if the ring is empty.
     fn drop_oldest(&mut self) -> bool {
         let Some(entry) = self.entries.pop_front() else {
             return false;
@@ -134,7 +134,7 @@ impl Ring {
         true
     }
 
-    /// Returns false if every module is in use.
+    /// Removes one unused module. Returns false if every module is in use.
     fn drop_unused_module(&mut self) -> bool {
         let Some((path, _)) = self.old_modules.extract_if(|_, count| *count == 0).next() else {
             return false;
@@ -152,7 +152,7 @@ impl Ring {
         }
     }
 
-    /// Writes aside and renames, so that no reader sees half a file. Only its owner can read it.
+    /// Writes a temporary file and renames it, so that readers never see a partial file. Only the owner can read the file.
     fn write(&self, path: &Path, bytes: &[u8]) -> io::Result<()> {
         let suffix = getrandom::u64().map_err(io::Error::other)?;
         let aside = self.folder.join(format!(".{suffix:x}"));
@@ -168,7 +168,7 @@ fn line_of(entry: &IndexEntry) -> io::Result<Vec<u8>> {
     Ok([serde_json::to_vec(entry)?, vec![b'\n']].concat())
 }
 
-/// Makes a folder of recordings, for its owner alone.
+/// Creates a folder for recordings that only its owner can access.
 pub(crate) fn make_folder(folder: &Path) -> io::Result<()> {
     let mut made = fs::DirBuilder::new();
     made.recursive(true).mode(0o700).create(folder)
@@ -180,7 +180,7 @@ fn private(file: &Path) -> io::Result<fs::File> {
     options.open(file)
 }
 
-/// Returns the bytes below a folder.
+/// Returns the total size of the files under a folder, in bytes.
 fn size_of(folder: &Path) -> io::Result<u64> {
     let entries = match fs::read_dir(folder) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(0),
@@ -197,7 +197,7 @@ fn size_of(folder: &Path) -> io::Result<u64> {
     Ok(size)
 }
 
-/// Returns the file of a module of recordings.
+/// Returns the path of a module in a folder of recordings.
 #[must_use]
 pub fn module_path(folder: &Path, digest: &str) -> PathBuf {
     folder

@@ -1,4 +1,4 @@
-//! A scenario of the simulator that is made of a recording.
+//! Converts a recording to a simulator scenario.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,7 +12,7 @@ use serde_json::{Map, Value, json};
 use super::Recording;
 use crate::objects::text;
 
-/// What the API writes into an object, and a scenario's API writes anew.
+/// The metadata fields that the API sets. A scenario's API sets them again.
 const WRITTEN: [&str; 6] = [
     "uid",
     "resourceVersion",
@@ -22,13 +22,13 @@ const WRITTEN: [&str; 6] = [
     "selfLink",
 ];
 
-/// Namespaces that every API begins with.
+/// The namespaces that every API starts with.
 const BORN: [&str; 4] = ["default", "kube-node-lease", "kube-public", "kube-system"];
 
-/// The world that a run has found, as far as it has looked: what a scenario begins with.
+/// The external state that a run observed. It becomes the scenario's initial state.
 #[derive(Default)]
 struct World {
-    /// The namespace of the Configurator, which its keys and secrets are in the partition of; empty: they are in none.
+    /// The Configurator's namespace, whose partition holds its keys and secrets. Empty if they are in no namespace's partition.
     configurator: String,
     objects: Vec<Value>,
     config: Map<String, Value>,
@@ -36,19 +36,19 @@ struct World {
     http: Vec<Value>,
     extensions: Vec<Value>,
     faults: Vec<Value>,
-    /// Namespaces that something was in.
+    /// The namespaces that the run used.
     namespaces: BTreeSet<String>,
-    /// What was looked at, or written: what is found there later is the run's own doing.
+    /// The items already read or written. A later read of them reflects the run's own changes.
     seen: BTreeSet<String>,
-    /// How often each request has come, by its name and its object.
+    /// The number of times each request occurred, by request name and object.
     came: BTreeMap<(String, String), u32>,
 }
 
 impl Recording {
-    /// A scenario in which the same happens: the objects of the run, what its requests have found, and the faults that they have met. It is in the form
-    /// of the simulator's files; `configurator` is the file of the Configurator, from where the scenario will be.
+    /// Returns a scenario that reproduces the run: its objects, the data that its requests found, and the faults that they hit. The result
+    /// is in the simulator's file format. `configurator` is the path of the Configurator's file, relative to the scenario.
     ///
-    /// What nobody has asked for is not in it. Stand-ins for secrets stay what they are.
+    /// The scenario omits everything that the run did not request. Stand-ins for secrets are unchanged.
     #[must_use]
     pub fn to_scenario(&self, configurator: &str) -> Value {
         let mut world = World {
@@ -117,7 +117,7 @@ impl Recording {
 }
 
 impl World {
-    /// What is there at the start, in an order in which it can be made.
+    /// Returns the initial objects, in an order in which they can be created.
     fn objects(&mut self) -> Vec<Value> {
         let mut objects = std::mem::take(&mut self.objects);
         let is_namespace = |object: &Value| text(object, "/kind") == "Namespace";
@@ -135,7 +135,7 @@ impl World {
         owners_first(objects)
     }
 
-    /// An object that is there at the start, and what it is without what the API writes.
+    /// Adds an initial object, and returns it without the fields that the API sets.
     fn object(&mut self, mut object: Value) -> Value {
         let parts = [
             "/apiVersion",
@@ -154,14 +154,15 @@ impl World {
         object
     }
 
-    /// Something was in this namespace, which must exist then.
+    /// Records that this namespace must exist.
     fn is_in(&mut self, namespace: &str) {
         if !namespace.is_empty() && !BORN.contains(&namespace) {
             self.namespaces.insert(namespace.to_owned());
         }
     }
 
-    /// The prefix of the partition that a request is in, in the words of a scenario: the one that it names, or that of the Configurator.
+    /// Returns the prefix of a request's partition, in scenario syntax. Uses the partition that the request names, or else the
+    /// Configurator's.
     fn partition(&mut self, named: Option<&str>) -> String {
         let namespace = named.unwrap_or(&self.configurator).to_owned();
         if namespace.is_empty() {
@@ -175,7 +176,7 @@ impl World {
 
     fn learn(&mut self, request: &Request, result: &RequestResult, object: &str) {
         let fault = result.error.as_ref();
-        // What was not sent needs no fault of its own.
+        // A request that was not sent needs no injected fault.
         if fault.is_some_and(|fault| fault.kind == FaultKind::NotSent) {
             return;
         }
@@ -184,7 +185,7 @@ impl World {
         let after = *came;
         *came += 1;
         if let Some(fault) = fault {
-            // What is not there is not there in the scenario either.
+            // A missing resource is simply absent from the scenario too.
             if fault.kind == FaultKind::ResourceNotFound {
                 return;
             }
@@ -287,7 +288,7 @@ impl World {
     }
 }
 
-/// Each object after those that own it.
+/// Sorts the objects so that each comes after its owners.
 fn owners_first(mut waiting: Vec<Value>) -> Vec<Value> {
     let mut made: Vec<Value> = Vec::new();
     while !waiting.is_empty() {
@@ -310,7 +311,7 @@ fn owners_first(mut waiting: Vec<Value>) -> Vec<Value> {
     made
 }
 
-/// Leaves only owners that are there: an object without any of its owners is deleted.
+/// Removes references to missing owners, because an object whose owners are all missing would be deleted.
 fn keep_owners(object: &mut Value, made: &[Value]) {
     let namespace = text(object, "/metadata/namespace").to_owned();
     let Some(Value::Object(metadata)) = object.get_mut("metadata") else {
@@ -343,7 +344,7 @@ fn owners(object: &Value) -> &[Value] {
     owners.and_then(Value::as_array).map_or(&[], Vec::as_slice)
 }
 
-/// Whether the object is the owner that one in this namespace names.
+/// Returns whether `object` is the target of an owner reference from this namespace.
 fn is_owner(object: &Value, owner: &Value, namespace: &str) -> bool {
     let is_same =
         |of_object: &str, of_owner: &str| text(object, of_object) == text(owner, of_owner);
@@ -354,7 +355,7 @@ fn is_owner(object: &Value, owner: &Value, namespace: &str) -> bool {
         && (own.is_empty() || own == namespace)
 }
 
-/// An entry of the config store as it lies there.
+/// Returns a config store entry in its stored form.
 fn stored(key: &str, answer: &Value) -> String {
     let value = answer.get("value").and_then(Value::as_str);
     if !key.starts_with("resources/") {

@@ -1,4 +1,4 @@
-//! What stands in the place of secrets in a recording: something as long, of the same kinds of characters.
+//! Stand-ins, which replace secrets in a recording. A stand-in has the same length and character classes as its secret.
 
 use std::collections::BTreeMap;
 
@@ -13,16 +13,16 @@ use sha2::Sha256;
 use super::parts::Part;
 use crate::redaction::{MIN_LENGTH, forms, forms_of_bytes};
 
-/// Where `kubectl apply` leaves a copy of the object.
+/// The annotation in which `kubectl apply` stores a copy of the object.
 const LAST_APPLIED: &str =
     "/metadata/annotations/kubectl.kubernetes.io~1last-applied-configuration";
 
-/// Something secret could not be replaced.
+/// The error for a secret that could not be replaced.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("a secret in it cannot be replaced")]
 pub struct Unreplaced;
 
-/// The secrets of one run and what stands for them: the same for the same secret.
+/// The secrets of one run and their stand-ins. Equal secrets get equal stand-ins.
 #[derive(Default)]
 pub struct StandIns {
     key: [u8; 32],
@@ -30,7 +30,7 @@ pub struct StandIns {
 }
 
 impl StandIns {
-    /// None yet. Who does not know the key cannot find a secret by its stand-in.
+    /// Creates an empty set. Without the key, a stand-in does not reveal its secret.
     #[must_use]
     pub fn new(key: [u8; 32]) -> Self {
         Self {
@@ -39,7 +39,7 @@ impl StandIns {
         }
     }
 
-    /// Learns the secrets in what the secret store has answered.
+    /// Collects the secrets in responses from the secret store.
     pub fn learn_answers<'a>(&mut self, answers: impl IntoIterator<Item = &'a Document>) {
         for answer in answers {
             if let Some(value) = answer.to_value().get("value") {
@@ -48,7 +48,7 @@ impl StandIns {
         }
     }
 
-    /// Learns the secrets that are known as such by where they stand.
+    /// Collects the values that are secret because of their position.
     pub fn learn(&mut self, part: &Part<'_>) {
         match part {
             Part::Answer(answer) => self.learn_answers([&**answer]),
@@ -65,7 +65,7 @@ impl StandIns {
         }
     }
 
-    /// Learns what Kubernetes Secrets in it hold.
+    /// Collects the data of all Kubernetes Secrets in a value.
     fn find(&mut self, value: &Value) {
         match value {
             Value::Object(fields) => {
@@ -125,7 +125,7 @@ impl StandIns {
         }
     }
 
-    /// As long, and each character of the same kind. What is JSON stays JSON.
+    /// Returns a stand-in with the same length and character classes. JSON stays valid JSON.
     fn of(&self, secret: &str) -> String {
         if let Some(mut inner) = inner(secret) {
             self.replace_all(&mut inner);
@@ -143,7 +143,7 @@ impl StandIns {
             .map(|character| match character {
                 'a'..='z' => one('a', 26),
                 'A'..='Z' => one('A', 26),
-                // A number stays one, and does not begin with a zero.
+                // Avoid zero, so that a number stays valid and has no leading zero.
                 '0'..='9' => one('1', 9),
                 other if other.is_ascii() => other,
                 other => match other.len_utf8() {
@@ -161,7 +161,7 @@ impl StandIns {
         drawn.take(secret.len()).collect()
     }
 
-    /// Of the same order of magnitude.
+    /// Returns a stand-in for a number, with the same order of magnitude.
     fn of_number(&self, number: &Number) -> String {
         let text = number.to_string();
         let mut is_exponent = false;
@@ -175,7 +175,7 @@ impl StandIns {
             .collect()
     }
 
-    /// Chance that nobody repeats who does not know the key.
+    /// Returns a pseudorandom number that cannot be reproduced without the key.
     fn drawn(&self, secret: &[u8], place: u32) -> u64 {
         let mut mac = Hmac::<Sha256>::new_from_slice(&self.key)
             .unwrap_or_else(|_| unreachable!("a key of HMAC has any length"));
@@ -186,7 +186,7 @@ impl StandIns {
         first.fold(0, |number, byte| (number << 8) | u64::from(*byte))
     }
 
-    /// Another value everywhere, however short it is.
+    /// Replaces every string and number, however short.
     fn replace_all(&self, value: &mut Value) {
         match value {
             Value::String(text) => *text = self.of(text),
@@ -218,10 +218,10 @@ impl StandIns {
         }
     }
 
-    /// What replaces them.
+    /// Builds the replacer for the collected secrets.
     ///
     /// # Errors
-    /// When they cannot be looked for.
+    /// Fails if the search for the secrets cannot be built.
     pub fn ready(self) -> Result<Replacer, Unreplaced> {
         let finder = AhoCorasick::builder()
             .match_kind(MatchKind::LeftmostLongest)
@@ -234,17 +234,17 @@ impl StandIns {
     }
 }
 
-/// Puts stand-ins in the places of secrets, once all secrets are known.
+/// Replaces secrets with stand-ins, once all secrets are known.
 pub struct Replacer {
     stand_ins: StandIns,
     finder: AhoCorasick,
 }
 
 impl Replacer {
-    /// Puts stand-ins into a place of a call.
+    /// Replaces the secrets in one part of a call.
     ///
     /// # Errors
-    /// When one does not fit there.
+    /// Fails if a stand-in is not valid in that position.
     pub fn replace(&self, part: Part<'_>) -> Result<(), Unreplaced> {
         let own = &self.stand_ins;
         match part {
@@ -279,19 +279,20 @@ impl Replacer {
         }
     }
 
-    /// Another chance in the place of this one, as hosts choose them: what a handler has made of it is not made of the other.
+    /// Returns a replacement seed, in the range that hosts use. Values that a handler derived from the original seed cannot be derived from
+    /// it.
     #[must_use]
     pub fn seed(&self, seed: u64) -> u64 {
         self.stand_ins.drawn(&seed.to_be_bytes(), 0) >> 11
     }
 
-    /// Whether there is a secret in it.
+    /// Returns whether the text contains a secret.
     #[must_use]
     pub fn is_in(&self, text: impl AsRef<[u8]>) -> bool {
         self.finder.is_match(text.as_ref())
     }
 
-    /// Whether there is a secret anywhere in it.
+    /// Returns whether any part of the value contains a secret.
     #[must_use]
     pub fn is_in_value(&self, value: &Value) -> bool {
         match value {
@@ -371,13 +372,13 @@ impl Replacer {
     }
 }
 
-/// Whether there may be a Kubernetes Secret in it.
+/// Returns whether the document may contain a Kubernetes Secret.
 fn may_be_secret(document: &Document) -> bool {
     let text = document.as_str();
     text.contains("\"data\"") || text.contains("\"stringData\"")
 }
 
-/// Whether it is a Kubernetes Secret. One from a list may not say so.
+/// Returns whether the object is a Kubernetes Secret. A list item may lack its `kind`.
 fn is_secret(fields: &Map<String, Value>) -> bool {
     let text = |name: &str| fields.get(name).and_then(Value::as_str);
     match text("kind") {
@@ -393,7 +394,7 @@ fn data<'s>(secret: &'s Map<String, Value>, field: &str) -> impl Iterator<Item =
     found.into_iter().flat_map(Map::values)
 }
 
-/// The JSON that a text is.
+/// Parses a string that contains a JSON object or array.
 fn inner(text: &str) -> Option<Value> {
     let is_json = text.trim_start().starts_with(['{', '[']);
     is_json.then(|| serde_json::from_str(text).ok()).flatten()
@@ -479,7 +480,7 @@ mod tests {
         let other = replaced(&replacer, &json!(STANDARD.encode("hunter22-and")));
         let decoded = STANDARD.decode(other.as_str().unwrap()).unwrap();
         assert_eq!(decoded, replacer.text("hunter22-and").into_bytes());
-        // Also where it is a part of what was encoded, as in a header of HTTP.
+        // A secret is also replaced inside a longer encoded value, such as an HTTP header.
         for before in ["", "u", "me", "you"] {
             let text = STANDARD.encode(format!("{before}:hunter22-and"));
             let other = replaced(&replacer, &json!(text));

@@ -1,4 +1,4 @@
-//! A recording under way: what is secret in it is known only at its end.
+//! A recording in progress. Its secrets are fully known only when it ends.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -18,11 +18,11 @@ use super::stand_in::{Replacer, StandIns, Unreplaced};
 use super::{RecordedCall, Recording, kept};
 use crate::controller::call_mode::CallMode;
 
-/// The most calls of a recording. Pipelines can make thousands in one run, and each call keeps its input and output in memory.
+/// The maximum number of calls per recording. Pipelines can make thousands in one run, and each call keeps its input and output in memory.
 const MAX_CALLS: usize = 128;
 
-/// Calls as they were made, each with its module, secrets included. They are kept in memory until the run ends: what a call has seen may turn out later
-/// to be secret.
+/// The original calls of a run, with their modules and secrets. They stay in memory until the run ends, because a value that a call saw may
+/// later turn out to be secret.
 pub(crate) struct Taking<M> {
     recorder: Arc<Recorder>,
     stand_ins: StandIns,
@@ -49,7 +49,7 @@ impl<M: Clone + Send + 'static> Taking<M> {
         }
     }
 
-    /// What the secret store has answered before.
+    /// Collects the secrets in earlier responses from the secret store.
     pub(crate) fn learn<'a>(&mut self, answers: impl IntoIterator<Item = &'a Document>) {
         self.stand_ins.learn_answers(answers);
     }
@@ -78,15 +78,15 @@ impl<M: Clone + Send + 'static> Taking<M> {
         });
     }
 
-    /// What became of the requests of the last call.
+    /// Records the request results of the last call.
     pub(crate) fn results(&mut self, results: &[RequestResult]) {
         if let Some(call) = self.calls.last_mut() {
             call.results = results.to_vec();
         }
     }
 
-    /// The recording, with stand-ins in the place of everything secret. A run that called no handler is none worth keeping, and one with a
-    /// secret that cannot be replaced is not kept.
+    /// Ends the recording and replaces all secrets with stand-ins. Returns `None` if the run called no handler, or if a secret cannot be
+    /// replaced.
     pub(crate) async fn end(self, end: &str) -> Option<Ended<M>> {
         if self.calls.is_empty() {
             return None;
@@ -96,7 +96,7 @@ impl<M: Clone + Send + 'static> Taking<M> {
             self.recording.run.clone(),
         );
         let end = end.to_owned();
-        // Documents are read and written.
+        // Parsing and serializing the documents would block the runtime.
         let cleaned = tokio::task::spawn_blocking(move || self.clean(end));
         match cleaned.await.unwrap_or(Err(Unreplaced)) {
             Ok(ended) => Some(ended),
@@ -135,7 +135,7 @@ impl<M: Clone + Send + 'static> Taking<M> {
             let result = match has_stand_ins {
                 false => kept(call.result),
                 true => {
-                    // A value that the handler has made of chance is not made again.
+                    // Change the seed, so that a replay cannot reproduce the handler's random values.
                     input.context.seed = replacer.seed(input.context.seed);
                     waiting.push_back((number, call.module));
                     Err(CallFault::Host {
@@ -171,7 +171,7 @@ impl Taking<Arc<Module>> {
             .await;
     }
 
-    /// Calls that had to do with secrets are made once more, in an instance of their own and with stand-ins.
+    /// Writes the recording. Calls that involved secrets are first repeated with stand-ins, each in a fresh instance.
     async fn write(self, end: &'static str, guest: GuestRuntime, mode: CallMode) {
         let limits = CallLimits {
             instance_calls: 1,
@@ -199,8 +199,8 @@ impl Taking<Arc<Module>> {
     }
 }
 
-/// Returns the previous call if it is made again with stand-ins and this input has its plan. That plan may hold values that are derived from a
-/// secret, which no search finds, so the recording builds it again.
+/// Returns the previous call if it is repeated with stand-ins and this input contains its plan. That plan may hold values derived from a
+/// secret, which no search finds, so the recording rebuilds it.
 fn remade_editor<'a>(
     earlier: &'a [RecordedCall],
     input: &HandlerInput,
@@ -211,11 +211,11 @@ fn remade_editor<'a>(
         .filter(|call| has_edits && call.has_stand_ins)
 }
 
-/// Whether a secret is in what a handler has returned.
+/// Returns whether a handler's result contains a secret.
 fn is_in_result(replacer: &Replacer, result: &mut Result<HandlerOutput, CallFault>) -> bool {
     if let Ok(output) = result {
         let mut parts = parts::of_output(output).into_iter();
-        // JSON has those that are no text as numbers.
+        // Check bodies directly, because JSON encodes binary bodies as numbers.
         if parts.any(|part| matches!(part, Part::Body(body) if replacer.is_in(&body))) {
             return true;
         }
@@ -223,8 +223,8 @@ fn is_in_result(replacer: &Replacer, result: &mut Result<HandlerOutput, CallFaul
     serde_json::to_value(result).map_or(true, |value| replacer.is_in_value(&value))
 }
 
-/// A recording that has ended. Calls that had to do with secrets are to be made once more, with stand-ins in their places: what they give then is kept,
-/// and is as good a call as any other. Nothing of it depends on the secrets.
+/// A recording that has ended. Calls that involved secrets must be repeated with stand-ins. The recording keeps the repeated calls, which
+/// are as valid as any other and do not depend on the secrets.
 pub(crate) struct Ended<M> {
     recorder: Arc<Recorder>,
     replacer: Replacer,
@@ -232,7 +232,7 @@ pub(crate) struct Ended<M> {
     waiting: VecDeque<(usize, M)>,
 }
 
-/// A call that is to be made once more.
+/// A call that must be repeated with stand-ins.
 pub(crate) struct Again<M> {
     pub(crate) number: usize,
     pub(crate) handler: String,
@@ -241,7 +241,7 @@ pub(crate) struct Again<M> {
 }
 
 impl<M: Send + 'static> Ended<M> {
-    /// The next call that is to be made once more.
+    /// Returns the next call to repeat.
     pub(crate) fn next_call(&mut self) -> Option<Again<M>> {
         let (number, module) = self.waiting.pop_front()?;
         let (call, earlier) = self.recording.calls.get_mut(..=number)?.split_last_mut()?;
@@ -257,14 +257,14 @@ impl<M: Send + 'static> Ended<M> {
         })
     }
 
-    /// What it has given.
+    /// Records the result of a repeated call.
     pub(crate) fn made(&mut self, number: usize, result: Result<HandlerOutput, CallFault>) {
         if let Some(call) = self.recording.calls.get_mut(number) {
             call.result = kept(result);
         }
     }
 
-    /// Writes it.
+    /// Writes the recording.
     pub(crate) async fn keep(self) {
         let written = tokio::task::spawn_blocking(move || {
             let Self {
@@ -286,8 +286,8 @@ impl<M: Send + 'static> Ended<M> {
     }
 }
 
-/// Whether a module has given a name with a secret in it. Names are kept as they are, since handlers find results by them; one that
-/// a call with stand-ins gives as well is no secret.
+/// Returns whether a module chose a name that contains a secret. Names are never replaced, since handlers look up results by name. A name
+/// that the call with stand-ins also produces does not count as secret.
 fn has_secret_names(replacer: &Replacer, calls: &mut [RecordedCall]) -> bool {
     let mut known = BTreeSet::new();
     for call in &mut *calls {
@@ -413,7 +413,7 @@ mod tests {
         taking.results(results);
     }
 
-    /// What is kept in the end.
+    /// Finishes the recording and returns its stored form.
     fn kept_of(taking: Taking<Handler>) -> Recording {
         let mut ended = taking.clean("succeeded".into()).ok().unwrap();
         while let Some(again) = ended.next_call() {
@@ -429,7 +429,7 @@ mod tests {
         serde_json::to_string(recording).unwrap()
     }
 
-    /// Passes on what it was given.
+    /// A handler that passes its input through.
     fn passes(input: &HandlerInput) -> HandlerOutput {
         let ResourceObject::One(watched) = &input.resource_object else {
             return HandlerOutput::default();
@@ -444,7 +444,7 @@ mod tests {
         }
     }
 
-    /// Puts what HTTP has answered into the secret store.
+    /// A handler that writes an HTTP response to the secret store.
     fn stores(input: &HandlerInput) -> HandlerOutput {
         let mut output = passes(input);
         let answer = input
@@ -475,7 +475,7 @@ mod tests {
         output
     }
 
-    /// Makes a secret of chance.
+    /// A handler that creates a random secret.
     fn draws(input: &HandlerInput) -> HandlerOutput {
         let value = document(&format!("drawn-{}", input.context.seed).into());
         let create = SecretRequest {
@@ -547,7 +547,7 @@ mod tests {
         let text = text_of(&recording);
         assert!(!text.contains(SECRET), "{text}");
         assert!(recording.calls.iter().all(|call| call.has_stand_ins));
-        // The same stands for it everywhere, and each call gives what is kept for what is kept.
+        // The secret has the same stand-in everywhere, and each recorded input produces its recorded output.
         let copy = |document: &Document| document.to_value().pointer("/data/copy").cloned();
         let first = recording.calls[0].result.as_ref().unwrap();
         let seen = copy(&first.pass_through_args[0].1);
@@ -645,7 +645,7 @@ mod tests {
         }
     }
 
-    /// Words of the recording's own form are no place for a secret.
+    /// Keywords of the recording format are not treated as occurrences of a secret.
     #[test]
     fn a_secret_that_is_a_word_of_the_form_spoils_nothing() {
         let folder = tempfile::TempDir::new().unwrap();

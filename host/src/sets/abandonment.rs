@@ -1,4 +1,4 @@
-//! The end of a set whose members stay as they are, because a person wants it so.
+//! Abandons a set at a user's request, which leaves its members in place.
 
 use configurator_core::desired::marks;
 use configurator_core::fault::{Fault, FaultKind};
@@ -12,10 +12,10 @@ use super::turn::Goal;
 use crate::events::HostEvent;
 use crate::shards::Permit;
 
-/// The most characters of the reason that an Event repeats.
+/// The maximum length of the reason in an Event, in characters.
 const MAX_REASON: usize = 256;
 
-/// Returns the reason that an owner gives for giving up its set. `None`: the set is kept.
+/// Returns the owner's stated reason for abandoning its set, or `None` if it keeps the set.
 pub(super) fn reason_of(owner: &Value) -> Option<String> {
     let reason = marks::annotation(owner, marks::ABANDON)?.trim();
     let reason = reason.chars().take(MAX_REASON).collect::<String>();
@@ -23,8 +23,8 @@ pub(super) fn reason_of(owner: &Value) -> Option<String> {
 }
 
 impl SetRun<'_> {
-    /// Deletes the inventory of an owner, and nothing else. Members lose the marks of the set as far as that can be done in one attempt; those
-    /// of a damaged inventory are not known, and keep them.
+    /// Deletes only the inventory of an owner. Makes one attempt to remove the set's marks from the members. If the inventory is damaged,
+    /// the members are unknown and keep their marks.
     pub(super) async fn abandon(self, member: &Member, reason: &str) -> Result<(), Fault> {
         let owner = self.owner_of(member);
         let Taken { live, inbox, .. } = self.sets.take(&member.key, &member.uid);

@@ -1,4 +1,4 @@
-//! Carries out the actions of a plan at the API server.
+//! Executes the actions of a plan against the API server.
 
 use std::fmt::Display;
 use std::sync::Arc;
@@ -32,10 +32,10 @@ use crate::sinks::Sinks;
 use crate::sinks::configstore::Companion;
 use crate::watched::without_managed_fields;
 
-/// The words with which servers refuse an apply because of the fields of others.
+/// The message text with which servers reject an apply that conflicts with another field manager.
 pub(super) const FIELDS_OF_OTHERS: &str = "Apply failed with";
 
-/// Carries out the actions of one run.
+/// Executes the actions of one run.
 #[derive(Clone, Copy)]
 pub(super) struct MemberActions<'a> {
     pub(super) run: &'a Run,
@@ -47,11 +47,11 @@ pub(super) struct MemberActions<'a> {
     pub(super) stores: &'a Stores,
 }
 
-/// An action with everything of the set that it needs.
+/// An action, with all the data from the set that it needs.
 pub(super) struct Prepared {
     pub(super) key: MemberKey,
     kind: Option<ServedKind>,
-    /// The kind that the entry names, if the API did not serve it when it was asked last.
+    /// The kind that the entry names, if the API did not serve it at the last lookup.
     name: Option<KindName>,
     version: Option<u64>,
     generation: Option<u64>,
@@ -67,9 +67,9 @@ pub(super) enum PreparedStep {
         entry: Box<Entry>,
         uid: String,
         is_marked: bool,
-        /// Whether it becomes a member by this.
+        /// True if this update adopts the object as a member.
         is_adopted: bool,
-        /// Whether the entry is the one that was applied last, so that fields which differ were taken away since.
+        /// True if the entry is unchanged since the last apply, so that any differing fields are drift.
         is_drift: bool,
     },
     Mark(u64),
@@ -80,7 +80,7 @@ pub(super) enum PreparedStep {
     Release,
 }
 
-/// An entry, and what is put on its object.
+/// An entry, and the marks to put on its object.
 pub(super) struct Entry {
     wanted: Arc<CheckedSet>,
     index: usize,
@@ -92,9 +92,9 @@ pub(super) struct Entry {
 
 /// The outcome of an action.
 pub(super) enum Done {
-    /// The member was read, or its absence.
+    /// The member as it was read, or `None` if it does not exist.
     Seen(Option<Box<Value>>, ReadFor),
-    /// A member that had drifted was corrected. The text has the server's words about who had its fields, if they were somebody's.
+    /// A drifted member was repaired. If another manager owned its fields, the string holds the server's conflict message.
     Repaired(Box<Value>, Option<String>),
     /// The API does not serve the kind.
     NoKind,
@@ -103,7 +103,7 @@ pub(super) enum Done {
 }
 
 impl Prepared {
-    /// Prepares an action. `None`: the set does not have what it is about, so there is nothing to do.
+    /// Prepares an action. Returns `None` if the set lacks the action's subject, so that nothing needs to be done.
     pub(super) fn new(action: &Action, live: &LiveSet) -> Option<Self> {
         let wanted = live.wanted.as_ref();
         let key = match action {
@@ -170,8 +170,8 @@ impl Prepared {
         })
     }
 
-    /// Whether a write has changed anything of the object that was read last. Of one with generations, the status and the metadata do not
-    /// count: others change these all the time.
+    /// Returns whether a write changed the object since it was last read. For an object with a generation, ignores status and metadata,
+    /// which others change all the time.
     fn differs_from(&self, written: &Value) -> bool {
         match (self.generation, generation(written)) {
             (Some(before), Some(after)) => before != after,
@@ -181,10 +181,10 @@ impl Prepared {
 }
 
 impl MemberActions<'_> {
-    /// Carries out an action. Sends nothing before `start` returns.
+    /// Executes an action. Sends nothing before `start` completes.
     ///
     /// # Errors
-    /// When a server is unavailable: nothing can be done for other members either.
+    /// Fails if a server is unavailable, which blocks the other members too.
     pub(super) async fn perform(
         self,
         prepared: Prepared,
@@ -218,7 +218,7 @@ impl MemberActions<'_> {
         }
     }
 
-    /// Looks up again what was not found, and returns whether the API does not serve its kind any more.
+    /// Repeats discovery after a not-found error, and returns whether the API has stopped serving the member's kind.
     async fn has_lost(self, prepared: &Prepared) -> Result<bool, Fault> {
         let MemberKey::Kubernetes { group, kind, .. } = &prepared.key else {
             return Ok(false);
@@ -348,7 +348,7 @@ impl MemberActions<'_> {
         match self.send(at.0, &operation?).await {
             Ok(Some(object)) => Ok(Done::Seen(Some(Box::new(object)), ReadFor::Write)),
             Err(fault) if fault.kind != FaultKind::ResourceConflict => Err(fault),
-            // A conflict means that it exists, even if the server names fields of others.
+            // A conflict means that the object exists, even if the server reports a field manager conflict.
             Ok(None) | Err(_) => Box::pin(self.look(at)).await,
         }
     }
@@ -376,7 +376,7 @@ impl MemberActions<'_> {
         MemberRequests { run: self.run }.apply(at, declared, marks, target, force)
     }
 
-    /// Sends a write. A member that is not as the write expects is read.
+    /// Sends a write. If the member is not in the state that the write expects, reads the member.
     async fn write(
         self,
         at: (&MemberKey, &ServedKind),
@@ -414,7 +414,8 @@ impl MemberActions<'_> {
         Ok(object.map(|object| object.to_value()))
     }
 
-    /// Sends a request, which this names in traces, and returns the object of its answer, but for `managedFields`. `None`: it has none.
+    /// Sends a request and returns the object in the response without `managedFields`, or `None` if the response has no object. `name`
+    /// identifies the request in traces.
     pub(super) async fn send(
         self,
         name: &(impl Display + ?Sized),
@@ -422,7 +423,7 @@ impl MemberActions<'_> {
     ) -> Result<Option<Value>, Fault> {
         let object = self.object(name, operation).await?;
         let object = object.and_then(|object| without_managed_fields(object.as_str()).ok());
-        // A server may answer a deletion with a status.
+        // A server may respond to a deletion with a `Status` instead of the object.
         Ok(object.filter(|object| !text(object, "/metadata/uid").is_empty()))
     }
 
@@ -435,7 +436,7 @@ impl MemberActions<'_> {
         Ok(answer.query_objects.into_iter().next())
     }
 
-    /// Sends a request, which this names in traces.
+    /// Sends a request. `name` identifies it in traces.
     pub(super) async fn answer(
         self,
         name: &(impl Display + ?Sized),
@@ -483,7 +484,7 @@ impl Entry {
     }
 }
 
-/// Whether a server refused an apply because others own its fields.
+/// Returns whether a server rejected an apply because other managers own its fields.
 fn is_of_others(fault: &Fault) -> bool {
     fault.kind == FaultKind::ResourceConflict && fault.message.contains(FIELDS_OF_OTHERS)
 }

@@ -1,19 +1,19 @@
-//! The corrections of one member, which are spaced out when others change it again and again.
+//! Backs off the drift corrections of a member that others keep changing.
 
 use std::time::Duration;
 
 use configurator_core::backoff::doubled;
 use configurator_core::time::Timestamp;
 
-/// So many corrections in a row are a fight.
+/// The number of consecutive corrections that counts as a fight with another writer.
 const FIGHT: u32 = 5;
-/// A correction this long after the one before begins a new row. Longer than any pause.
+/// The quiet period after which the count of corrections resets. It is longer than any pause.
 const QUIET: Duration = Duration::from_mins(15);
-/// The pause before the next correction when a fight begins. Each further one is twice as long as the one before.
+/// The pause before the next correction once a fight starts. Each further pause doubles.
 const FIRST_PAUSE: Duration = Duration::from_secs(5);
 const LONGEST_PAUSE: Duration = Duration::from_mins(5);
 
-/// The corrections of one member in a row.
+/// The consecutive corrections of one member.
 #[derive(Debug, Default)]
 pub(super) struct Corrections {
     number: u32,
@@ -21,7 +21,7 @@ pub(super) struct Corrections {
 }
 
 impl Corrections {
-    /// Takes note of a correction. Returns whether a fight begins with it.
+    /// Records a correction. Returns whether it starts a fight.
     pub(super) fn note(&mut self, now: Timestamp) -> bool {
         if now.since(self.last) > QUIET {
             self.number = 0;
@@ -31,7 +31,7 @@ impl Corrections {
         self.number == FIGHT
     }
 
-    /// The time of the next correction. `None`: at once.
+    /// Returns the earliest time of the next correction, or `None` if it may happen immediately.
     pub(super) fn next(&self) -> Option<Timestamp> {
         let doublings = self.number.checked_sub(FIGHT)?;
         let pause = doubled(FIRST_PAUSE, doublings, LONGEST_PAUSE);

@@ -17,7 +17,8 @@ use crate::objects;
 use crate::shards::Permit;
 
 impl SetRun<'_> {
-    /// Deletes the members of a deleted owner until nothing more can be done at the moment. The members of an owner that lives are left alone.
+    /// Deletes the members of a deleted owner until no more progress is possible for now. Keeps the members of an owner that still exists,
+    /// unless its Configurator is being deleted.
     pub(crate) async fn dismantle(self) -> SetOutcome {
         let Some(owner) = self.run.members().first() else {
             return SetOutcome::Ready(Vec::new());
@@ -37,11 +38,11 @@ impl SetRun<'_> {
             .is_some_and(|live| live.metadata.deletion_timestamp.is_none());
         // A preview may assume the deletion of an owner that still exists.
         if lives && ending.is_none() && self.journal.is_none() {
-            // It is not selected any more.
+            // The owner is only deselected, not deleted.
             self.sets.forget(&member.uid);
             return Ok(SetOutcome::Ready(Vec::new()));
         }
-        // Without an owner, what it said last counts.
+        // If the owner no longer exists, use its last observed state.
         let object = live.and_then(|live| serde_json::to_value(live).ok());
         let object = object.unwrap_or_else(|| member.object.to_value());
         if let Some(reason) = abandonment::reason_of(&object) {

@@ -5,7 +5,7 @@ use configurator_core::run::SetRequest;
 
 use crate::seal::StateKey;
 
-/// The digests of a set. They have a key, because entries may hold secrets.
+/// The digests of a set. They are keyed, because entries may contain secrets.
 pub(super) struct Digests {
     /// Covers everything that the check of the set depends on.
     pub(super) all: String,

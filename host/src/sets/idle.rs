@@ -1,5 +1,5 @@
-//! Idle sets. The host keeps only a summary of each in memory, which tells whether an event changes anything. If one does, the host reads the
-//! rest again.
+//! Idle sets. The host keeps only a summary of each in memory, enough to detect whether an event changes anything. After such an event, the
+//! host reloads the set.
 
 use std::collections::HashMap;
 use std::collections::hash_map::RandomState;
@@ -24,7 +24,7 @@ use crate::metrics::{CountedIdle, SetMetrics};
 /// The longest time between two searches for idle sets.
 const ROUND: Duration = Duration::from_secs(5);
 
-/// Periodically replaces sets without events for this long with summaries. Never returns.
+/// Periodically replaces each set that had no events for `after` with a summary. Never returns.
 pub(crate) async fn summarize(sets: Arc<Sets>, clock: SharedClock, after: Duration) -> Infallible {
     loop {
         clock.sleep(after.min(ROUND)).await;
@@ -32,12 +32,12 @@ pub(crate) async fn summarize(sets: Arc<Sets>, clock: SharedClock, after: Durati
     }
 }
 
-/// What a set was when it was complete. As long as a run finds the same, and no member has changed, there is nothing to do.
+/// The inputs of a set when it was last complete. A run has nothing to do while its inputs are the same and no member has changed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Completed {
     /// The digest of all entries.
     pub(super) digest: String,
-    /// As the inventory has it.
+    /// The termination policy as stored in the inventory.
     pub(super) termination_policy: String,
     pub(super) policy: TerminationPolicy,
     /// The generation of the owner.
@@ -47,17 +47,17 @@ pub(super) struct Completed {
 /// The summary of a complete set.
 pub(super) struct IdleSet {
     pub(super) completed: Completed,
-    /// In the order of their keys' hashes.
+    /// The members, sorted by the hash of their key.
     members: Box<[IdleMember]>,
     /// The members in the stores, which are polled.
     pub(super) in_stores: Box<[MemberKey]>,
-    /// Whether a member may have changed since.
+    /// True if a member may have changed since the summary was created.
     pub(super) is_doubted: bool,
     corrections: HashMap<MemberKey, Corrections>,
     _counted: CountedIdle,
 }
 
-/// The summary of a member that is ready and as its entry describes it.
+/// The summary of a member that is ready and matches its entry.
 struct IdleMember {
     /// The hash of its key.
     key: u64,
@@ -69,12 +69,12 @@ struct IdleMember {
     digest: u64,
     seen: Seen,
     conditions: Conditions,
-    /// Whether it may have changed since.
+    /// True if the member may have changed since the summary was created.
     is_doubted: bool,
 }
 
 impl IdleSet {
-    /// Summarizes a set, and takes out of it what the summary needs. `None`: it has something that a summary does not keep.
+    /// Summarizes a set, moving the required data out of it. Returns `None` if the set has state that a summary cannot hold.
     pub(super) fn of(
         set: &mut LiveSet,
         hasher: &RandomState,
@@ -116,7 +116,7 @@ impl IdleSet {
         })
     }
 
-    /// Takes in what a watch or a poll has shown, and returns whether a member may have changed by it.
+    /// Applies a watch event or poll result, and returns whether a member may have changed.
     pub(super) fn show(&mut self, hasher: &RandomState, key: &MemberKey, shown: &Shown) -> bool {
         let key = hasher.hash_one(key);
         let Ok(index) = self.members.binary_search_by_key(&key, |member| member.key) else {
@@ -136,7 +136,7 @@ impl IdleSet {
         !is_same
     }
 
-    /// Takes in the hashes of all objects of a kind that a watch has listed. Returns whether a member is missing.
+    /// Applies a watch's listing of a kind, given as key hashes. Returns whether a member is missing.
     pub(super) fn list(
         &mut self,
         hasher: &RandomState,
@@ -158,7 +158,7 @@ impl IdleSet {
         is_missing
     }
 
-    /// Gives a set that was read again what is known of its members. Those that may have changed are to be read.
+    /// Restores the known member states into a reloaded set. Members that may have changed must be read again.
     pub(super) fn restore(self, set: &mut LiveSet, hasher: &RandomState, now: Timestamp) {
         let Some(wanted) = &set.wanted else {
             return;
@@ -207,7 +207,7 @@ impl IdleSet {
 }
 
 impl IdleMember {
-    /// Whether an object has what the member had when its set was complete, and is ready.
+    /// Returns whether the object is ready and has the same content as when its set was complete.
     fn is_same(&mut self, object: &Value) -> bool {
         let seen = Seen::of(object, Some(&self.seen), ReadFor::Look);
         if self.seen.version > seen.version {
@@ -226,7 +226,7 @@ impl IdleMember {
     }
 }
 
-/// The hash of a member's kind. Members in stores have none.
+/// Returns the hash of a member's kind, or 0 for a member in a store.
 fn kind_hash(hasher: &RandomState, key: &MemberKey) -> u64 {
     match key {
         MemberKey::Kubernetes { group, kind, .. } => hasher.hash_one((group, kind)),

@@ -1,4 +1,4 @@
-//! A look at a set that no handler keeps at the moment: the members are read, and what others have done to them is told.
+//! Inspects a set that no handler currently maintains: reads the members and reports external changes to them.
 
 use std::collections::BTreeSet;
 
@@ -17,10 +17,10 @@ use super::turn::{Goal, Hold};
 use crate::events::HostEvent;
 
 impl SetRun<'_> {
-    /// Looks at the set of an owner whose phase has no upkeep. Does nothing if the host does not have the set in memory.
+    /// Inspects the set of an owner whose phase has no upkeep. Does nothing if the host does not have the set in memory.
     ///
     /// # Errors
-    /// When members cannot be read, or the status of the set cannot be written.
+    /// Fails if members cannot be read, or if the status of the set cannot be written.
     pub(crate) async fn inspect(self) -> Result<(), Failure> {
         let looked = self.try_inspect().await;
         looked.map_err(|fault| self.failure(fault))
@@ -50,7 +50,7 @@ impl SetRun<'_> {
         Ok(())
     }
 
-    /// Tells of members that others have changed or deleted, each once as long as it stays so. Returns whether there are any.
+    /// Publishes an Event for each member that was changed or deleted externally, once per drift. Returns whether any member has drifted.
     pub(super) fn tell_of_drift(
         self,
         set: &mut LiveSet,

@@ -26,13 +26,13 @@ pub(crate) struct ServedKind {
     pub(crate) is_namespaced: bool,
 }
 
-/// Finds out which kinds the API serves, and remembers those that it does. A kind that is missing is asked for each time.
+/// Discovers and caches the kinds that the API serves. A missing kind is looked up again each time.
 pub(crate) struct ServedKinds {
     client: Client,
     known: Mutex<HashMap<KindName, ServedKind>>,
 }
 
-/// A group, a kind, and a version where one is wanted.
+/// A group, a kind and an optional version.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(crate) struct KindName {
     pub(crate) group: String,
@@ -42,7 +42,7 @@ pub(crate) struct KindName {
 }
 
 impl KindName {
-    /// Returns the kind that an entry names. `None` if it names none, which the check of the set reports.
+    /// Returns the kind that an entry names, or `None` if it lacks one. The check of the set reports that error.
     pub(crate) fn of(entry: &DesiredEntry) -> Option<Self> {
         let object: TypeMeta = object_of(entry)?.read().ok()?;
         let (api_version, kind) = (object.api_version.as_str(), object.kind.as_str());
@@ -66,7 +66,7 @@ impl ServedKinds {
     /// Returns the kind as the API serves it. `None`: the API does not serve it.
     ///
     /// # Errors
-    /// When the API cannot be asked.
+    /// Fails if the API request fails.
     pub(crate) async fn find(&self, name: &KindName) -> Result<Option<ServedKind>, Fault> {
         if let Some(known) = self.known().get(name) {
             return Ok(Some(known.clone()));
@@ -88,7 +88,7 @@ impl ServedKinds {
     /// Returns the kind of a member in the version that the API prefers.
     ///
     /// # Errors
-    /// When the API cannot be asked.
+    /// Fails if the API request fails.
     pub(crate) async fn preferred(&self, key: &MemberKey) -> Result<Option<ServedKind>, Fault> {
         let MemberKey::Kubernetes { group, kind, .. } = key else {
             return Ok(None);
@@ -128,7 +128,7 @@ impl ServedKinds {
         }
     }
 
-    /// Forgets a kind: the API answered that it does not serve it any more.
+    /// Removes a kind from the cache, because the API reported that it no longer serves it.
     pub(crate) fn forget(&self, group: &str, kind: &str) {
         self.known()
             .retain(|name, _| name.group != group || name.kind != kind);

@@ -1,4 +1,4 @@
-//! One set, as the host has it in memory.
+//! The in-memory state of one set.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
@@ -28,28 +28,28 @@ use super::status::Revisions;
 use crate::objects::text;
 use crate::readiness::ReadyWhen;
 
-/// The inventory of a set, what was observed of its members, and the entries that a handler returned last.
+/// The inventory of a set, the observed state of its members, and the entries that a handler last returned.
 pub(crate) struct LiveSet {
     pub(crate) id: SetId,
     pub(crate) stored: Stored,
     pub(crate) members: Members,
     pub(crate) wanted: Option<Wanted>,
-    /// Whether the kinds of all members are watched, and none is missing at the API.
+    /// True if the API serves the kinds of all members, and all of them are watched.
     pub(crate) is_watched: bool,
-    /// How often in a row actions failed, by member.
+    /// The consecutive failures of each member's actions.
     pub(crate) tries: HashMap<MemberKey, Tries>,
     pub(super) seen: HashMap<MemberKey, Seen>,
     /// The corrections of members that had drifted.
     pub(super) corrections: HashMap<MemberKey, Corrections>,
-    /// Members that a watch showed to be gone while an action for them was under way. The answer to the action may be older than that.
+    /// Members that a watch reported as deleted while an action on them was in flight. The action's response may be older than that event.
     doubted: HashSet<MemberKey>,
-    /// Members that others have changed, and that nobody corrects at the moment. It was told of each.
+    /// Members that were changed externally and are currently not corrected. Each has been reported.
     pub(crate) drifted: BTreeSet<MemberKey>,
-    /// What it was when it was complete. `None`: it is not, or something has changed since.
+    /// The inputs of the set when it was last complete. `None` if it is incomplete or something has changed since.
     pub(super) completed: Option<Completed>,
-    /// When a member was seen last.
+    /// The time of the last observation of any member.
     pub(super) touched: Timestamp,
-    /// `None`: it has no history.
+    /// The revisions, or `None` if the set has no history.
     pub(super) revisions: Option<Revisions>,
 }
 
@@ -61,7 +61,7 @@ pub(crate) struct Wanted {
     /// By the index of the entry.
     pub(super) entries: Vec<WantedEntry>,
     by_key: HashMap<MemberKey, usize>,
-    /// Whether a member is in a store.
+    /// True if any member is in a store.
     is_of_stores: bool,
 }
 
@@ -69,22 +69,22 @@ pub(crate) struct Wanted {
 pub(crate) struct WantedEntry {
     /// The digest of the entry.
     pub(crate) digest: String,
-    /// The kind of its object. `None`: the API did not serve it when it was asked last.
+    /// The kind of the entry's object, or `None` if the API did not serve it at the last lookup.
     pub(crate) kind: Option<ServedKind>,
     pub(super) conditions: Conditions,
 }
 
-/// When a member is ready, and when it has failed.
+/// The conditions under which a member is ready or has failed.
 pub(super) struct Conditions {
     ready_when: ReadyWhen,
     failed_when: Option<Box<Condition>>,
 }
 
 impl Wanted {
-    /// Compiles the expressions of a checked set. `digests` and `kinds` are by the index of the entry.
+    /// Compiles the expressions of a checked set. `digests` and `kinds` are indexed like the entries.
     ///
     /// # Errors
-    /// The first expression that does not compile, with the name of its entry.
+    /// Fails on the first expression that does not compile. The message names its entry.
     pub(crate) fn new(
         checked: Arc<CheckedSet>,
         digest: String,
@@ -133,7 +133,7 @@ impl Wanted {
         }
     }
 
-    /// The entry with this index, and its declaration.
+    /// Returns the declaration and the compiled form of the entry with this index.
     pub(crate) fn entry(&self, index: usize) -> Option<(&DesiredEntry, &WantedEntry)> {
         Some((
             self.checked.set.entries.get(index)?,
@@ -141,12 +141,12 @@ impl Wanted {
         ))
     }
 
-    /// The entry that describes a member.
+    /// Returns the entry that describes a member.
     pub(crate) fn entry_of(&self, key: &MemberKey) -> Option<(&DesiredEntry, &WantedEntry)> {
         self.entry(*self.by_key.get(key)?)
     }
 
-    /// All entries with their members. The kind is `None` if the API did not serve it when it was asked last.
+    /// Returns all entries with their members. The kind is `None` if the API did not serve it at the last lookup.
     pub(crate) fn members(
         &self,
     ) -> impl Iterator<Item = (&DesiredEntry, &MemberKey, Option<&ServedKind>)> {
@@ -157,7 +157,7 @@ impl Wanted {
             .map(|((entry, member), wanted)| (entry, &member.key, wanted.kind.as_ref()))
     }
 
-    /// The entries whose kind the API did not serve when it was asked last.
+    /// Returns the entries whose kind the API did not serve at the last lookup.
     pub(crate) fn unserved(&mut self) -> impl Iterator<Item = (&DesiredEntry, &mut WantedEntry)> {
         let entries = self.checked.set.entries.iter().zip(&mut self.entries);
         entries.filter(|(entry, wanted)| object_of(entry).is_some() && wanted.kind.is_none())
@@ -191,7 +191,7 @@ impl LiveSet {
         }
     }
 
-    /// Takes over what a handler wants. Members whose entry has changed differ from it until they are written.
+    /// Adopts the entries that a handler returned. A member whose entry has changed counts as differing until it is written.
     pub(crate) fn want(&mut self, wanted: Wanted) {
         for (index, graph_entry) in wanted.checked.graph.entries().iter().enumerate() {
             let Some(entry) = wanted.entries.get(index) else {
@@ -206,9 +206,9 @@ impl LiveSet {
             }
             let known = self.members.get_mut(&graph_entry.key);
             known.observation.found = match &known.member {
-                // Its readiness may be told by other rules, and its object was not kept.
+                // The readiness rules may have changed, and the object was not kept, so it must be read again.
                 Some(_) => Found::Unknown,
-                // The server refuses to create it if it exists, and then it is read.
+                // Assume that it is absent. If it exists, the server rejects the creation and the host reads it.
                 None => Found::Absent,
             };
             known.observation.rejection = None;
@@ -221,8 +221,8 @@ impl LiveSet {
         self.is_watched = false;
     }
 
-    /// Takes in an object that was read, or that there is none, and returns whether anything changed that a plan depends on. An object that
-    /// is older than the one known is ignored.
+    /// Records an object that was read, or its absence. Returns whether anything changed that a plan depends on. Ignores an object that is
+    /// older than the known one.
     pub(crate) fn observe(
         &mut self,
         key: &MemberKey,
@@ -298,12 +298,12 @@ impl LiveSet {
         is_news
     }
 
-    /// Takes note of a correction of a member that had drifted. Returns whether a fight has begun with it: the next ones are spaced out.
+    /// Records a correction of a drifted member. Returns whether it starts a fight, after which further corrections back off.
     pub(crate) fn corrected(&mut self, key: &MemberKey, now: Timestamp) -> bool {
         self.corrections.entry(key.clone()).or_default().note(now)
     }
 
-    /// The reason to wait with the correction of a member that others change again and again.
+    /// Returns the reason to delay the correction of a member that others keep changing.
     fn contested(&self, key: &MemberKey) -> Option<Rejection> {
         let next = self.corrections.get(key)?.next()?;
         let found = &self.members.get(key)?.observation.found;
@@ -318,19 +318,19 @@ impl LiveSet {
         })
     }
 
-    /// Whether a version of a member is the one that was read last, or an older one.
+    /// Returns whether this version of a member is the version last read, or older.
     pub(super) fn has_version(&self, key: &MemberKey, version: Option<u64>) -> bool {
         let seen = self.seen.get(key);
         seen.is_some_and(|seen| is_known(seen.version, version))
     }
 
-    /// Returns whether the request that creates a member is under way.
+    /// Returns whether the request that creates a member is in flight.
     pub(super) fn is_creating(&self, key: &MemberKey) -> bool {
         let observation = self.members.get(key).map(|known| &known.observation);
         observation.is_some_and(|seen| seen.is_busy && seen.found == Found::Absent)
     }
 
-    /// Has a member read again: its state is not known any more.
+    /// Marks the state of a member as unknown, so that it is read again.
     pub(crate) fn doubt(&mut self, key: &MemberKey) {
         self.completed = None;
         let observation = &mut self.members.get_mut(key).observation;
@@ -340,7 +340,7 @@ impl LiveSet {
         }
     }
 
-    /// Takes in that the API does not serve the kind of a member.
+    /// Records that the API does not serve the kind of a member.
     pub(crate) fn lose_kind(&mut self, key: &MemberKey) {
         self.completed = None;
         self.members.get_mut(key).observation.found = Found::NoKind;
@@ -354,12 +354,12 @@ impl LiveSet {
         }
     }
 
-    /// Whether the API did not serve the kind of a member when it was asked last.
+    /// Returns whether the API did not serve the kind of some member at the last lookup.
     pub(crate) fn lacks_kind(&self) -> bool {
         self.without_kind().next().is_some()
     }
 
-    /// Has the members read again whose kind the API did not serve.
+    /// Marks the members whose kind the API did not serve, so that they are read again.
     pub(crate) fn seek_kinds(&mut self) {
         let keys: Vec<MemberKey> = self.without_kind().cloned().collect();
         for key in keys {
@@ -367,7 +367,7 @@ impl LiveSet {
         }
     }
 
-    /// Whether every member is as its entry describes it and ready, and nothing else is known of the set.
+    /// Returns whether every member is ready and matches its entry, and the set has no other pending state.
     pub(super) fn is_quiet(&self) -> bool {
         let Some(wanted) = &self.wanted else {
             return false;
@@ -397,7 +397,7 @@ impl LiveSet {
         lost.map(|(key, _)| key)
     }
 
-    /// Ends the action of a member, after its answer was taken in.
+    /// Ends the action of a member, after its response was processed.
     pub(crate) fn end_action(&mut self, key: &MemberKey, rejection: Option<Rejection>) {
         let is_doubted = self.doubted.remove(key);
         let rejection = rejection.or_else(|| self.contested(key).filter(|_| !is_doubted));
@@ -409,7 +409,7 @@ impl LiveSet {
         }
     }
 
-    /// The members in the stores that exist, as far as is known: all of them, or those that are not ready.
+    /// Returns the store members that are known to exist: all of them, or only the unready ones.
     pub(crate) fn members_in_stores(&self, all: bool) -> impl Iterator<Item = &MemberKey> {
         let has_any = self
             .wanted
@@ -425,7 +425,7 @@ impl LiveSet {
         polled.map(|(key, _)| key)
     }
 
-    /// Whether the object that was read last carries the digest of its entry: the host has applied it since the entry last changed.
+    /// Returns whether the object last read carries the digest of its entry, which means that the host has applied the current entry.
     pub(crate) fn is_applied(&self, key: &MemberKey, entry: &WantedEntry) -> bool {
         self.seen
             .get(key)
@@ -433,7 +433,7 @@ impl LiveSet {
     }
 }
 
-/// Whether a plan is the same for both. The time is that of the first.
+/// Returns whether both observations lead to the same plan. Ignores their timestamps.
 fn is_same(before: &Found, after: &Found) -> bool {
     match (before, after) {
         (Found::Present(before), Found::Present(after)) => {
@@ -457,7 +457,7 @@ impl WantedEntry {
             return false;
         }
         let Some(desired) = object_of(entry) else {
-            // Whoever changes a generated secret gives it another value for good.
+            // An external change to a generated secret is permanent and does not count as drift.
             let is_generated =
                 matches!(&entry.content, Content::Secret(secret) if secret.value.is_none());
             return store_mark::is_changed(object)
@@ -470,9 +470,9 @@ impl WantedEntry {
 }
 
 impl Conditions {
-    /// Whether an object is ready. `is_status_older` says that its status is from before its last write.
+    /// Returns the health of an object. `is_status_older` means that its status predates its last write.
     pub(super) fn health(&self, object: &Value, is_status_older: bool) -> Health {
-        // What an expression is about may not be there yet.
+        // An evaluation error does not count as a failure, because the referenced field may not exist yet.
         let has_failed = self.failed_when.as_ref();
         if has_failed.is_some_and(|condition| condition.holds(object) == Ok(true)) {
             return Health::Failed("the expression of `failed-when` is true".to_owned());
@@ -487,7 +487,7 @@ mod tests {
 
     use super::*;
 
-    /// The answer to a deletion was on its way when the watch showed that the object is gone.
+    /// The response to a deletion is still in flight when the watch reports that the object is gone.
     #[test]
     fn an_answer_from_before_the_deletion_was_seen_is_not_believed() {
         let key = MemberKey::Kubernetes {
@@ -508,7 +508,7 @@ mod tests {
         let observation = &set.members.get_mut(&key).observation;
         assert_eq!(observation.found, Found::Unknown);
         assert!(!observation.is_busy);
-        // The next answer is believed.
+        // The next response is trusted.
         set.observe(&key, None, ReadFor::Look, Timestamp::default());
         set.end_action(&key, None);
         assert_eq!(set.members.get_mut(&key).observation.found, Found::Absent);

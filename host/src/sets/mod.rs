@@ -1,8 +1,8 @@
-//! Desired sets: brings the members of each owner to what its handler returned, in order, and keeps an inventory of them.
+//! Desired sets: reconciles the members of each owner, in order, with the set that its handler returned, and keeps an inventory of them.
 //!
-//! [`configurator_core::graph`] decides which actions may run; this module carries them out. A set is reconciled within a run of its owner
-//! ([`reconcile`]), which rests while members are not ready. [`registry`] keeps the sets at rest and takes in what [`watches`] show of their
-//! members; it says which owner needs another run. Members in the config store and the secret store are the matter of [`stores`].
+//! [`configurator_core::graph`] decides which actions may run, and this module executes them. A set is reconciled within a run of its owner
+//! ([`reconcile`]). The run waits while members are not ready. Between runs, [`registry`] holds the sets, applies the member events from
+//! [`watches`], and reports which owners need another run. [`stores`] handles members in the config store and the secret store.
 
 mod abandonment;
 mod actions;
@@ -42,7 +42,7 @@ pub(crate) use self::status::MAX_LISTED;
 pub(crate) use self::stores::{Stores, poll};
 pub(crate) use self::watches::{MemberEvent, MemberWatches, WatchOptions};
 
-/// The paths of an entry that the host does not correct. They were checked before.
+/// Returns the paths of an entry that the host does not correct. They were validated earlier.
 fn ignored(entry: &DesiredEntry) -> Projection {
     Projection::parse(&entry.ignored_paths).unwrap_or_default()
 }

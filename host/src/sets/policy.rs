@@ -1,16 +1,16 @@
-//! The termination policy of a set, as its inventory has it.
+//! The termination policy of a set, as stored in its inventory.
 
 use configurator_core::desired::Termination;
 use configurator_core::graph::deletion::TerminationPolicy;
 use configurator_core::projection::Projection;
 use serde_json::Value;
 
-/// The policy as the inventory has it.
+/// Returns the policy in the form that the inventory stores.
 pub(super) fn policy_text(termination: Option<&Termination>) -> String {
     match termination {
         None => policy_name(TerminationPolicy::default()).to_owned(),
         Some(Termination::Policy(policy)) => policy_name(*policy).to_owned(),
-        // No policy begins like this.
+        // No policy name starts with these characters, so they mark a path.
         Some(Termination::Path(path)) => match path.starts_with(['$', '.', '[']) {
             true => path.clone(),
             false => format!(".{path}"),
@@ -34,8 +34,8 @@ const fn policy_name(policy: TerminationPolicy) -> &'static str {
     }
 }
 
-/// Returns the policy that counts: the one that is named, or the one that the owner has at the path. An owner that has nothing there has the
-/// default. A word that names no policy counts as `DoNotTerminate`, so that a mistake deletes nothing.
+/// Returns the effective policy: the named one, or the value at the given path in the owner. A missing value selects the default. An unknown
+/// value counts as `DoNotTerminate`, so that a mistake deletes nothing.
 pub(super) fn policy_of(text: &str, owner: &Value) -> TerminationPolicy {
     let named = |name: &str| {
         POLICIES

@@ -1,4 +1,4 @@
-//! The requests that are sent when the owner of a set is being deleted, before any member is.
+//! The requests that the host sends when the owner of a set is being deleted, before it deletes any member.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -24,18 +24,18 @@ use crate::redaction::Redactor;
 use crate::resource::object_set::SentRequest;
 use crate::seal::StateKey;
 
-/// The most bytes of the requests of one set: they are part of its `ObjectSet`.
+/// The maximum size of one set's requests, in bytes. They are stored in its `ObjectSet`.
 const MAX_BYTES: usize = 256 << 10;
-/// How often an object is read that is to be ready before the deletion goes on.
+/// The polling interval for an object that must be ready before the deletion continues.
 pub(super) const POLL: Duration = Duration::from_secs(2);
 
-/// The requests of the newest set that was ready, and what has become of them.
+/// The requests of the newest set that was ready, and their progress.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct PreTerminate {
     requests: Vec<Request>,
-    /// The requests as the `ObjectSet` has them.
+    /// The encrypted requests, as stored in the `ObjectSet`.
     sealed: String,
-    /// Those that have succeeded, by name.
+    /// The requests that have succeeded, by name.
     sent: BTreeMap<String, Sent>,
 }
 
@@ -46,18 +46,18 @@ struct Sent {
     is_ready: bool,
 }
 
-/// Whether the members of a deleted owner may be deleted.
+/// The progress of the requests that must precede the deletion of an owner's members.
 pub(super) enum Preparation {
-    /// They may.
+    /// The members may be deleted.
     Done,
-    /// Something is awaited.
+    /// The deletion waits, for this reason.
     Waiting(String),
     /// A request has failed. The text is for the status.
     Failed(Failure, String),
 }
 
 impl Preparation {
-    /// Says why the members may not be deleted yet.
+    /// Returns the reason why the members may not be deleted yet.
     pub(super) fn reason(&self) -> Option<&str> {
         match self {
             Self::Done => None,
@@ -77,7 +77,7 @@ impl Preparation {
 }
 
 impl PreTerminate {
-    /// Reads what an `ObjectSet` has. `None`: it is not what a host has written there.
+    /// Decrypts the requests stored in an `ObjectSet`. Returns `None` if a host did not write them there.
     pub(super) fn open(
         key: &StateKey,
         owner: &str,
@@ -109,7 +109,7 @@ impl PreTerminate {
     /// Replaces the requests.
     ///
     /// # Errors
-    /// When they cannot be encrypted.
+    /// Fails if the requests cannot be encrypted.
     fn replace(&mut self, key: &StateKey, owner: &str, requests: &[Request]) -> Result<(), Fault> {
         let text = text_of(requests);
         let sealed = match requests {
@@ -126,7 +126,7 @@ impl PreTerminate {
         Ok(())
     }
 
-    /// The requests, and those that have succeeded, as the `ObjectSet` has them.
+    /// Returns the encrypted requests and the succeeded ones, in the form that the `ObjectSet` stores.
     pub(super) fn stored(&self) -> (String, Vec<SentRequest>) {
         let sent = self.sent.iter().map(|(name, sent)| SentRequest {
             name: name.clone(),
@@ -140,7 +140,7 @@ impl PreTerminate {
         self.sent.get(name).is_some_and(|sent| sent.is_ready)
     }
 
-    /// The requests that may be sent now.
+    /// Returns the requests that may be sent now.
     fn next(&self) -> Vec<Request> {
         let is_next = |request: &&Request| {
             !self.sent.contains_key(&request.name)
@@ -149,7 +149,7 @@ impl PreTerminate {
         self.requests.iter().filter(is_next).cloned().collect()
     }
 
-    /// The requests whose objects are not ready.
+    /// Returns the sent requests whose objects are not ready.
     fn unready(&self) -> Vec<Request> {
         let sent = |request: &&Request| self.sent.get(&request.name);
         let is_unready = |request: &&Request| sent(request).is_some_and(|sent| !sent.is_ready);
@@ -160,7 +160,7 @@ impl PreTerminate {
 /// Checks that the requests of a set can be stored and sent.
 ///
 /// # Errors
-/// What is wrong with the first one. [`FaultKind::ResourcePermission`] if a rule is missing.
+/// Fails on the first invalid request. The kind is [`FaultKind::ResourcePermission`] if a rule is missing.
 pub(super) fn check(run: &Run, redactor: &Redactor, requests: &[Request]) -> Result<(), Fault> {
     let text = text_of(requests);
     if text.len() > MAX_BYTES {
@@ -218,8 +218,8 @@ impl SetRun<'_> {
         self.save(set).await
     }
 
-    /// Sends the requests that come before the deletion of the members. Each is sent after what it depends on is ready, and not again once it
-    /// has succeeded. A host that stops between the two may send a request twice.
+    /// Sends the requests that precede the deletion of the members. Each request is sent once its dependencies are ready, and is not
+    /// repeated after it has succeeded. If a host stops before it records the success, the request may be sent twice.
     pub(super) async fn pre_terminate(
         self,
         set: &mut LiveSet,
@@ -286,7 +286,7 @@ impl SetRun<'_> {
         })
     }
 
-    /// Reads an object that is to be ready. One that is gone is written again.
+    /// Reads an object that must become ready. If the object was deleted, its request is sent again.
     async fn look(self, set: &mut LiveSet, request: &Request) -> Result<Option<Failure>, Fault> {
         let pre_terminate = &mut set.stored.pre_terminate;
         let Some(sent) = pre_terminate.sent.get_mut(&request.name) else {
@@ -320,7 +320,7 @@ impl SetRun<'_> {
         Ok(None)
     }
 
-    /// The keys of HTTP requests. They are the same each time, so that an endpoint can tell a request that it has had.
+    /// Returns the idempotency keys of the HTTP requests. The keys are deterministic, so that an endpoint can recognize a repeated request.
     async fn keys(self, set: &LiveSet, plan: &Plan) -> Result<IdempotencyKeys, Fault> {
         let key = self.sets.key.get().await?;
         let owner = &set.stored.owner.uid;
@@ -354,7 +354,7 @@ fn sent(request: &Request, result: &RequestResult) -> Sent {
     }
 }
 
-/// Whether the object of a request is ready.
+/// Returns the health of a request's object.
 fn health_of(request: &Request, object: &Value) -> Health {
     match ready_when(request) {
         Ok(ready_when) => ready_when.health(object, false),
@@ -367,7 +367,7 @@ fn ready_when(request: &Request) -> Result<ReadyWhen, String> {
     ReadyWhen::new(readiness.unwrap_or(&Readiness::Observed))
 }
 
-/// Reads the object of a request. `None`: the request is about no object that could have to become ready.
+/// Returns the operation that reads a request's object, or `None` if the request has no object that could become ready.
 fn reading(request: &Request, name: &str) -> Option<Operation> {
     match request.operation.answers_object() {
         true => reading_of(request, name, true),

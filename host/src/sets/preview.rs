@@ -1,4 +1,4 @@
-//! Takes a set to its end in a preview. The engine and the actions are the real ones, but every wait is assumed to end.
+//! Reconciles a set to completion in a preview. It uses the real engine and actions, but assumes that every wait ends.
 
 use std::collections::HashSet;
 

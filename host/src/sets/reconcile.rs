@@ -44,13 +44,13 @@ use crate::redaction::Redactor;
 use crate::resource::object_set::{ObjectSetStatus, SetOwner};
 use crate::shards::Permit;
 
-/// How many digits of a digest name a change.
+/// The number of digest digits in the name of a change.
 const DIGITS: usize = 12;
 
-/// The wait before the API is asked again for a kind that it did not serve.
+/// The delay before a kind that the API did not serve is looked up again.
 const KIND_WAIT: Duration = Duration::from_secs(2);
 
-/// The set of one owner, in a run of it.
+/// The context in which a run reconciles the set of its owner.
 #[derive(Clone, Copy)]
 pub(crate) struct SetRun<'a> {
     pub(crate) run: &'a Run,
@@ -62,15 +62,15 @@ pub(crate) struct SetRun<'a> {
     pub(crate) clock: &'a SharedClock,
     pub(crate) publisher: &'a Publisher,
     pub(crate) redactor: &'a Arc<Redactor>,
-    /// As [`Sending`](crate::executor::Sending) has it.
+    /// The same flag as in [`Sending`](crate::executor::Sending).
     pub(crate) yields: bool,
     /// Reads the owner.
     pub(crate) client: &'a Client,
     /// The owner's kind.
     pub(crate) resource: &'a ApiResource,
-    /// Whether the handler is of a module that is tried on some objects first.
+    /// True if the handler belongs to a canary.
     pub(crate) is_canary: bool,
-    /// Whether the owner did not have the finalizer before this run. Then it most likely has no inventory.
+    /// True if the owner did not have the finalizer before this run, so that it most likely has no inventory.
     pub(crate) is_new: bool,
     /// `Some` in a preview, whose sinks and stores write to this journal.
     pub(crate) journal: Option<&'a Journal>,
@@ -106,7 +106,7 @@ impl<'a> SetRun<'a> {
         self.wanted(&owner, request, digests).await.ok()
     }
 
-    /// Creates, updates and deletes members until nothing more can be done at the moment. `checked` is the result of
+    /// Creates, updates and deletes members until no more progress is possible for now. `checked` is the result of
     /// [`check_if_new`](Self::check_if_new).
     pub(crate) async fn reconcile(
         self,
@@ -200,7 +200,7 @@ impl<'a> SetRun<'a> {
             && !set.stored.termination_policy.is_empty();
         if !keeps_policy && set.stored.termination_policy != termination {
             set.stored.termination_policy = termination;
-            // A deletion after a restart knows the policy from the inventory alone.
+            // Save now, because a deletion after a restart can get the policy only from the inventory.
             if !set.members.is_empty() {
                 self.save(&mut set).await?;
             }
@@ -238,7 +238,7 @@ impl<'a> SetRun<'a> {
             (Rest::Complete, true) => self.results(&set).await?,
             _ => Vec::new(),
         };
-        // Members without an entry may be left, which a later run must prune.
+        // Otherwise members without an entry may remain, and a later run must prune them.
         if let (Rest::Complete, None, false, None) = (&rest, hold, keeps_members, &restored) {
             set.completed = Some(completed);
         }
@@ -250,13 +250,13 @@ impl<'a> SetRun<'a> {
                     wake_at: wake_at.into_iter().chain(looks_at).min(),
                 }
             }
-            // No watch shows that a kind is served.
+            // No watch reports when a kind becomes served, so the run must retry.
             Rest::Failed(fault) if lacks_kind => failed(fault, Reaction::Restart),
             Rest::Failed(fault) => failed(fault, Reaction::Fail),
         })
     }
 
-    /// Puts a set to rest. What watches have shown since its last plan is looked at at once.
+    /// Returns a set to the registry. If watch events since the last plan changed anything, the run resumes immediately.
     pub(super) fn put(self, set: Box<LiveSet>, inbox: &Inbox, rest: Rest) -> Rest {
         let now = self.clock.now();
         match self.sets.put(set, inbox, now) {
@@ -333,7 +333,7 @@ impl<'a> SetRun<'a> {
         Ok(wanted)
     }
 
-    /// Returns when something may be written.
+    /// Waits until the shard permit allows writes.
     pub(super) async fn write_ready(self) {
         if let Some(permit) = self.permit {
             permit.ready(None).await;
@@ -364,7 +364,7 @@ impl<'a> SetRun<'a> {
             .await
     }
 
-    /// Reads the members for the next handler. The value of a secret is not among what it sees.
+    /// Reads the members for the next handler. Omits the values of secrets.
     async fn results(self, set: &LiveSet) -> Result<Vec<(String, ResultEntry)>, Fault> {
         let actions = self.actions();
         let Some(wanted) = &set.wanted else {
@@ -407,7 +407,7 @@ impl<'a> SetRun<'a> {
     }
 }
 
-/// Names the change that a set makes, for people who confirm it: the same as long as a handler returns the same set.
+/// Returns the name with which users confirm the change that a set makes. The name is stable as long as the handler returns the same set.
 pub(super) fn change_of(wanted: &Wanted) -> String {
     let digest = digest_of([wanted.digest.as_bytes()]);
     digest.chars().take(DIGITS).collect()
@@ -435,7 +435,7 @@ fn check_size(set: &DesiredSet, max_entries: usize) -> Result<(), Fault> {
     Ok(())
 }
 
-/// What the host could not do with a set is begun again from the root.
+/// Turns a resend into a restart, because a failed set operation is retried from the root phase.
 pub(super) fn begun_again(failure: Failure) -> Failure {
     match failure.reaction {
         Reaction::Resend => Failure {

@@ -25,7 +25,7 @@ use crate::resource::object_set::SetOwner;
 use crate::seal::HostKey;
 use crate::watched::Watched;
 
-/// The sets of one Configurator. A set is in a run, or at rest here.
+/// The sets of one Configurator. Each set is either taken by a run or held here.
 pub(crate) struct Sets {
     pub(super) inventories: InventoryStore,
     pub(super) kinds: ServedKinds,
@@ -35,9 +35,9 @@ pub(crate) struct Sets {
     /// True if every event of a member object needs a run, even if no plan depends on it.
     reports_every_change: bool,
     known: Mutex<Known>,
-    /// Of the keys of members of idle sets.
+    /// Hashes the member keys of idle sets.
     hasher: RandomState,
-    /// Told when other kinds are to be watched.
+    /// Notified when the kinds to watch change.
     wanted: Notify,
 }
 
@@ -53,7 +53,7 @@ struct Slot {
     owner: ObjectRef,
     set: Place,
     watched: BTreeSet<WatchedKind>,
-    /// The numbers in the metrics.
+    /// The set's current contribution to the metrics.
     counts: Option<SetCounts>,
 }
 
@@ -65,9 +65,9 @@ enum Place {
 
 /// A set that was taken into a run.
 pub(super) struct Taken {
-    /// The set. `None`: it is to be read again.
+    /// The set, or `None` if it must be reloaded.
     pub(super) live: Option<Box<LiveSet>>,
-    /// What is known of it nevertheless.
+    /// The summary of the set, if it was idle.
     pub(super) idle: Option<Box<IdleSet>>,
     /// Collects its events.
     pub(super) inbox: Arc<Inbox>,
@@ -91,16 +91,16 @@ pub(super) struct Inbox {
     told: Notify,
 }
 
-/// The events since the run last took them in.
+/// The events that the run has not processed yet.
 #[derive(Default)]
 struct News {
     members: HashMap<MemberKey, Shown>,
     listings: Vec<Arc<Listing>>,
-    /// Events of members whose creation is under way. Each is probably the echo of that write, and its answer makes it redundant.
+    /// Events of members whose creation is in flight. Each is probably the echo of that write, so the write's response makes it redundant.
     deferred: HashMap<MemberKey, Shown>,
 }
 
-/// All objects of a kind that carry the label, as a watch has listed them.
+/// A watch's listing of all objects of a kind that carry the set label.
 struct Listing {
     watched: WatchedKind,
     objects: HashSet<MemberKey>,
@@ -115,16 +115,16 @@ pub(super) struct PolledMember {
 
 /// The last event of a member.
 pub(crate) enum Shown {
-    /// The object, as a poll has read it.
+    /// The object as a poll read it.
     Object(Box<Value>),
-    /// The object, as a watch has shown it.
+    /// The object as a watch reported it.
     Watched(Box<Watched>),
-    /// It does not carry the label any more, or does not exist.
+    /// The object no longer carries the set label, or does not exist.
     Unselected,
 }
 
 impl Inbox {
-    /// Takes in what has come, and returns whether anything changed that a plan depends on.
+    /// Applies the collected events, and returns whether anything changed that a plan depends on.
     pub(super) fn take_in(&self, set: &mut LiveSet, now: Timestamp) -> bool {
         let mut news = self.news();
         let News {
@@ -135,7 +135,7 @@ impl Inbox {
         self.take_in_new(set, now)
     }
 
-    /// As [`take_in`](Self::take_in), but leaves the deferred events. The next plan takes them in.
+    /// Works like [`take_in`](Self::take_in), but leaves the deferred events for the next plan.
     pub(super) fn take_in_new(&self, set: &mut LiveSet, now: Timestamp) -> bool {
         let mut news = self.news();
         let News {
@@ -160,7 +160,7 @@ impl Inbox {
         is_news
     }
 
-    /// Returns when something has come.
+    /// Waits until an event arrives.
     pub(super) async fn told(&self) {
         self.told.notified().await;
     }
@@ -184,7 +184,8 @@ impl Inbox {
 }
 
 impl Listing {
-    /// Has the members read again that exist, as far as is known, and are not listed. One that was created since is read for nothing.
+    /// Marks members that are believed to exist but are not listed, so that they are read again. A member created after the listing is read
+    /// needlessly.
     fn take_in(&self, set: &mut LiveSet, now: Timestamp) -> bool {
         let is_missing = |key: &MemberKey| {
             let is_of_kind = matches!(key, MemberKey::Kubernetes { group, kind, namespace, .. }
@@ -225,10 +226,10 @@ impl Sets {
         }
     }
 
-    /// Whether an owner has an inventory.
+    /// Returns whether an owner has an inventory.
     ///
     /// # Errors
-    /// When the API cannot be asked.
+    /// Fails if the API request fails.
     pub(crate) async fn has_inventory(&self, owner: &ObjectRef, uid: &str) -> Result<bool, Fault> {
         let owner = SetOwner {
             namespace: owner.namespace.clone(),
@@ -239,14 +240,14 @@ impl Sets {
         self.inventories.exists(&owner).await
     }
 
-    /// Whether the set of an owner is in memory, and in no run.
+    /// Returns whether the owner's set is fully in memory and not taken by a run.
     pub(crate) fn is_at_rest(&self, uid: &str) -> bool {
         let known = self.known();
         let slot = known.sets.get(uid);
         slot.is_some_and(|slot| matches!(slot.set, Place::AtRest(_)))
     }
 
-    /// Whether the set of an owner is complete, as it was before, and nothing has changed since.
+    /// Returns whether the owner's set was completed with the same inputs, and nothing has changed since.
     pub(super) fn is_complete(&self, uid: &str, completed: &Completed) -> bool {
         let known = self.known();
         match known.sets.get(uid).map(|slot| &slot.set) {
@@ -288,12 +289,12 @@ impl Sets {
         Taken { live, idle, inbox }
     }
 
-    /// Gives a set that was read again what is still known of its members.
+    /// Restores the known member states into a reloaded set.
     pub(super) fn restore(&self, idle: IdleSet, set: &mut LiveSet, now: Timestamp) {
         idle.restore(set, &self.hasher, now);
     }
 
-    /// Replaces complete sets without events for this long with summaries.
+    /// Replaces each complete set that had no events for `after` with a summary.
     pub(super) fn summarize(&self, after: Duration, now: Timestamp) {
         for slot in self.known().sets.values_mut() {
             if let Place::AtRest(set) = &mut slot.set
@@ -312,7 +313,7 @@ impl Sets {
         self.known().owners.insert(set.id.to_string(), uid);
     }
 
-    /// Tells which members of a set are to be watched from now on.
+    /// Sets the kinds to watch for the members of a set.
     pub(super) fn watch(&self, set: &LiveSet, watched: BTreeSet<WatchedKind>) {
         let mut known = self.known();
         let uid = &set.stored.owner.uid;
@@ -339,10 +340,10 @@ impl Sets {
         }
     }
 
-    /// Puts a set to rest after a run. What watches have shown meanwhile is taken in; returns whether it needs another run.
+    /// Stores a set after a run, and applies the watch events that arrived meanwhile. Returns whether the set needs another run.
     pub(super) fn put(&self, mut set: Box<LiveSet>, inbox: &Inbox, now: Timestamp) -> bool {
         let mut known = self.known();
-        // Nothing can come in while this is locked.
+        // No event can arrive while the lock is held.
         let is_news = inbox.take_in(&mut set, now);
         if let Some(slot) = known.sets.get_mut(&set.stored.owner.uid) {
             slot.set = Place::AtRest(set);
@@ -360,7 +361,7 @@ impl Sets {
         self.wanted.notify_one();
     }
 
-    /// Forgets the sets of owners that another host has.
+    /// Forgets the sets of owners that another host has taken over.
     pub(crate) fn let_go(&self, is_let_go: impl Fn(&str) -> bool) {
         let mut known = self.known();
         for (_, slot) in known.sets.extract_if(|uid, _| is_let_go(uid)) {
@@ -370,19 +371,19 @@ impl Sets {
         self.wanted.notify_one();
     }
 
-    /// Returns when other kinds are to be watched.
+    /// Waits until the kinds to watch change.
     pub(crate) async fn wanted(&self) {
         self.wanted.notified().await;
     }
 
-    /// The kinds whose members are to be watched.
+    /// Returns the member kinds to watch.
     pub(crate) fn watched(&self) -> HashSet<WatchedKind> {
         let known = self.known();
         let sets = known.sets.values();
         sets.flat_map(|slot| slot.watched.iter().cloned()).collect()
     }
 
-    /// The members in the stores of sets at rest that exist, as far as is known: all of them, or those that are not ready.
+    /// Returns the store members that are known to exist, for sets that are not in a run: all of them, or only the unready ones.
     pub(super) fn polled(&self, all: bool) -> Vec<PolledMember> {
         let known = self.known();
         let mut polled = Vec::new();
@@ -401,7 +402,7 @@ impl Sets {
         polled
     }
 
-    /// Takes in what a watch has shown of a member of the set with this id, and returns the owner if it needs a run.
+    /// Applies a watch event for a member of the set with this id. Returns the owner if it needs a run.
     pub(crate) fn show(
         &self,
         id: &str,
@@ -424,7 +425,7 @@ impl Sets {
         (is_news || is_reported).then(|| slot.owner.clone())
     }
 
-    /// A watch has listed all objects of a kind that carry the label. Returns the owners of members that are missing.
+    /// Applies a watch's listing of all objects of a kind that carry the set label. Returns the owners of missing members.
     pub(crate) fn listed(
         &self,
         watched: &WatchedKind,
@@ -469,7 +470,7 @@ impl Drop for Sets {
     }
 }
 
-/// Takes in what a watch has shown, and returns whether anything changed that a plan depends on.
+/// Applies a watch event, and returns whether anything changed that a plan depends on.
 fn show(set: &mut LiveSet, key: &MemberKey, shown: &Shown, now: Timestamp) -> bool {
     let is_known = set
         .members
@@ -479,7 +480,7 @@ fn show(set: &mut LiveSet, key: &MemberKey, shown: &Shown, now: Timestamp) -> bo
         // An object that carries the label without a record is found when its entry is written.
         _ if !is_known => false,
         Shown::Object(object) => set.observe(key, Some(object), ReadFor::Look, now),
-        // It has been read already.
+        // This version was already read.
         Shown::Watched(object) if set.has_version(key, object.version()) => false,
         Shown::Watched(object) => set.observe(key, Some(&object.to_value()), ReadFor::Look, now),
         Shown::Unselected => {
@@ -490,7 +491,7 @@ fn show(set: &mut LiveSet, key: &MemberKey, shown: &Shown, now: Timestamp) -> bo
 }
 
 impl WatchedKind {
-    /// The kind in all namespaces.
+    /// Returns the same kind for all namespaces.
     pub(super) fn everywhere(&self) -> Self {
         Self {
             namespace: String::new(),
@@ -502,12 +503,12 @@ impl WatchedKind {
         (self.group.clone(), self.kind.clone())
     }
 
-    /// Whether objects in this namespace are among those watched.
+    /// Returns whether the watch covers this namespace.
     pub(super) fn covers(&self, namespace: &str) -> bool {
         self.namespace.is_empty() || self.namespace == namespace
     }
 
-    /// The kind of a member, in its namespace.
+    /// Returns the kind of a member, in the member's namespace.
     pub(super) fn of(kind: &ServedKind, key: &MemberKey) -> Option<Self> {
         let MemberKey::Kubernetes { namespace, .. } = key else {
             return None;

@@ -22,7 +22,7 @@ use crate::objects::text;
 /// A version that no object has. An apply that names it creates the object, or is a conflict if the object exists.
 const NO_VERSION: &str = "18446744073709551615";
 
-/// Makes the requests of one run.
+/// Builds the requests of one run.
 #[derive(Clone, Copy)]
 pub(super) struct MemberRequests<'a> {
     pub(super) run: &'a Run,
@@ -31,9 +31,9 @@ pub(super) struct MemberRequests<'a> {
 /// The object that an apply writes to.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Target<'a> {
-    /// It must not exist.
+    /// The object must not exist.
     Absent,
-    /// It exists and has this uid. Where the entry has ignored paths, the object is there as it was read last.
+    /// The object exists and has this uid. If the entry has ignored paths, the second field holds the object as last read.
     Present(&'a str, Option<&'a Value>),
 }
 
@@ -48,7 +48,7 @@ impl<'a> MemberRequests<'a> {
         self.authorize(request, &field_manager::of_sets(self.configurator()))
     }
 
-    /// Applies the object of an entry as the handler returned it. It is not sent.
+    /// Builds an apply of an entry's object as the handler returned it. The request is only used to check rights, and is never sent.
     pub(super) fn apply_unmarked(
         self,
         (key, kind): (&MemberKey, &ServedKind),
@@ -94,7 +94,8 @@ impl<'a> MemberRequests<'a> {
         self.authorize(request, &field_manager::of_sets(self.configurator()))
     }
 
-    /// Makes the fields of adopted managers those of the set, if the object still has the version that was read. `None`: they have none.
+    /// Transfers the fields of adopted managers to the set's manager, if the object still has the version that was read. Returns `None` if
+    /// those managers own no fields.
     pub(super) fn hand_over(
         self,
         (key, kind): (&MemberKey, &ServedKind),
@@ -127,7 +128,7 @@ impl<'a> MemberRequests<'a> {
         self.apply_mark((key, kind), &object, precondition)
     }
 
-    /// Takes the mark away.
+    /// Removes the pruning mark.
     pub(super) fn unmark(
         self,
         (key, kind): (&MemberKey, &ServedKind),
@@ -149,7 +150,7 @@ impl<'a> MemberRequests<'a> {
         self.authorize(request, &field_manager::of_marks(self.configurator()))
     }
 
-    /// Deletes a member after what it owns, if it still has the version that is given.
+    /// Deletes a member with foreground propagation, if it still has the given version.
     pub(super) fn delete(
         self,
         (key, kind): (&MemberKey, &ServedKind),
@@ -162,7 +163,7 @@ impl<'a> MemberRequests<'a> {
         self.authorize(request, &field_manager::of_sets(self.configurator()))
     }
 
-    /// Hands the fields of a member over to the field manager of released members, and then takes the marks away: two requests.
+    /// Returns two requests. The first transfers a member's fields to the field manager of released members. The second removes the marks.
     pub(super) fn release(
         self,
         (key, kind): (&MemberKey, &ServedKind),

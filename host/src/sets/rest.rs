@@ -1,4 +1,4 @@
-//! The state of a set for which nothing more can be done at the moment.
+//! The state of a set that can make no more progress for now.
 
 use configurator_core::desired::check::CheckedSet;
 use configurator_core::fault::{Fault, FaultKind};
@@ -13,10 +13,10 @@ use super::status;
 use crate::metrics::MemberCounts;
 use crate::resource::object_set::ObjectSetStatus;
 
-/// The most entries that failed which a message names.
+/// The maximum number of failed entries that a message names.
 const MAX_NAMED: usize = 3;
 
-/// The state of a set for which nothing more can be done at the moment.
+/// The state of a set that can make no more progress for now.
 pub(super) enum Rest {
     Complete,
     Waiting(Option<Timestamp>),
@@ -27,7 +27,7 @@ pub(super) enum Rest {
 pub(super) enum PlannedState<'a> {
     /// The text names the change that the set makes.
     Wanted(Plan, &'a CheckedSet, &'a str),
-    /// The text says why no member may be deleted yet.
+    /// The text is the reason why no member may be deleted yet.
     Deletion(Deletion, Option<&'a str>),
 }
 
@@ -45,7 +45,7 @@ pub(super) fn at_rest(state: &PlannedState<'_>, members: &Members) -> (Rest, Obj
     }
 }
 
-/// The members of a set by state.
+/// Counts the members of a set by state.
 pub(super) fn counts(state: &PlannedState<'_>) -> MemberCounts {
     let mut counts = MemberCounts::default();
     let (entries, removals) = match state {

@@ -1,4 +1,4 @@
-//! Whether the Configurator may do everything that a set needs, before anything is written.
+//! Checks that the Configurator may do everything that a set needs, before anything is written.
 
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -17,10 +17,11 @@ use super::requests::MemberRequests;
 use super::stores::StoreRequests;
 use crate::objects::text;
 
-/// The verbs that no rule grants, by what they are for.
+/// The verbs that no rule grants, by subject.
 type Lacking = BTreeMap<Subject, BTreeSet<&'static str>>;
 
-/// A kind, a key or a secret that a rule is for. The namespace of a key or a secret is that of its partition, unless it is the Configurator's own.
+/// The kind, key or secret that a rule applies to. For a key or secret, the namespace identifies the partition, and is `None` for the
+/// Configurator's own partition.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Subject {
     Kind {
@@ -38,10 +39,10 @@ enum Subject {
     },
 }
 
-/// Checks that rules grant everything that the entries need: to read, watch, apply and delete objects, and all verbs of keys and secrets.
+/// Checks that rules grant everything that the entries need: get, watch, apply and delete for objects, and all verbs for keys and secrets.
 ///
 /// # Errors
-/// [`FaultKind::ResourcePermission`] with the rules that are missing. What is wrong with an entry that cannot be sent whatever the rules say.
+/// Fails with [`FaultKind::ResourcePermission`] and the list of missing rules. Also fails if an entry cannot be sent under any rules.
 pub(super) fn check(run: &Run, wanted: &Wanted) -> Result<(), Fault> {
     let requests = MemberRequests { run };
     let stores = StoreRequests { run };
@@ -108,7 +109,7 @@ pub(super) fn check(run: &Run, wanted: &Wanted) -> Result<(), Fault> {
     }
 }
 
-/// The kinds that the entries of a set define themselves, with their plurals and whether they are in namespaces.
+/// The kinds that the set's own entries define, each with its plural and whether it is namespaced.
 struct DefinedKinds(HashMap<(String, String), (String, bool)>);
 
 impl DefinedKinds {
@@ -128,7 +129,7 @@ impl DefinedKinds {
         Self(kinds)
     }
 
-    /// The kind as the API will serve it.
+    /// Returns the kind as the API will serve it.
     fn find(&self, name: &KindName) -> Option<ServedKind> {
         let KindName {
             group,
@@ -163,7 +164,7 @@ fn object_key(key: &MemberKey, kind: &ServedKind) -> ObjectKey {
     }
 }
 
-/// The rules as `spec.capabilities` has them.
+/// Formats the rules in the syntax of `spec.capabilities`.
 fn rules(lacking: &Lacking) -> String {
     let mut text = String::new();
     let mut sink = "";
@@ -191,7 +192,7 @@ impl Subject {
         }
     }
 
-    /// The fields of a rule that select it.
+    /// Returns the fields with which a rule selects this subject.
     fn selector(&self) -> String {
         match self {
             Self::Kind { group, plural, .. } => {

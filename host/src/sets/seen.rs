@@ -1,4 +1,4 @@
-//! What the host keeps of a member that it has read.
+//! The data that the host keeps about a member it has read.
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
@@ -8,31 +8,31 @@ use serde_json::Value;
 
 use crate::objects::{hash, text};
 
-/// The facts that the host keeps of the object that it read last.
+/// The data that the host keeps about the last read version of an object.
 pub(super) struct Seen {
     pub(super) version: Option<u64>,
     pub(super) generation: Option<u64>,
     /// The digest that the object carries.
     pub(super) digest: Option<String>,
-    /// The hash of the object without its status and versions, at the time when it last had what its entry describes.
+    /// The hash of the object, without status and versions, from when it last matched its entry.
     pub(super) settled: Option<u64>,
     /// The hash of its status.
     pub(super) status: u64,
-    /// The hash of the status that it had when its generation changed last. `None`: this host has not seen that.
+    /// The hash of the status at the last generation change, or `None` if this host did not observe that change.
     pub(super) status_before: Option<u64>,
 }
 
-/// Why a member was read.
+/// The way in which a member was read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ReadFor {
-    /// It was asked for, or a watch has shown it.
+    /// A read request or a watch returned the object.
     Look,
-    /// It is the answer to a write of its entry.
+    /// The object is the response to a write of its entry.
     Write,
 }
 
 impl Seen {
-    /// The facts about an object. `before` are those about the object that was read last.
+    /// Extracts the data from an object. `before` is the data from the previous read.
     pub(super) fn of(object: &Value, before: Option<&Self>, read_for: ReadFor) -> Self {
         let generation = generation(object);
         let status = hash(object.get("status"));
@@ -46,18 +46,18 @@ impl Seen {
         }
     }
 
-    /// Whether the status is from before the last change of the object's generation.
+    /// Returns whether the status predates the last change of the object's generation.
     pub(super) fn has_older_status(&self) -> bool {
         self.status_before == Some(self.status)
     }
 }
 
-/// Whether the version of an object is the one that was read last, or an older one. Versions that are no numbers say nothing.
+/// Returns whether the version `shown` is the version `read`, or older. Returns false if either is not numeric.
 pub(super) fn is_known(read: Option<u64>, shown: Option<u64>) -> bool {
     matches!((read, shown), (Some(read), Some(shown)) if shown <= read)
 }
 
-/// The hash of everything but the status and the versions.
+/// Hashes everything except the status and the versions.
 pub(super) fn content_hash(object: &Value) -> u64 {
     let mut hasher = DefaultHasher::new();
     let fields = object.as_object().into_iter().flatten();
@@ -79,12 +79,12 @@ pub(super) fn content_hash(object: &Value) -> u64 {
     hasher.finish()
 }
 
-/// The generation of an object. `None`: it has none.
+/// Returns the generation of an object, if it has one.
 pub(super) fn generation(object: &Value) -> Option<u64> {
     field::at(object, "/metadata/generation")?.as_u64()
 }
 
-/// Returns the hash of the status that an object had when its generation changed last, which only a write or the change itself tells.
+/// Returns the hash of the object's status at its last generation change. Only a write response or an observation of the change reveals it.
 fn status_before(
     before: Option<&Seen>,
     generation: Option<u64>,
@@ -93,7 +93,7 @@ fn status_before(
 ) -> Option<u64> {
     match (before, read_for) {
         (Some(before), _) if before.generation == generation => before.status_before,
-        // Its controller may have answered the change already.
+        // The object's controller may already have reacted to the change, so use the previous status.
         (Some(before), ReadFor::Look) => Some(before.status),
         (None, ReadFor::Look) => None,
         (_, ReadFor::Write) => Some(status),
@@ -122,7 +122,7 @@ mod tests {
         };
         check(None, 1, ReadFor::Look, None);
         check(None, 1, ReadFor::Write, Some(7));
-        // A watch has shown the change before the write was answered, or a label has changed only.
+        // A watch reported the change before the write's response arrived, or only a label changed.
         check(Some(&seen(2, 7, Some(6))), 2, ReadFor::Write, Some(6));
         check(Some(&seen(2, 7, None)), 2, ReadFor::Write, None);
         check(Some(&seen(1, 7, Some(5))), 2, ReadFor::Write, Some(7));

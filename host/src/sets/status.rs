@@ -1,4 +1,4 @@
-//! The state of a set, for people.
+//! The user-facing status of a set.
 
 use configurator_core::desired::marks;
 use configurator_core::graph::Graph;
@@ -15,11 +15,11 @@ use crate::resource::object_set::{MemberStatus, ObjectSetStatus, SetCondition, S
 pub(super) const UNCONFIRMED: &str = "Unconfirmed";
 /// The state of a set whose owner suspends it.
 const SUSPENDED: &str = "Suspended";
-/// The state of a set that others have changed, and that no handler keeps at the moment.
+/// The state of a set that was changed externally and that no handler currently maintains.
 const DRIFTED: &str = "Drifted";
-/// The most members in the status.
+/// The maximum number of members listed in the status.
 pub(crate) const MAX_LISTED: usize = 100;
-/// The most characters of a reason.
+/// The maximum length of a reason, in characters.
 const MAX_REASON: usize = 1024;
 
 /// The revisions that a status shows.
@@ -30,7 +30,7 @@ pub(super) struct Revisions {
     pub(super) held: Option<u64>,
 }
 
-/// Returns the status of the set of an owner that lives. `change` names the change that the set makes.
+/// Returns the status of the set of an owner that is not being deleted. `change` names the change that the set makes.
 pub(super) fn of_plan(
     plan: &Plan,
     graph: &Graph,
@@ -40,7 +40,7 @@ pub(super) fn of_plan(
     let entries = graph.entries().iter().zip(&plan.entries).enumerate();
     let unready = entries.filter(|(_, (_, state))| **state != EntryState::Ready);
     let mut unready: Vec<_> = unready.collect();
-    // A set may have more entries than anybody reads reasons.
+    // Keep only the most relevant entries, because a set may have more than a user can read.
     unready.sort_by_key(|(_, (_, state))| rank(name_of_state(state)));
     unready.truncate(MAX_LISTED);
     let unready = unready
@@ -79,7 +79,7 @@ pub(super) fn of_plan(
     )
 }
 
-/// Returns the status of the set of an owner that is being deleted. `unprepared` says why no member may be deleted yet.
+/// Returns the status of the set of an owner that is being deleted. `unprepared` is the reason why no member may be deleted yet.
 pub(super) fn of_deletion(
     deletion: &Deletion,
     unprepared: Option<&str>,
@@ -98,7 +98,7 @@ pub(super) fn of_deletion(
     status(state, 0, members, removals, reason)
 }
 
-/// Turns the status into that of a suspended set.
+/// Marks the status as suspended.
 pub(super) fn suspend(status: &mut ObjectSetStatus) {
     let is_complete = status.state == "Ready";
     status.state = SUSPENDED.to_owned();
@@ -107,12 +107,12 @@ pub(super) fn suspend(status: &mut ObjectSetStatus) {
     }
 }
 
-/// Turns the status into that of a set that others have changed, and that no handler keeps at the moment.
+/// Marks the status as drifted: the set was changed externally, and no handler currently maintains it.
 pub(super) fn drift(status: &mut ObjectSetStatus) {
     status.state = DRIFTED.to_owned();
 }
 
-/// Says why the change of this name is not carried out.
+/// Returns the message that explains why the change with this name is not executed.
 pub(super) fn unconfirmed(pruned: usize, members: usize, change: &str) -> String {
     format!(
         "the change would delete {pruned} of {members} members, which is more than spec.sets.maxPrunePercent allows; to allow it, give the owner the annotation {}: \"{change}\"",
@@ -174,7 +174,7 @@ fn status(
     }
 }
 
-/// Failures first, then what others wait for.
+/// Ranks failures first, then the members that block others.
 fn rank(state: &str) -> u8 {
     match state {
         "Failed" => 0,
@@ -194,7 +194,7 @@ const fn name_of_state(state: &EntryState) -> &'static str {
     }
 }
 
-/// Adds what does not follow from a plan.
+/// Adds the status fields that a plan does not determine.
 pub(super) fn complete(
     status: &mut ObjectSetStatus,
     owner: &SetOwner,

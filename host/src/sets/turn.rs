@@ -33,7 +33,7 @@ use crate::metrics::{MemberCounts, SetCounts};
 use crate::resource::object_set::ObjectSetStatus;
 use crate::seal::random;
 
-/// How often an attempt that takes long publishes the status of its set.
+/// The interval at which a long attempt publishes the status of its set.
 const PROGRESS: Duration = Duration::from_secs(5);
 
 /// The next actions for a set.
@@ -48,28 +48,28 @@ pub(super) struct Planned<'a> {
 pub(super) enum Goal<'a> {
     /// Each entry has its member, and no other member is left. The text names the change that this makes.
     Wanted(TerminationPolicy, Pruning, &'a CheckedSet, &'a str),
-    /// No member is left. The text says why none may be deleted yet.
+    /// No member remains. The text, if set, is the reason why no member may be deleted yet.
     None(TerminationPolicy, Option<&'a str>),
 }
 
-/// Why a set is only read.
+/// The reason why a set is only read, not written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Hold {
-    /// The owner suspends it.
+    /// The owner suspends the set.
     Suspended,
-    /// No handler keeps it at the moment.
+    /// No handler currently maintains the set.
     Unattended,
 }
 
 impl Hold {
-    /// What the owner says.
+    /// Returns the hold that the owner's annotation requests, if any.
     pub(super) fn of(owner: &Value) -> Option<Self> {
         marks::is_true(owner, marks::SUSPEND).then_some(Self::Suspended)
     }
 }
 
 impl SetRun<'_> {
-    /// Carries out actions until nothing more can be done at the moment. For a set that is on hold, that is only to read its members.
+    /// Executes actions until no more progress is possible for now. For a set that is on hold, only reads the members.
     pub(super) async fn turn(
         self,
         set: &mut LiveSet,
@@ -121,7 +121,7 @@ impl SetRun<'_> {
                 set.members.get_mut(&prepared.key).observation.is_busy = true;
                 Some(actions.perform(prepared, starts.wait()))
             }));
-            // A member is in the inventory before it exists. All else is written at the end of the turn.
+            // A member must be in the inventory before it is created. All other inventory changes are written at the end of the turn.
             if std::mem::take(&mut has_new_members) {
                 window.prepare_during(self.save(set)).await?;
                 is_dirty = false;
@@ -177,7 +177,7 @@ impl SetRun<'_> {
         }
     }
 
-    /// Shows how far an attempt is. It goes on if that cannot be written.
+    /// Publishes the progress of an attempt. The attempt continues if the write fails.
     async fn publish_progress(self, set: &mut LiveSet, state: &PlannedState<'_>) {
         let (_, mut status) = at_rest(state, &set.members);
         self.complete(set, &mut status);
@@ -254,7 +254,7 @@ impl SetRun<'_> {
         set.end_action(key, rejection);
     }
 
-    /// Decides whether an action that the server rejected is tried again.
+    /// Decides whether to retry an action that the server rejected.
     fn rejection(
         self,
         set: &mut LiveSet,
@@ -264,7 +264,7 @@ impl SetRun<'_> {
     ) -> Rejection {
         let tries = set.tries.entry(key.clone()).or_default();
         let is_immutable = fault.status == Some(422) && fault.message.contains("immutable");
-        // Fields that others have do not become free by waiting.
+        // Waiting does not resolve a conflict with another field manager.
         let is_conflict = fault.kind == FaultKind::ResourceConflict;
         let mut failure = Failure::of_request(key.to_string(), fault);
         if is_conflict {
@@ -286,7 +286,7 @@ impl SetRun<'_> {
         }
     }
 
-    /// Says that a member was corrected, and whose fields were taken back.
+    /// Reports that a member was corrected, and which manager's fields were taken back.
     fn tell_of_repair(self, key: &MemberKey, conflict: Option<&str>, is_fight: bool) {
         let (Some(owner), None) = (self.run.members().first(), self.journal) else {
             return;

@@ -16,11 +16,11 @@ use super::status::Revisions;
 use crate::cipher::Cipher;
 use crate::seal::StateKey;
 
-/// A history, with its place in the secret store.
+/// A history, with its location in the secret store.
 pub(crate) struct StoredHistory {
     pub(crate) history: History,
     name: String,
-    /// 0: the secret does not exist.
+    /// The version of the secret, or 0 if it does not exist.
     version: u64,
 }
 
@@ -34,12 +34,13 @@ impl StoredHistory {
     /// Returns the request in the owner's annotation, if its token is valid. Otherwise a tenant could revert the operator's module or parameters.
     fn requested(&self, key: &StateKey, owner: &Value) -> Option<Undo> {
         let (request, token) = marks::annotation(owner, marks::UNDO)?.rsplit_once(':')?;
-        // An empty history has nothing to restore. It only skips the numbers of an annotation that is left over.
+        // An empty history has nothing to restore, so it needs no token. It only skips the revision numbers of a leftover annotation.
         let is_empty = self.history.latest() == 0;
         Undo::parse(request).filter(|_| is_empty || key.is_seal(&self.token_parts(request), token))
     }
 
-    /// The name binds a token to the Configurator and the owner. The digest voids it in a new history that reuses the numbers.
+    /// Returns the parts that a token covers. The name binds the token to the Configurator and the owner. The digest invalidates it in a new
+    /// history that reuses the numbers.
     fn token_parts<'a>(&'a self, request: &'a str) -> [&'a [u8]; 4] {
         [
             "undo",
@@ -191,7 +192,7 @@ impl SetRun<'_> {
     }
 }
 
-/// The prefix is reserved, so no handler can reach the secret.
+/// Returns the name of the history's secret. The prefix is reserved, so no handler can access the secret.
 fn secret_name(configurator: &Configurator, owner: &str) -> String {
     configurator.partition.secret(&format!(
         "configurator.dev/undo/{}/{owner}",
@@ -199,7 +200,8 @@ fn secret_name(configurator: &Configurator, owner: &str) -> String {
     ))
 }
 
-/// Uses the content of the owner instead of its generation. Some kinds have no generation, and others raise it for an annotation.
+/// Returns the digest of a run's inputs. It uses the owner's content instead of its generation, because some kinds have no generation and
+/// others increment it when an annotation changes.
 fn inputs_digest(run: &Run, owner: &Value) -> String {
     let mut content = owner.clone();
     if let Some(fields) = content.as_object_mut() {

@@ -1,5 +1,5 @@
-//! Watches the members of the sets of one Configurator: one watch for each kind and namespace that a set has members of, or one for a kind in
-//! all namespaces where there are many. They begin and end with the sets. What cannot be watched is listed periodically.
+//! Watches the members of one Configurator's sets. Each kind and namespace with members gets one watch. A kind with members in many
+//! namespaces gets a single cluster-wide watch. Watches start and end with the sets. Kinds that cannot be watched are listed periodically.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::pin::Pin;
@@ -24,11 +24,11 @@ use crate::kubernetes_faults::watch_status;
 use crate::objects;
 use crate::watched::Watched;
 
-/// From so many namespaces on, a kind is watched in all of them at once, until it is half as many.
+/// The number of namespaces from which a kind is watched cluster-wide. The cluster-wide watch stays until the number drops to half of this.
 const WIDE_FROM: usize = 8;
-/// The objects of one page of a listing.
+/// The page size of a listing.
 const PAGE: u32 = 500;
-/// A kind whose watch was refused is listed so often before the host tries to watch it again.
+/// The number of listings after a refused watch before the host tries to watch the kind again.
 const LISTINGS: u32 = 10;
 
 type WatchResult = watcher::Result<Event<Watched>>;
@@ -37,9 +37,9 @@ type WatchResult = watcher::Result<Event<Watched>>;
 pub(crate) struct WatchOptions {
     /// The uid of the Configurator.
     pub(crate) configurator: String,
-    /// Whether members can be in several namespaces.
+    /// True if members can be in several namespaces.
     pub(crate) is_wide: bool,
-    /// The most watches. Further kinds and namespaces are listed.
+    /// The maximum number of watches. Further kinds and namespaces are listed periodically.
     pub(crate) max_watches: usize,
     /// The time between two listings.
     pub(crate) interval: Duration,
@@ -51,9 +51,9 @@ pub(crate) struct WatchOptions {
 pub(crate) struct MemberWatches {
     client: Client,
     options: WatchOptions,
-    /// What the sets have members of.
+    /// The kinds and namespaces in which the sets have members.
     wanted: HashSet<WatchedKind>,
-    /// The groups and kinds that may not be watched in all namespaces at once.
+    /// The groups and kinds that the host may not watch cluster-wide.
     narrow: HashSet<(String, String)>,
     watches: HashMap<WatchedKind, Watch>,
 }
@@ -61,18 +61,18 @@ pub(crate) struct MemberWatches {
 struct Watch {
     means: Means,
     events: BoxStream<'static, WatchResult>,
-    /// The objects of the listing under way.
+    /// The objects of the listing in progress.
     listing: HashSet<MemberKey>,
 }
 
-/// How events come about.
+/// The source of the events.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Means {
-    /// The server sends them.
+    /// The server streams the events.
     Watch,
-    /// The objects are listed, because there are too many watches.
+    /// The objects are listed periodically, because the watch limit is reached.
     Listings,
-    /// The objects are listed for a while, because the server refuses to send events.
+    /// The objects are listed for a while, because the server refused the watch.
     Refused,
 }
 
@@ -93,17 +93,17 @@ impl MemberWatches {
         }
     }
 
-    /// From now on these kinds are watched, and no others.
+    /// Replaces the set of watched kinds.
     pub(crate) fn watch(&mut self, all: HashSet<WatchedKind>) {
         self.wanted = all;
         self.arrange();
     }
 
-    /// Begins and ends watches.
+    /// Starts and stops watches to match the wanted kinds.
     fn arrange(&mut self) {
         let needed = self.needed();
         self.watches.retain(|watched, _| needed.contains(watched));
-        // One that is refused is tried again, so it keeps its place.
+        // A refused watch is retried later, so it keeps its slot.
         let has_place = |watch: &&Watch| watch.means != Means::Listings;
         let watches = self.watches.values().filter(has_place).count();
         let mut room = self.options.max_watches.saturating_sub(watches);
@@ -121,7 +121,7 @@ impl MemberWatches {
         }
     }
 
-    /// The watches that the wanted kinds need.
+    /// Returns the watches that the wanted kinds need.
     fn needed(&self) -> BTreeSet<WatchedKind> {
         let mut needed: BTreeSet<WatchedKind> = self.wanted.iter().cloned().collect();
         if !self.options.is_wide {
@@ -195,7 +195,7 @@ impl MemberWatches {
         }
     }
 
-    /// Takes in an event, and returns the owners that need a run because of it.
+    /// Applies an event, and returns the owners that need a run because of it.
     pub(crate) fn take_in(
         &mut self,
         MemberEvent { watched, event }: MemberEvent,
@@ -233,7 +233,8 @@ impl MemberWatches {
         }
     }
 
-    /// Has a kind listed that may not be watched, or watched in each namespace.
+    /// Handles a watch error. A refused cluster-wide watch falls back to one watch per namespace. Any other refused watch falls back to
+    /// periodic listings.
     fn on_error(&mut self, watched: WatchedKind, error: &watcher::Error) {
         let is_refusal = matches!(watch_status(error), Some(401 | 403 | 405));
         let means = self.watches.get(&watched).map(|watch| watch.means);
@@ -266,7 +267,7 @@ impl MemberWatches {
     }
 }
 
-/// Lists the objects so often, and yields what a watch would when it begins anew.
+/// Lists the objects `rounds` times. Each listing yields the same events as a restarted watch.
 fn listings(
     api: Api<Watched>,
     selector: String,
@@ -348,7 +349,7 @@ mod tests {
     use super::*;
     use crate::clock::VirtualClock;
 
-    /// Reads of a server that lets nobody watch, and nobody list in all namespaces.
+    /// Simulates a server that denies all watches and all cluster-wide listings.
     async fn serve(request: Request<Body>) -> Result<Response<Body>, Infallible> {
         let uri = request.uri().to_string();
         let is_watch = uri.contains("watch=true");
@@ -449,7 +450,7 @@ mod tests {
         watches.watch(["A", "B", "C"].iter().map(kind).collect());
         assert_eq!(count(&watches, Means::Watch), 2);
         assert_eq!(count(&watches, Means::Listings), 1);
-        // The room of one that ends is used.
+        // The slot of an ended watch is reused.
         let ended = watches.watches.iter();
         let ended = ended.filter(|(_, watch)| watch.means == Means::Watch);
         let ended = ended.map(|(watched, _)| watched.clone()).next().unwrap();
@@ -458,7 +459,7 @@ mod tests {
         watches.watch(left.clone());
         assert_eq!(count(&watches, Means::Watch), 2);
         assert_eq!(count(&watches, Means::Listings), 0);
-        // A refused watch is tried again later, so nothing takes its place.
+        // A refused watch is retried later, so it keeps its slot.
         watches.begin(left.iter().next().unwrap().clone(), Means::Refused);
         left.insert(ended);
         watches.watch(left);

@@ -1,13 +1,13 @@
-//! The actions of a set that are under way, and those that wait for their start.
+//! The actions of a set that are in flight or waiting to start.
 
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt as _, StreamExt as _};
 use tokio::sync::Semaphore;
 
-/// The queues that a request of the host passes before it reaches the server.
+/// The number of client queues that a request passes before it reaches the server.
 const CLIENT_QUEUES: usize = 2;
 
-/// Lets an action send its requests. An action prepares them first, while earlier ones wait for the server.
+/// Admits actions to send their requests. An action prepares its requests first, while earlier actions wait for the server.
 pub(super) struct Starts(Semaphore);
 
 impl Starts {
@@ -16,7 +16,7 @@ impl Starts {
         Self(Semaphore::new(parallel.min(Semaphore::MAX_PERMITS)))
     }
 
-    /// Returns when the action may start. Actions start in the order in which they ask.
+    /// Waits until the action may start. Actions start in the order of their calls.
     pub(super) async fn wait(&self) {
         if let Ok(permit) = self.0.acquire().await {
             // The window returns permits in batches.
@@ -32,7 +32,7 @@ pub(super) struct Window<'a, F: Future> {
     actions: FuturesUnordered<F>,
     starts: &'a Starts,
     parallel: usize,
-    /// The places that are free, and not yet offered to waiting actions.
+    /// The number of free slots that are not yet offered to waiting actions.
     free: usize,
     outcomes: Vec<F::Output>,
 }
@@ -48,7 +48,7 @@ impl<'a, F: Future> Window<'a, F> {
         }
     }
 
-    /// Returns how many actions to plan: those under way, and as many that are prepared meanwhile.
+    /// Returns how many actions to plan: the actions in flight, plus the same number to prepare meanwhile.
     pub(super) const fn capacity(&self) -> usize {
         self.parallel.saturating_mul(2)
     }
@@ -91,14 +91,14 @@ impl<'a, F: Future> Window<'a, F> {
         self.collect();
         let is_due = !is_full || self.actions.is_empty() || self.free >= self.parallel / 4;
         if is_due {
-            // The next requests leave before the caller handles the outcomes.
+            // Send the next requests before the caller handles the outcomes.
             self.fill();
             self.collect();
         }
         (std::mem::take(&mut self.outcomes), is_due)
     }
 
-    /// Polls the actions, and keeps the outcomes of those that end.
+    /// Polls the actions, and collects the outcomes of finished ones.
     fn collect(&mut self) {
         while let Some(Some(outcome)) = self.actions.next().now_or_never() {
             self.free += 1;

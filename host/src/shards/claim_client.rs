@@ -5,10 +5,10 @@
 //! before its first run, and removes itself after its last run has ended. Another group takes over if no host is listed, or if the Leases of
 //! all listed hosts have expired. Claims are not renewed.
 //!
-//! A host that was suspended must not continue with a claim that another group has taken over. So the new group first takes the expired Leases
-//! of the listed hosts away from them. It does so on the versions that have not changed for one and a half times their duration. A suspended
-//! host then fails to renew them, and must add itself to the claim again before its next run. The new group also raises the fences of these
-//! hosts, so the config store refuses their late writes.
+//! A suspended host must not continue with a claim that another group has taken over. The new group therefore first revokes the expired
+//! Leases of the listed hosts. Each revocation is conditional on a version that has been unchanged for 1.5 times the Lease's duration. A
+//! suspended host then fails to renew its Leases, and must add itself to the claim again before its next run. The new group also raises the
+//! fences of these hosts, so the config store rejects their late writes.
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -27,20 +27,20 @@ use super::{ConfiguratorClaim, Shards};
 use crate::controller::status::MANAGER;
 use crate::sinks::configstore::{ConfigStore, StandingFence};
 
-/// Prefix of the names of claims; the uid of the Configurator follows. All groups use the same.
+/// The name prefix of claims, followed by the Configurator's uid. All groups use the same prefix.
 const PREFIX: &str = "configurator-claim-";
 /// Label of claims; its value is the name of the group.
 const LABEL: &str = "configurator.dev/claimed-by";
 /// Annotation with the hosts that run the Configurator, separated by commas.
 const HOSTS: &str = "configurator.dev/hosts";
-/// Annotation with the kind, namespace and name of the Configurator, for people.
+/// The informational annotation with the kind, namespace and name of the Configurator.
 const CONFIGURATOR: &str = "configurator.dev/configurator";
 /// The time after which a seen version of a Lease is forgotten. It is longer than one and a half times any duration of a Lease.
 const FORGET: Duration = Duration::from_secs(24 * 3600);
 /// The maximum number of attempts to change a Lease that other hosts change at the same time.
 const ATTEMPTS: u32 = 5;
 
-/// Makes and releases the claims of one group of hosts.
+/// Acquires and releases the claims of one group of hosts.
 pub(crate) struct ClaimClient {
     shards: Arc<Shards>,
     leases: Api<Lease>,
@@ -49,13 +49,13 @@ pub(crate) struct ClaimClient {
     seen: Mutex<HashMap<String, (String, Instant)>>,
 }
 
-/// A claim could not be made or released.
+/// A failure to acquire or release a claim.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ClaimFault {
     /// Another group has claimed the Configurator.
     #[error("the hosts of the group {0:?} run it")]
     Elsewhere(String),
-    /// The API server refused the request, or did not answer.
+    /// The API server refused the request, or did not respond.
     #[error("its claim: {0}")]
     Api(#[from] kube::Error),
     /// The fences of the hosts of another group could not be raised.
@@ -64,7 +64,7 @@ pub(crate) enum ClaimFault {
 }
 
 impl ClaimFault {
-    /// Whether the Lease has changed since it was read.
+    /// Returns whether the Lease has changed since it was read.
     fn is_conflict(&self) -> bool {
         matches!(self, Self::Api(kube::Error::Api(status)) if matches!(status.code, 404 | 409))
     }
@@ -74,7 +74,7 @@ impl ClaimFault {
 #[derive(Default)]
 struct Claimed {
     version: Option<String>,
-    /// `None`: nobody has it.
+    /// The group that holds the claim, or `None` if it is unclaimed.
     group: Option<String>,
     hosts: BTreeSet<String>,
     transitions: i32,
@@ -98,7 +98,7 @@ impl Claimed {
 }
 
 impl ClaimClient {
-    /// Uses the namespace of the group's Leases. All groups of a cluster must have this namespace in common.
+    /// Creates a client for the namespace of the group's Leases. All groups of a cluster must use the same namespace.
     pub(crate) fn new(shards: Arc<Shards>, client: Client, store: Arc<dyn ConfigStore>) -> Self {
         Self {
             leases: Api::namespaced(client, &shards.sharding.namespace),
@@ -108,7 +108,7 @@ impl ClaimClient {
         }
     }
 
-    /// Returns the wait before a failed claim is tried again.
+    /// Returns the delay before a failed claim is retried.
     pub(crate) fn interval(&self) -> Duration {
         self.shards.sharding.lease / 3
     }
@@ -117,7 +117,7 @@ impl ClaimClient {
     /// result in `claim`.
     ///
     /// # Errors
-    /// When another group has the claim, or a server fails. A later call can succeed.
+    /// Fails if another group holds the claim, or if a server fails. A later call can succeed.
     pub(crate) async fn claim(
         &self,
         claim: &ConfiguratorClaim,
@@ -172,7 +172,7 @@ impl ClaimClient {
     /// host must have ended.
     ///
     /// # Errors
-    /// When a server fails. A later call can succeed.
+    /// Fails if a server fails. A later call can succeed.
     pub(crate) async fn release(
         &self,
         claim: &ConfiguratorClaim,
@@ -213,17 +213,17 @@ impl ClaimClient {
     /// Returns the claims of this group.
     ///
     /// # Errors
-    /// When the API server fails.
+    /// Fails if the API request fails.
     pub(crate) async fn list(&self) -> Result<Vec<PartialObjectMeta<Lease>>, kube::Error> {
         let own = format!("{LABEL}={}", self.shards.sharding.name);
         let params = ListParams::default().labels(&own);
         Ok(self.leases.list_metadata(&params).await?.items)
     }
 
-    /// Deletes the claims of Configurators with other uids than these. A claim that has changed since it was listed stays.
+    /// Deletes the claims of Configurators whose uid is not in `uids`. Keeps a claim that has changed since it was listed.
     ///
     /// # Errors
-    /// When the API server fails.
+    /// Fails if an API request fails.
     pub(crate) async fn remove_others(
         &self,
         claims: Vec<PartialObjectMeta<Lease>>,
@@ -260,8 +260,8 @@ impl ClaimClient {
         Ok(leases.into_iter().filter(is_theirs).collect())
     }
 
-    /// Returns whether each of these Leases has been unchanged for one and a half times its duration. A request of its holder can be under way
-    /// for that long.
+    /// Returns whether each of these Leases has been unchanged for 1.5 times its duration. A request of its holder can be in flight for that
+    /// long.
     fn have_run_out(&self, group: &str, leases: &[Lease]) -> bool {
         let now = Instant::now();
         let mut seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
@@ -283,7 +283,7 @@ impl ClaimClient {
         have_run_out
     }
 
-    /// Takes these expired Leases away from their holders, and raises the fences of the shards among them.
+    /// Revokes these expired Leases, and raises the fences of the shard Leases among them.
     async fn take(&self, group: &str, leases: &[Lease]) -> Result<(), ClaimFault> {
         for lease in leases {
             let name = lease.name_any();
@@ -308,7 +308,7 @@ impl ClaimClient {
                 fence.raise(store, &standing).await
             };
             if !raise.await.map_err(ClaimFault::Store)? {
-                // A host of the group has raised it meanwhile.
+                // A host of that group has raised the fence meanwhile.
                 return Err(ClaimFault::Elsewhere(group.to_owned()));
             }
         }

@@ -1,4 +1,4 @@
-//! The claim of a Configurator, as far as this host knows it.
+//! This host's view of a Configurator's claim.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -17,8 +17,8 @@ const ELSEWHERE: u64 = 2;
 /// The first [tenure](Shards::tenure). This number or a larger one is the tenure in which this host added itself to the claim.
 pub(super) const FIRST_TENURE: u64 = 3;
 
-/// The shards of this host for one Configurator. It has none unless it has added itself to the claim in the current [tenure](Shards::tenure).
-/// Clones share the state.
+/// The shards of this host for one Configurator. The host has shards for it only after adding itself to the claim in the current
+/// [tenure](Shards::tenure). Clones share the state.
 #[derive(Clone)]
 pub(crate) struct ConfiguratorClaim {
     shards: Arc<Shards>,
@@ -44,7 +44,7 @@ impl ConfiguratorClaim {
         known != UNKNOWN && known != ELSEWHERE
     }
 
-    /// Returns whether the claim must be read or made: it has not been read, or this host has gained shards.
+    /// Returns whether the claim must be read or acquired, because it has not been read yet or this host has gained shards.
     pub(crate) fn is_due(&self) -> bool {
         match self.known.load(Ordering::SeqCst) {
             UNKNOWN => true,
@@ -53,7 +53,7 @@ impl ConfiguratorClaim {
         }
     }
 
-    /// Records that this host has added itself to the claim. It began to do so in this tenure.
+    /// Records that this host has added itself to the claim. `tenure` is the tenure in which that attempt started.
     pub(super) fn enter(&self, tenure: u64) {
         self.set(tenure);
     }
@@ -84,7 +84,7 @@ impl ConfiguratorClaim {
         self.shards.of(uid)
     }
 
-    /// Returns the shards in which runs of the Configurator can begin here.
+    /// Returns the shards in which this host can start runs of the Configurator.
     pub(crate) fn held(&self) -> BTreeSet<u16> {
         match self.is_held() {
             true => self.shards.held(),
@@ -92,7 +92,7 @@ impl ConfiguratorClaim {
         }
     }
 
-    /// Returns whether this host speaks for the object or Configurator with this uid.
+    /// Returns whether this host is responsible for the object or Configurator with this uid.
     pub(crate) fn speaks_for(&self, uid: &str) -> bool {
         self.is_held() && self.shards.speaks_for(uid)
     }
@@ -102,15 +102,16 @@ impl ConfiguratorClaim {
         self.shards.changes()
     }
 
-    /// The right to work on these objects of the Configurator.
+    /// Returns the claim to the shards of these objects of the Configurator.
     pub(crate) fn claim<'a>(&self, uids: impl IntoIterator<Item = &'a str>) -> Claim {
         self.shards.claim(uids).of_configurator(self.clone())
     }
 
-    /// A permit to write what belongs to this object of the Configurator. Without other hosts it takes none.
+    /// Returns a permit to write the data of this object of the Configurator. Returns `None` without sharding, where a permit is
+    /// unnecessary.
     ///
     /// # Errors
-    /// When the object belongs to another host, or the Configurator to another group.
+    /// Fails if the object belongs to another host, or the Configurator to another group.
     pub(crate) fn permit(claim: Option<&Self>, uid: &str) -> Result<Option<Permit>, Elsewhere> {
         Claim::permit(claim.map(|claim| claim.claim([uid])))
     }

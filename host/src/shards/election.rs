@@ -1,7 +1,7 @@
-//! Carries out what the ring decides, on Leases (coordination.k8s.io/v1).
+//! Executes the ring's decisions on Leases (coordination.k8s.io/v1).
 //!
-//! Why no crate does it: those that there are compare the times in a Lease with their own clock, so that a wrong clock
-//! makes two holders, and they do not say how much is left.
+//! Existing leader election crates do not fit. They compare the times in a Lease with the local clock, so a wrong clock can produce two
+//! holders. They also do not expose the remaining lease time.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -43,32 +43,33 @@ pub(crate) struct Election {
     started: Instant,
     under_way: FuturesUnordered<BoxFuture<'static, Done>>,
     listing: Vec<(LeaseId, Lease)>,
-    /// Shards that the ring wants to hear of when they are quiet.
+    /// The shards whose end the ring awaits. The ring is notified once each is quiet.
     ending: BTreeSet<u16>,
     listing_asked: Asked,
     /// The fence of each shard, as it was read before the shard was claimed.
     standing: BTreeMap<u16, StandingFence>,
-    /// Fences that are being raised, and what was begun with the shard before.
+    /// The task that each shard waits for before it starts runs, such as raising its fence.
     unfenced: BTreeMap<u16, AbortHandle>,
-    /// Shards whose Lease went back: until then another host may work in them, and they are not given back.
+    /// The shards whose Lease was rolled back, each with the time until which another host may still work in it. They are not released
+    /// before then.
     unsettled: BTreeMap<u16, Timestamp>,
     publisher: Publisher,
 }
 
-/// What something under way came to.
+/// The result of an asynchronous operation.
 enum Done {
     Written {
         lease: LeaseId,
         sent: (Instant, Timestamp),
         outcome: Result<Written, WriteError>,
     },
-    /// A write was refused because the lease had changed, and this is how.
+    /// The current state of a Lease, read after a write failed with a conflict.
     Looked {
         lease: LeaseId,
         asked: Asked,
         found: Result<Option<api::Lease>, kube::Error>,
     },
-    /// The fence of a shard stands. `is_behind`: the Lease is older than the fence before.
+    /// The fence of a shard was raised. `is_behind` is true if the Lease is older than the previous fence.
     Fenced {
         shard: u16,
         fence: Fence,
@@ -76,24 +77,24 @@ enum Done {
     },
     /// No other host works in the shard any longer.
     Settled { shard: u16, fence: Fence },
-    /// It was cancelled.
+    /// The operation was canceled.
     Abandoned,
 }
 
 /// A Lease that was written.
 struct Written {
-    /// `None`: it was removed.
+    /// `None` if the Lease was deleted.
     lease: Option<api::Lease>,
-    /// The fence that stood before, if a shard was claimed.
+    /// The previous fence, if a shard was claimed.
     standing: Option<StandingFence>,
 }
 
-/// Why a Lease was not written.
+/// The reason why a Lease was not written.
 #[derive(Debug, thiserror::Error)]
 enum WriteError {
     #[error(transparent)]
     Api(#[from] kube::Error),
-    /// A shard is not claimed without its fence.
+    /// The fence could not be read, and a shard is never claimed without it.
     #[error("{0}")]
     Store(Fault),
     #[error("the Lease has changed")]
@@ -138,7 +139,7 @@ impl Election {
         }
     }
 
-    /// Works until the host drains and has given back what it had.
+    /// Runs until the host has drained and released its Leases.
     pub(crate) async fn run(mut self, tasks: Tasks) {
         let labels = format!("{GROUP_LABEL}={}", self.shards.sharding.name);
         let config = watcher::Config::default().labels(&labels);
@@ -192,7 +193,7 @@ impl Election {
         }
     }
 
-    /// Milliseconds since the start: no clock that somebody may set.
+    /// Returns the milliseconds since the start, on a monotonic clock.
     fn now(&self) -> Timestamp {
         let since = self.started.elapsed().as_millis();
         Timestamp::from_millis(i64::try_from(since).unwrap_or(i64::MAX))
@@ -321,7 +322,7 @@ impl Election {
         }
     }
 
-    /// Starts a task that a shard waits for before it begins. It is cancelled when the shard is lost.
+    /// Starts a task that must finish before the shard starts runs. The task is canceled if the shard is lost.
     fn begin_fencing(&mut self, shard: u16, fencing: impl Future<Output = Done> + Send + 'static) {
         let (fencing, handle) = abortable(fencing);
         self.unfenced.insert(shard, handle);
@@ -335,7 +336,7 @@ impl Election {
         }
     }
 
-    /// Reports that a Lease went back to an earlier state.
+    /// Reports that a Lease was rolled back to an earlier state.
     fn warn_about(&self, lease: &LeaseId, message: &str) {
         let name = self.name_of(lease);
         tracing::warn!(lease = name, "{message}");
@@ -343,7 +344,7 @@ impl Election {
         let subject = Subject {
             api_version: "coordination.k8s.io/v1".into(),
             kind: "Lease".into(),
-            // It is published where Events about Configurators are, for which the host has the right.
+            // Publish in the same namespace as the Events about Configurators, where the host has the right to do so.
             key: ObjectRef {
                 namespace: String::new(),
                 name,
@@ -373,7 +374,7 @@ impl Election {
                     LeaseId::Shard(_) | LeaseId::Host(_) => None,
                 };
                 self.write(lease, async move {
-                    // What is read before the claim is replaced after it.
+                    // Read the fence before the claim. It is replaced after the claim.
                     let standing = match fence {
                         Some(fence) => {
                             let read = StandingFence::read(store.as_ref(), &fence).await;
@@ -452,10 +453,10 @@ impl Election {
         self.metrics.shards(self.shards.held().len());
     }
 
-    /// From now on nothing of whoever had the shard before comes through to the config store. Only then do runs begin.
+    /// Raises the shard's fence, so that the config store rejects all writes of the previous holder. Runs start only after that.
     ///
-    /// The fence takes the place of the one that was read before the shard was claimed. When another has been raised meanwhile, it is
-    /// read again, and only a renewal that was sent after that shows that the shard is still this host's.
+    /// The new fence replaces the fence that was read before the shard was claimed. If another fence was raised meanwhile, the host reads it
+    /// again. Only a renewal sent after that read proves that this host still holds the shard.
     fn raise(&mut self, shard: u16, transitions: u32) {
         let name = self.fence_name(shard);
         let shards = self.shards.clone();

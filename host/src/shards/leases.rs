@@ -1,4 +1,4 @@
-//! The Leases of a group of hosts: their label, their names, and what people read in them.
+//! The label, names and informational fields of a group's Leases.
 
 use k8s_openapi::api::coordination::v1::Lease;
 use k8s_openapi::jiff::Timestamp;
@@ -10,7 +10,7 @@ use crate::clock::SharedClock;
 /// Label of the Leases of a group. Its value is the name of the group.
 pub(super) const GROUP_LABEL: &str = "configurator.dev/ring";
 
-/// Returns the shard of a Lease of this group, or `None` if the Lease is not one of a shard.
+/// Returns the shard of a Lease of this group, or `None` if it is not a shard Lease.
 pub(super) fn shard_of(group: &str, lease: &str) -> Option<u16> {
     let shard = lease.strip_prefix(group)?.strip_prefix("-shard-")?;
     shard.parse().ok()
@@ -21,7 +21,7 @@ pub(super) fn fence_name(group: &str, shard: u16) -> String {
     format!("{group}/{shard}")
 }
 
-/// Returns the current time in the format of Leases. It informs people, and no decision depends on it.
+/// Returns the current time in the format of Leases. It is informational, and no decision depends on it.
 pub(super) fn wall_clock(clock: &SharedClock) -> Value {
     let millis = clock.now().as_millis();
     let now = Timestamp::from_millisecond(millis).unwrap_or_default();

@@ -1,9 +1,9 @@
-//! Sharing the objects with other hosts.
+//! Shares the objects among several hosts.
 //!
 //! Hosts with the same name are a group. Several groups can share a cluster: `ClaimClient` claims each Configurator for one of them.
 //!
-//! The decisions are those of [`configurator_core::ring`]; `Election` carries them out on Leases, and `Shards` is what the
-//! rest of the host asks: which objects are its own, and whether a request may still be sent.
+//! [`configurator_core::ring`] makes the decisions, and `Election` executes them on Leases. The rest of the host asks `Shards` which objects
+//! it owns, and whether a request may still be sent.
 
 mod claim_client;
 mod configurator_claim;
@@ -30,27 +30,27 @@ pub(crate) use self::permit::{Claim, Permit};
 use crate::clock::SharedClock;
 use crate::sinks::configstore::Fence;
 
-/// How the hosts of a group share the objects of their Configurators. All of them say the same, except for `host`.
+/// The settings with which the hosts of a group share the objects of their Configurators. All hosts must use the same values, except for
+/// `host`.
 ///
 /// With one shard, one host does all the work and the others stand by: leader election.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Sharding {
-    /// Into how many parts the objects fall: 1 to 256. A few for each host that there will ever be. It is changed only
-    /// while no host runs.
+    /// The number of shards to split the objects into, from 1 to 256. Choose a few per host for the largest number of hosts you expect.
+    /// Change it only while no host is running.
     pub shards: u16,
-    /// The name of the group of hosts; the names of its Leases begin with it.
+    /// The name of the group of hosts. It is the name prefix of the group's Leases.
     pub name: String,
-    /// The namespace of the Leases. Groups must have it in common.
+    /// The namespace of the Leases. All groups must use the same namespace.
     pub namespace: String,
-    /// What this host is called; a random ending makes it unique.
+    /// The name of this host. A random suffix makes it unique.
     pub host: String,
-    /// How long a Lease lasts after each renewal: whole seconds, at least two. A host that dies is replaced after this
-    /// and half as much.
+    /// How long a Lease lasts after each renewal, in whole seconds and at least two. A dead host is replaced after 1.5 times this duration.
     pub lease: Duration,
 }
 
 impl Sharding {
-    /// 16 shards under Leases of 15 s in this namespace, whose names begin with `configurator`.
+    /// Creates the default settings: 16 shards, with Leases of 15 s in this namespace whose names start with `configurator`.
     #[must_use]
     pub fn new(namespace: &str, host: &str) -> Self {
         Self {
@@ -62,13 +62,13 @@ impl Sharding {
         }
     }
 
-    /// How long a request may be on its way; no other is sent. What is left of a lease right before it is renewed is
-    /// longer, also when a renewal is late.
+    /// Returns the maximum duration of a request. The host sends no request that may take longer. The time left on a lease just before its
+    /// renewal exceeds this, even if the renewal is late.
     fn patience(&self) -> Duration {
         self.lease / 2
     }
 
-    /// What is wrong with it.
+    /// Validates the settings.
     fn check(&self) -> Result<(), ShardingError> {
         if !(1..=MAX_SHARDS).contains(&self.shards) {
             return Err(ShardingError::Shards(self.shards));
@@ -97,71 +97,71 @@ impl Sharding {
     }
 }
 
-/// Why hosts cannot share objects like this.
+/// An invalid sharding setting.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ShardingError {
-    /// Too few or too many.
+    /// The number of shards is out of range.
     #[error("{0} shards: there can be 1 to {MAX_SHARDS}")]
     Shards(u16),
-    /// A Lease counts in seconds.
+    /// The lease duration is too short or not in whole seconds.
     #[error("a lease of {0:?}: it must last whole seconds, at least two")]
     Lease(Duration),
-    /// Leases are named after it.
+    /// A name is not valid for Leases.
     #[error(
         "the {what} {name:?} must have at most 63 lower-case letters, digits and dashes, with no dash at either end"
     )]
     Name {
-        /// Which.
+        /// The setting that holds the name.
         what: &'static str,
-        /// As it was given.
+        /// The invalid name.
         name: String,
     },
 }
 
-/// Who has a shard, as far as this host is concerned.
+/// The ownership of a shard, from this host's point of view.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Standing {
     Elsewhere,
     Held,
-    /// What is under way here may end; nothing new begins.
+    /// Work in progress may finish, but no new work starts.
     Draining,
 }
 
-/// The shard is another host's, or is being given back.
+/// The shard belongs to another host, or is being released.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Elsewhere;
 
 #[derive(Debug)]
 struct Shard {
     standing: Standing,
-    /// When the renewal was sent that went through last, by two clocks: one of them stands still while a machine sleeps.
+    /// The send time of the last successful renewal, on two clocks, because one of them stops while the system is suspended.
     renewed: (Instant, Timestamp),
     fence: Fence,
     under_way: usize,
     lost: CancellationToken,
 }
 
-/// Which shards this host has.
+/// The shards that this host holds.
 pub(crate) struct Shards {
     sharding: Sharding,
     identity: String,
     clock: SharedClock,
     shards: Mutex<Vec<Shard>>,
-    /// The hosts that live, as far as this one knows.
+    /// The live hosts, as far as this host knows.
     members: Mutex<BTreeSet<String>>,
     /// The number of times that this host gained a shard while it had none. Before each, another group may have considered this host dead and
     /// claimed its Configurators. Changes only while `shards` is locked.
     tenure: AtomicU64,
-    /// A shard was gained or lost, or a host came or went.
+    /// Signals that a shard was gained or lost, or that a host joined or left.
     changed: watch::Sender<()>,
-    /// A lease was renewed.
+    /// Signals that a lease was renewed.
     renewed: watch::Sender<()>,
-    /// Nothing is under way any more in some shard.
+    /// Signals that some shard has no more work in progress.
     quiet: Notify,
 }
 
 impl Shards {
-    /// A host that has none yet. `chance` makes its name unique.
+    /// Creates the state of a host that holds no shards yet. `chance` is a random number that makes the host's name unique.
     pub(crate) fn new(
         sharding: Sharding,
         clock: SharedClock,
@@ -191,7 +191,7 @@ impl Shards {
         }))
     }
 
-    /// How this host is called in Leases.
+    /// Returns this host's name in Leases.
     pub(crate) fn identity(&self) -> &str {
         &self.identity
     }
@@ -201,12 +201,12 @@ impl Shards {
         self.sharding.shards
     }
 
-    /// The shard of the object with this uid.
+    /// Returns the shard of the object with this uid.
     pub(crate) fn of(&self, uid: &str) -> u16 {
         shard_of(uid, self.sharding.shards)
     }
 
-    /// The shards in which runs may begin here.
+    /// Returns the shards in which this host may start runs.
     pub(crate) fn held(&self) -> BTreeSet<u16> {
         (0..)
             .zip(self.shards().iter())
@@ -215,7 +215,7 @@ impl Shards {
             .collect()
     }
 
-    /// Whether this host speaks for whatever has this uid.
+    /// Returns whether this host holds the shard of this uid.
     pub(crate) fn speaks_for(&self, uid: &str) -> bool {
         let number = usize::from(self.of(uid));
         let shards = self.shards();
@@ -224,7 +224,7 @@ impl Shards {
             .is_some_and(|shard| shard.standing == Standing::Held)
     }
 
-    /// The hosts that live, as far as this one knows.
+    /// Returns the live hosts, as far as this host knows.
     pub(crate) fn members(&self) -> BTreeSet<String> {
         let members = self.members.lock();
         members.unwrap_or_else(PoisonError::into_inner).clone()
@@ -239,18 +239,18 @@ impl Shards {
         }
     }
 
-    /// Tells when a shard was gained or lost, or a host came or went.
+    /// Subscribes to changes: a shard was gained or lost, or a host joined or left.
     pub(crate) fn changes(&self) -> watch::Receiver<()> {
         self.changed.subscribe()
     }
 
-    /// The right to work on these objects.
+    /// Returns the claim to the shards of these objects.
     pub(crate) fn claim<'a>(self: &Arc<Self>, uids: impl IntoIterator<Item = &'a str>) -> Claim {
         let numbers: BTreeSet<u16> = uids.into_iter().map(|uid| self.of(uid)).collect();
         Claim::new(self.clone(), numbers)
     }
 
-    /// Returns the claim of a Configurator, of which nothing is known yet.
+    /// Returns a Configurator claim whose state is not known yet.
     pub(crate) fn configurator_claim(self: &Arc<Self>) -> ConfiguratorClaim {
         ConfiguratorClaim::new(self.clone())
     }
@@ -260,13 +260,13 @@ impl Shards {
         self.tenure.load(Ordering::SeqCst)
     }
 
-    /// Returns whether runs can begin in any shard.
+    /// Returns whether runs can start in any shard.
     fn has_any(&self) -> bool {
         let shards = self.shards();
         shards.iter().any(|shard| shard.standing == Standing::Held)
     }
 
-    /// Begins another tenure, so that the claims of all Configurators are looked at again.
+    /// Starts a new tenure, so that the claims of all Configurators are checked again.
     fn renew_tenure(&self) {
         let shards = self.shards();
         self.tenure.fetch_add(1, Ordering::SeqCst);
@@ -274,10 +274,10 @@ impl Shards {
         self.changed.send_replace(());
     }
 
-    /// A permit to write what belongs to this uid. Without other hosts it takes none.
+    /// Returns a permit to write the data of this uid. Returns `None` without sharding, where a permit is unnecessary.
     ///
     /// # Errors
-    /// When it belongs to another host.
+    /// Fails if the uid belongs to another host.
     pub(crate) fn permit(
         shards: Option<&Arc<Self>>,
         uid: &str,
@@ -304,13 +304,13 @@ impl Shards {
         }
     }
 
-    /// A renewal that was sent then went through.
+    /// Records that the renewal sent at this time succeeded.
     fn note_renewal(&self, number: u16, sent: (Instant, Timestamp)) {
         self.change(number, |shard| shard.renewed = sent);
         self.renewed.send_replace(());
     }
 
-    /// Returns when a renewal of the shard's Lease has gone through that was sent after this.
+    /// Waits until a renewal of the shard's Lease that was sent after `asked` has succeeded.
     async fn renewed_after(&self, number: u16, asked: Instant) {
         let mut renewed = self.renewed.subscribe();
         let is_renewed = || {
@@ -319,12 +319,12 @@ impl Shards {
             shard.is_some_and(|shard| shard.renewed.0 > asked)
         };
         while !is_renewed() {
-            // The sender lives as long as this.
+            // The sender lives as long as `self`.
             let _ = renewed.changed().await;
         }
     }
 
-    /// Runs may begin.
+    /// Marks the shard as held, so that runs may start.
     fn begin(&self, number: u16, fence: Fence) {
         let mut shards = self.shards();
         // A draining shard does not count: it may have been released, and its Lease claimed again by now.
@@ -342,7 +342,7 @@ impl Shards {
         self.changed.send_replace(());
     }
 
-    /// No new runs begin.
+    /// Marks the shard as draining, so that no new runs start.
     fn drain(&self, number: u16) {
         self.change(number, |shard| {
             if shard.standing == Standing::Held {
@@ -353,7 +353,7 @@ impl Shards {
         self.quiet.notify_one();
     }
 
-    /// What is under way breaks off.
+    /// Marks the shard as lost, and aborts its work in progress.
     fn lose(&self, number: u16) {
         self.change(number, |shard| {
             shard.standing = Standing::Elsewhere;
@@ -363,7 +363,7 @@ impl Shards {
         self.quiet.notify_one();
     }
 
-    /// Whether nothing is under way in the shard, and nothing new can begin.
+    /// Returns whether the shard has no work in progress and cannot start any.
     fn is_quiet(&self, number: u16) -> bool {
         let shards = self.shards();
         shards
@@ -371,7 +371,7 @@ impl Shards {
             .is_none_or(|shard| shard.standing != Standing::Held && shard.under_way == 0)
     }
 
-    /// How much is left of the lease.
+    /// Returns the time left on the shard's lease.
     fn left(&self, shard: &Shard) -> Duration {
         let (instant, time) = shard.renewed;
         let passed = instant.elapsed().max(self.clock.now().since(time));
@@ -379,7 +379,7 @@ impl Shards {
     }
 }
 
-/// Returns when shards were gained or lost, or hosts came or went; never where hosts do not share.
+/// Waits until a shard is gained or lost, or a host joins or leaves. Stays pending without sharding.
 pub(crate) async fn changed(changes: Option<&mut watch::Receiver<()>>) {
     if let Some(changes) = changes
         && changes.changed().await.is_ok()

@@ -1,4 +1,4 @@
-//! The right to work on objects while their shards are this host's.
+//! The right to work on objects while this host holds their shards.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use super::{ConfiguratorClaim, Elsewhere, Shards, Standing};
 use crate::sinks::Scope;
 use crate::sinks::configstore::Fence;
 
-/// The shards of some objects. It gives no right by itself: [`begin`](Self::begin) does.
+/// The shards of some objects. A claim grants nothing by itself. [`begin`](Self::begin) returns the permit.
 #[derive(Clone)]
 pub(crate) struct Claim {
     shards: Arc<Shards>,
@@ -21,7 +21,7 @@ pub(crate) struct Claim {
     configurator: Option<ConfiguratorClaim>,
 }
 
-/// Something is under way. As long as there is a permit, a shard is not given back, only lost.
+/// A guard for work in progress. While a permit exists, the host does not release its shards, but it can still lose them.
 pub(crate) struct Permit {
     claim: Claim,
     lost: Vec<CancellationToken>,
@@ -45,16 +45,17 @@ impl Claim {
         }
     }
 
-    /// Begins something, if there is a claim. Without other hosts there is none.
+    /// Returns a permit for the claim, or `None` if `claim` is `None`, as it is without sharding.
     ///
     /// # Errors
-    /// When [`begin`](Self::begin) returns no permit.
+    /// Fails if [`begin`](Self::begin) returns no permit.
     pub(super) fn permit(claim: Option<Self>) -> Result<Option<Permit>, Elsewhere> {
         let permit = claim.map(|claim| claim.begin().ok_or(Elsewhere));
         permit.transpose()
     }
 
-    /// Begins something. Returns `None` if this host does not hold one of the shards, or its group has not claimed the Configurator.
+    /// Returns a permit to start work. Returns `None` if this host does not hold all of the shards, or if its group has not claimed the
+    /// Configurator.
     pub(crate) fn begin(&self) -> Option<Permit> {
         let mut shards = self.shards.shards();
         let configurator = self.configurator.as_ref();
@@ -85,26 +86,26 @@ impl Claim {
 }
 
 impl Permit {
-    /// What it is a permit for.
+    /// Returns the claim that this permit covers.
     pub(crate) fn claim(&self) -> &Claim {
         &self.claim
     }
 
-    /// Returns when a request that changes something may be sent, and gives it the limits under which it may.
+    /// Waits until a mutating request may be sent, and sets its timeout and fences.
     pub(crate) async fn admit(&self, scope: &mut Scope) {
         scope.timeout = Some(self.ready(scope.timeout).await);
         scope.fences.clone_from(&self.fences);
     }
 
-    /// Returns when a request may be sent: not with less left of a lease than it may take. How long that is, at most
-    /// half a lease, is the answer. Without a renewal it never returns; [`lost`](Self::lost) does.
+    /// Waits until each lease has at least as much time left as a request may take. Returns that timeout, which is at most half a lease.
+    /// Without a renewal this never returns, but [`lost`](Self::lost) does.
     pub(crate) async fn ready(&self, timeout: Option<Duration>) -> Duration {
         let shards = &self.claim.shards;
         let most = shards.sharding.patience();
         let timeout = timeout.map_or(most, |timeout| timeout.min(most));
         let mut renewed = shards.renewed.subscribe();
         while !self.has_left(timeout) {
-            // The sender lives as long as this.
+            // The sender lives as long as `self`.
             let _ = renewed.changed().await;
         }
         timeout
@@ -121,7 +122,7 @@ impl Permit {
         })
     }
 
-    /// Returns when one of the shards may be another's.
+    /// Waits until one of the shards may belong to another host.
     pub(crate) async fn lost(&self) {
         let mut tokens: FuturesUnordered<_> =
             self.lost.iter().map(CancellationToken::cancelled).collect();
@@ -135,7 +136,7 @@ impl Permit {
         permit.map_or(&[], Self::fences)
     }
 
-    /// What shows the config store that the shards are this host's.
+    /// Returns the fences that prove to the config store that this host holds the shards.
     pub(crate) fn fences(&self) -> &[Fence] {
         &self.fences
     }

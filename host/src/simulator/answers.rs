@@ -1,13 +1,13 @@
-//! Answers that a scenario gives in the place of servers.
+//! Scripted responses that a scenario provides instead of real servers.
 
 use std::sync::{Arc, Mutex};
 
 use super::scenario::{ExtensionAnswer, HttpAnswer};
 use crate::mutex::lock;
 
-/// An answer that is given a number of times, or always.
+/// A response that can be used a limited or unlimited number of times.
 pub(super) trait Limited: Clone {
-    /// How often it is still given. `None`: always.
+    /// Returns the number of remaining uses. `None` means unlimited.
     fn left(&mut self) -> &mut Option<u32>;
 }
 
@@ -23,7 +23,7 @@ impl Limited for ExtensionAnswer {
     }
 }
 
-/// The answers that are still to come, in the order of the scenario.
+/// The remaining responses, in scenario order.
 #[derive(Clone)]
 pub(super) struct Answers<A>(Arc<Mutex<Vec<A>>>);
 
@@ -32,7 +32,7 @@ impl<A: Limited> Answers<A> {
         Self(Arc::new(Mutex::new(answers.to_vec())))
     }
 
-    /// Returns the first answer that fits and was not given often enough.
+    /// Returns the first matching response that has uses left, and consumes one use.
     pub(super) fn next(&self, fits: impl Fn(&A) -> bool) -> Option<A> {
         lock(&self.0).iter_mut().find_map(|answer| {
             let is_next = *answer.left() != Some(0) && fits(answer);

@@ -1,8 +1,8 @@
-//! Looks for faults that a module does not stand.
+//! Searches for faults that a module does not tolerate.
 //!
-//! A scenario is played once as it is, and then again and again: each request that comes to the sinks meets each fault once, and then two of
-//! them come together, chosen by chance. After each of these the host starts again, and what it comes to must be what it came to without
-//! faults.
+//! The explorer first runs a scenario unchanged. It then reruns the scenario once for each fault on each request that reaches the sinks, and
+//! then with random pairs of faults. Each such rerun is called a world. After each world the host restarts, and the final state must match
+//! the state without faults.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
@@ -28,24 +28,24 @@ use super::record::{MadeCall, Recorder};
 use super::scenario::{InjectedAnswer, InjectedFault, Scenario, Step, default_message};
 use crate::recording::said;
 
-/// A world with a fault may take this many times the calls of one without, and [`SPARE_CALLS`].
+/// The call budget of a world with faults, as a multiple of the calls without faults. [`SPARE_CALLS`] is added to it.
 const MANY_CALLS: usize = 20;
 const SPARE_CALLS: usize = 200;
-/// Of the scenario as it is.
+/// The call budget of the run without injected faults.
 const FIRST_CALLS: usize = 10_000;
-/// The clock of a call that is made again shows another time.
+/// The offset added to the clock when a call is repeated.
 const LATER: Duration = Duration::from_millis(40_271_803);
-/// Faults of one request at its first so many times.
+/// The number of initial occurrences of a request at which faults are injected.
 const TIMES: u32 = 2;
-/// The most calls that a call is made again.
+/// The maximum number of times that a call is repeated.
 const REPEATS: usize = 4;
 
-/// How much is tried.
+/// The settings of an exploration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Exploration {
-    /// Decides which faults come together. The same seed finds the same.
+    /// The seed for choosing pairs of faults. The same seed produces the same findings.
     pub seed: u64,
-    /// The most calls of handlers, those that are made again among them.
+    /// The maximum number of handler calls, including repeated calls.
     pub max_calls: usize,
 }
 
@@ -58,23 +58,23 @@ impl Default for Exploration {
     }
 }
 
-/// What a module does that it should not.
+/// A kind of module misbehavior.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum FindingKind {
-    /// A handler traps, or gives what is no output.
+    /// A handler traps or returns invalid output.
     Traps,
-    /// A handler does not come to its end, or is called without end.
+    /// A handler does not terminate, or is called endlessly.
     Loops,
-    /// After one fault that goes by, the world is not what it would be without.
+    /// After a transient fault, the final state differs from the state without the fault.
     NeverConverges,
-    /// Nothing is left to do, and yet another start of the host changes something.
+    /// All work is done, but restarting the host still changes something.
     WritesAgain,
-    /// A handler gives something else for the same input.
+    /// A handler returns different output for the same input.
     Differs,
 }
 
 impl FindingKind {
-    /// In a word or two.
+    /// Returns a short name.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -87,16 +87,16 @@ impl FindingKind {
     }
 }
 
-/// Something that was found, in the first world in which it was found.
+/// A problem, described for the first world in which it occurred.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Finding {
-    /// What it is.
+    /// The kind of problem.
     pub kind: FindingKind,
-    /// Who does it, and what happens.
+    /// A description of the problem and the handler, request or object involved.
     pub what: String,
-    /// The faults that the scenario needs beside its own.
+    /// The faults to add to the scenario to reproduce the problem.
     pub faults: Vec<InjectedFault>,
-    /// In how many worlds it was found.
+    /// The number of worlds in which the problem occurred.
     pub worlds: usize,
 }
 
@@ -118,16 +118,16 @@ impl fmt::Display for Finding {
     }
 }
 
-/// A handler whose output depends on the clock or on chance. Where that comes to something, it is a [`Finding`] as well.
+/// A handler whose output depends on the clock or the random seed. If this has consequences, it is also reported as a [`Finding`].
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Entropy {
     /// The handler.
     pub handler: String,
-    /// Whether another time changes its output.
+    /// True if a different time changes the output.
     pub is_of_clock: bool,
-    /// Whether another seed changes it.
+    /// True if a different seed changes the output.
     pub is_of_seed: bool,
-    /// The first place of the output that differs, as in `requests.resourceRequests[0].name`.
+    /// The path of the first difference in the output, such as `requests.resourceRequests[0].name`.
     pub place: String,
 }
 
@@ -146,29 +146,29 @@ impl fmt::Display for Entropy {
     }
 }
 
-/// How many of how many worlds.
+/// The number of explored worlds out of the total.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Tried {
-    /// Those that were played to their end.
+    /// The number of worlds that ran to completion.
     pub worlds: usize,
-    /// Those that there are.
+    /// The total number of worlds.
     pub of: usize,
 }
 
-/// What an exploration came to.
+/// The result of an exploration.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Explored {
-    /// Everything that was found, each once.
+    /// All findings, without duplicates.
     pub findings: Vec<Finding>,
-    /// Handlers that depend on the clock or on chance.
+    /// Handlers that depend on the clock or the random seed.
     pub entropy: Vec<Entropy>,
     /// Worlds with one fault.
     pub singles: Tried,
-    /// Worlds with two.
+    /// Worlds with two faults.
     pub pairs: Tried,
-    /// Calls of handlers, those that were made again among them.
+    /// The number of handler calls, including repeated calls.
     pub calls: usize,
-    /// Why worlds could not be played, each once.
+    /// The distinct reasons why worlds could not be run.
     pub unplayable: BTreeSet<String>,
 }
 
@@ -205,31 +205,31 @@ struct Explorer<'a> {
     scenario: &'a Scenario,
     chance: u64,
     max_calls: usize,
-    /// Keeps the modules compiled between two plays, by digest.
+    /// The modules by digest, held here so that they stay compiled between worlds.
     modules: BTreeMap<String, RunModule>,
-    /// Calls that were made again already, but for their time, chance and run.
+    /// Fingerprints of the calls that were already repeated. A fingerprint ignores time, seed and run id.
     checked: BTreeSet<Digest>,
-    /// By kind, and who does what.
+    /// The findings, by kind and description.
     found: BTreeMap<(FindingKind, String), Finding>,
     entropy: BTreeMap<String, Entropy>,
     explored: Explored,
 }
 
-/// What has come of a world with faults.
+/// The outcome of running a world with faults.
 enum World {
-    /// It was played to its end, and these requests came.
+    /// The world ran to completion and made these requests.
     Played(Vec<SeenRequest>),
-    /// It could not be set up.
+    /// The world could not be set up.
     Unplayable,
-    /// All calls that there may be were made before its end.
+    /// The call budget was exhausted before the world finished.
     Cut,
 }
 
-/// What the world is without a fault, to which those with a fault are held.
+/// The baseline without faults, against which worlds with faults are compared.
 struct Base {
     max_calls: usize,
     is_machine: bool,
-    /// Whether something is deleted, for which there is no second time when it was given up.
+    /// True if the scenario deletes an object. A deletion that fails permanently is not retried.
     deletes: bool,
     end: End,
 }
@@ -261,7 +261,7 @@ impl Explorer<'_> {
         while let Some(fault) = waiting.pop_front() {
             match self.try_out(&base, std::slice::from_ref(&fault)) {
                 World::Played(requests) => {
-                    // What a handler does about a fault can meet one as well.
+                    // Requests that a handler makes in response to a fault can fail as well.
                     waiting.extend(self.faults_of(&requests, &mut known));
                     singles.push(fault);
                 }
@@ -310,7 +310,7 @@ impl Explorer<'_> {
         usize::try_from(self.chance % end.max(1) as u64).unwrap_or_default()
     }
 
-    /// Every fault that these requests can meet and that is not known yet: first of one request of each name, then of the others.
+    /// Returns all new faults that can be injected into these requests. Faults for the first request of each name come first.
     fn faults_of(
         &self,
         requests: &[SeenRequest],
@@ -338,7 +338,7 @@ impl Explorer<'_> {
             .collect()
     }
 
-    /// Plays the scenario with these faults.
+    /// Runs the scenario with these faults and checks the result.
     fn try_out(&mut self, base: &Base, faults: &[InjectedFault]) -> World {
         let played = match self.play(faults, base.max_calls) {
             Ok(Some((played, _))) => played,
@@ -360,7 +360,7 @@ impl Explorer<'_> {
         World::Played(played.requests)
     }
 
-    /// Once nothing is left to do, nothing changes any more.
+    /// Checks that nothing changes after all work is done.
     fn judge_writes(&mut self, end: &End, requests: &[SeenRequest], faults: &[InjectedFault]) {
         if !end.outcome.failures.is_empty() {
             return;
@@ -374,12 +374,12 @@ impl Explorer<'_> {
         }
     }
 
-    /// A fault that has gone by leaves nothing behind.
+    /// Checks that a transient fault has no lasting effect.
     fn judge_end(&mut self, base: &Base, end: &End, faults: &[InjectedFault]) {
         let (Some(wanted), Some(found)) = (&base.end.again, &end.again) else {
             return;
         };
-        // A machine may end in another phase, which is no mistake.
+        // A machine may legitimately end in a different phase.
         let is_given_up = end.outcome.failures != base.end.outcome.failures;
         if base.is_machine || (is_given_up && base.deletes) {
             return;
@@ -387,7 +387,7 @@ impl Explorer<'_> {
         if found.failures != wanted.failures {
             let more = found.failures.keys();
             let more = more.filter(|object| !wanted.failures.contains_key(*object));
-            // Faults of the scenario's own may go on.
+            // The scenario's own faults may still be active.
             for object in more.filter(|_| self.scenario.faults.is_empty()) {
                 let what =
                     format!("{object} is given up, and so it is after another start of the host");
@@ -401,7 +401,8 @@ impl Explorer<'_> {
         }
     }
 
-    /// Plays the scenario with these faults, judges its calls, and returns how many there were; `None`: all calls that there may be were not enough.
+    /// Runs the scenario with these faults and checks its calls. Returns the result and the number of calls, or `None` if the call budget is
+    /// exhausted.
     fn play(
         &mut self,
         faults: &[InjectedFault],
@@ -443,7 +444,7 @@ impl Explorer<'_> {
             };
             if let Some(kind) = kind {
                 let text = match fault {
-                    // Without how long it took, which is another time each time.
+                    // Omit the elapsed time, which differs in every run.
                     CallFault::Deadline { deadline, .. } => {
                         format!("it passed its deadline of {deadline:?}")
                     }
@@ -479,7 +480,7 @@ impl Explorer<'_> {
         let later = |input: &mut HandlerInput| {
             input.context.now = input.context.now.after(LATER);
         };
-        // As hosts choose them.
+        // Derive the seed the same way as a host.
         let reseeded = |input: &mut HandlerInput| {
             input.context.seed = mix(input.context.seed) >> 11;
         };
@@ -525,7 +526,7 @@ impl Explorer<'_> {
     }
 }
 
-/// Every fault that a request can meet when it has come `after` times.
+/// Returns every fault that can be injected into a request after it has occurred `after` times.
 fn faults(request: &SeenRequest, after: u32) -> Vec<InjectedFault> {
     let fault = InjectedFault {
         request: request.request.clone(),
@@ -562,7 +563,7 @@ fn faults(request: &SeenRequest, after: u32) -> Vec<InjectedFault> {
     kinds.chain(answers).collect()
 }
 
-/// What servers that speak HTTP say of it.
+/// Returns the status code that an HTTP server would report for this fault.
 fn status(kind: FaultKind, sink: SinkName) -> Option<u16> {
     if sink == SinkName::Configstore {
         return None;
@@ -590,7 +591,7 @@ fn deletes(steps: &[Step]) -> bool {
     })
 }
 
-/// The world at the end, without what a writer who came between has left.
+/// Returns the final state, without the annotation that a simulated concurrent writer leaves.
 fn state(outcome: &Outcome) -> Value {
     let mut objects = serde_json::Map::new();
     for object in &outcome.objects {
@@ -617,7 +618,7 @@ fn state(outcome: &Outcome) -> Value {
     serde_json::json!({"objects": objects, "config": outcome.config, "secrets": outcome.secrets})
 }
 
-/// The call, without what is another in each run.
+/// Returns a digest of the call that ignores the values that differ in each run.
 fn fingerprint(handler: &str, input: &HandlerInput) -> Digest {
     let mut input = input.clone();
     input.context.now = configurator_core::time::Timestamp::default();
@@ -627,7 +628,7 @@ fn fingerprint(handler: &str, input: &HandlerInput) -> Digest {
     Digest::of(&text)
 }
 
-/// The first place at which two values differ. It names no values, which may be secret.
+/// Returns the path of the first difference between two values. Omits the values, because they may be secret.
 fn difference(one: &Value, other: &Value) -> Option<String> {
     let place = |own: &str, rest: String| match rest.as_str() {
         "" => own.to_owned(),

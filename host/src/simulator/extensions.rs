@@ -1,4 +1,4 @@
-//! Extensions that answer as a scenario says.
+//! Extensions that respond as scripted in a scenario.
 
 use async_trait::async_trait;
 use configurator_core::authorization::AuthorizedOperation;

@@ -1,4 +1,4 @@
-//! Scripted failures before the sinks, and scripted HTTP endpoints.
+//! Scripted faults that are injected in front of the sinks, and scripted HTTP endpoints.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
@@ -21,34 +21,34 @@ use crate::mutex::lock;
 use crate::objects;
 use crate::sinks::{Scope, Sink, Sinks, is_safe};
 
-/// What a writer who comes between changes.
+/// The annotation that a simulated concurrent writer changes.
 pub(super) const TOUCHED: &str = "simulator.configurator.dev/touched";
 
-/// The faults of a scenario, as they are still to come.
+/// The remaining faults of a scenario.
 pub(super) struct FaultScript {
     faults: Mutex<Vec<InjectedFault>>,
-    /// What an exploration adds, until the scenario is repeated.
+    /// The faults that an exploration adds. They are cleared when the repeat pass starts.
     tried: Mutex<Vec<InjectedFault>>,
-    /// In the order in which they came first.
+    /// The observed requests, in order of first occurrence.
     requests: Mutex<Vec<SeenRequest>>,
-    /// Whether everything has been done, so that nothing should change any more.
+    /// True during the repeat pass, when all work is done and nothing should change.
     is_repeated: AtomicBool,
     client: Client,
 }
 
-/// A request that came to the sinks, as far as a fault can name it.
+/// A request that reached the sinks, with the properties that a fault can match.
 #[derive(Debug, Clone)]
 pub(super) struct SeenRequest {
     pub(super) request: String,
     pub(super) object: String,
     pub(super) sink: SinkName,
-    /// Whether it can be answered with nothing.
+    /// True if the request can get an empty response.
     pub(super) is_list: bool,
-    /// Whether another writer can come between.
+    /// True if a concurrent writer can interfere with the request.
     pub(super) is_contended: bool,
-    /// How often it came before everything was repeated.
+    /// The number of times that the request occurred before the repeat pass.
     pub(super) times: u32,
-    /// Whether it has changed something when everything was repeated.
+    /// True if the request changed something during the repeat pass.
     pub(super) has_changed: bool,
 }
 
@@ -67,12 +67,12 @@ impl FaultScript {
         })
     }
 
-    /// What has come so far.
+    /// Returns the requests observed so far.
     pub(super) fn requests(&self) -> Vec<SeenRequest> {
         lock(&self.requests).clone()
     }
 
-    /// From now on nothing should change any more, and only the scenario's own faults are met.
+    /// Starts the repeat pass. From now on, nothing should change and only the scenario's own faults apply.
     pub(super) fn repeat(&self) {
         lock(&self.tried).clear();
         self.is_repeated.store(true, Ordering::Relaxed);
@@ -125,7 +125,7 @@ impl FaultScript {
         objects::of(self.client.clone(), &resource, &request.namespace)
     }
 
-    /// The version of the object that a request may change.
+    /// Returns the resource version of the object that a request may change.
     async fn version(&self, operation: &AuthorizedOperation) -> Option<String> {
         let Operation::Kubernetes(request) = operation.operation() else {
             return None;
@@ -134,12 +134,12 @@ impl FaultScript {
         found.ok().flatten()?.resource_version()
     }
 
-    /// Another writer changes the object, if there is one.
+    /// Changes the object as a concurrent writer would, if the object exists.
     async fn touch(&self, request: &KubernetesRequest) {
         let requests = lock(&self.requests).clone();
         let number: u64 = requests.iter().map(|seen| u64::from(seen.times)).sum();
         let change = json!({"metadata": {"annotations": {TOUCHED: number.to_string()}}});
-        // What is not there is not changed.
+        // Ignore the error for a missing object.
         let _ = self
             .objects(request)
             .patch(
@@ -150,7 +150,7 @@ impl FaultScript {
             .await;
     }
 
-    /// Puts the script before every sink.
+    /// Wraps every sink with the fault script.
     pub(super) fn decorate(self: &Arc<Self>, sinks: Sinks) -> Sinks {
         sinks.wrap(|inner| FaultySink {
             inner,
@@ -166,7 +166,7 @@ impl FaultScript {
                 && glob::matches(&fault.object, &scope.object)
                 && (fault.attempts.is_empty() || fault.attempts.contains(&scope.attempt))
         });
-        // Each of them counts how often the request comes, whatever the others do.
+        // Each fault counts the occurrences of the request independently.
         let mut met = None;
         for fault in fitting {
             if fault.after > 0 {
@@ -200,7 +200,7 @@ struct FaultySink {
 }
 
 impl FaultySink {
-    /// Another writer comes between.
+    /// Executes a request with interference from a simulated concurrent writer.
     async fn outrun(
         &self,
         operation: &AuthorizedOperation,
@@ -225,7 +225,7 @@ impl FaultySink {
                 }),
                 changed: false,
             }),
-            // The other has done the same.
+            // The concurrent writer sent the same request just before.
             Operation::Config(_) | Operation::Secret(_) | Operation::Extension(_) => {
                 let _ = self.inner.execute(operation, scope).await;
                 self.inner.execute(operation, scope).await
@@ -270,7 +270,7 @@ impl Sink for FaultySink {
             Operation::Kubernetes(_) if self.script.is_repeated() => {
                 before != self.script.version(operation).await
             }
-            // They come to the same however often they are sent, and whether they change anything is not known.
+            // These methods are idempotent, and it is unknown whether they change anything.
             Operation::Http(own) if matches!(own.method.as_str(), "PUT" | "DELETE") => false,
             _ => answered.as_ref().is_ok_and(|answer| answer.changed),
         };
@@ -283,7 +283,7 @@ impl Sink for FaultySink {
     }
 }
 
-/// HTTP endpoints that answer what the scenario says, as far as it is still to come.
+/// HTTP endpoints that return the remaining scripted responses of the scenario.
 #[derive(Clone)]
 pub(super) struct ScriptedHttp {
     answers: Answers<HttpAnswer>,

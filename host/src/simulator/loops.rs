@@ -1,4 +1,4 @@
-//! Finds loops in which virtual time cannot advance.
+//! Detects loops in which virtual time cannot advance.
 
 use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
@@ -8,11 +8,11 @@ use configurator_core::run::{Call, Run};
 use tokio::sync::SetOnce;
 use tokio::time::Instant;
 
-/// Counts the calls for each object at one instant.
+/// A detector that counts the calls for each object at one instant.
 pub(crate) struct LoopDetector {
     max_calls_per_instant: usize,
     calls: Mutex<CallCounts>,
-    /// Describes the first loop.
+    /// The description of the first detected loop.
     found_loop: SetOnce<String>,
 }
 

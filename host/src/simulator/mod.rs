@@ -1,8 +1,8 @@
-//! The host with scripted servers and a scripted clock: one test of a module in milliseconds.
+//! A host with scripted servers and a virtual clock, which tests a module in milliseconds.
 //!
-//! A [`Scenario`] says what exists at the start, which requests fail, and what happens then. It is
-//! played by the production host: the same queue, runs, executor and sinks, over an embedded API and embedded stores in
-//! memory. Only faults are injected before the sinks, and time is virtual: a backoff of a minute takes no time.
+//! A [`Scenario`] describes the initial state, the requests that fail, and the steps that follow. The production host runs it with the same
+//! queue, runs, executor and sinks, on an in-memory embedded API and stores. The only differences are that faults are injected in front of
+//! the sinks and that time is virtual, so a one-minute backoff takes no real time.
 //!
 //! ```no_run
 //! use configurator_host::simulator::{Simulator, scenario::Scenario};
@@ -37,12 +37,12 @@ use explore::{Exploration, Explored};
 use outcome::Outcome;
 use scenario::Scenario;
 
-/// Plays scenarios. Modules are compiled once and shared.
+/// A scenario runner. Modules are compiled once and shared.
 pub struct Simulator {
     guest: GuestRuntime,
 }
 
-/// Why a scenario could not be played.
+/// The reason why a scenario could not be run.
 #[derive(Debug, thiserror::Error)]
 pub enum SimulatorError {
     /// The engine for modules could not be started.
@@ -53,29 +53,29 @@ pub enum SimulatorError {
     File {
         /// The file.
         path: String,
-        /// What the operating system said.
+        /// The underlying I/O error.
         source: std::io::Error,
     },
-    /// A file does not say what it should.
+    /// A file has invalid content.
     #[error("{path}: {message}")]
     Malformed {
         /// The file.
         path: String,
-        /// What is wrong.
+        /// A description of the problem.
         message: String,
     },
-    /// The world of the scenario could not be set up.
+    /// The environment of the scenario could not be set up.
     #[error("{scenario}: {message}")]
     Setup {
         /// The scenario.
         scenario: String,
-        /// What could not be done, and why.
+        /// A description of what failed and why.
         message: String,
     },
 }
 
 impl Simulator {
-    /// A simulator of its own engine, which compiles modules anew.
+    /// Creates a simulator with its own engine, which compiles modules without a cache.
     ///
     /// # Errors
     /// When the engine cannot be started.
@@ -88,7 +88,7 @@ impl Simulator {
         })
     }
 
-    /// A simulator with these options of its engine.
+    /// Creates a simulator with these engine options.
     ///
     /// # Errors
     /// When the engine cannot be started.
@@ -98,20 +98,20 @@ impl Simulator {
         })
     }
 
-    /// Plays a scenario to its end. Must not be called on a thread of an asynchronous runtime.
+    /// Runs a scenario to completion. Must not be called on an async runtime thread.
     ///
     /// # Errors
-    /// When the scenario's files cannot be read or its world cannot be set up. What the handlers do wrong is no
-    /// error: it is in the outcome.
+    /// Fails if the scenario's files cannot be read or its environment cannot be set up. Handler failures are reported in the outcome
+    /// instead.
     pub fn play(&self, scenario: &Scenario) -> Result<Outcome, SimulatorError> {
         play::play(&self.guest, scenario)
     }
 
-    /// Plays a scenario many times, each time with other faults, and looks for what the module does not stand. Must not be called on a thread of an
-    /// asynchronous runtime.
+    /// Runs a scenario many times with different faults, to find faults that the module does not tolerate. Must not be called on an async
+    /// runtime thread.
     ///
     /// # Errors
-    /// As [`play`](Self::play).
+    /// Fails in the same cases as [`play`](Self::play).
     pub fn explore(
         &self,
         scenario: &Scenario,

@@ -1,4 +1,4 @@
-//! What a scenario came to, and whether that is what it should be.
+//! The outcome of a scenario, and its comparison with the expectations.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -10,15 +10,15 @@ use super::SimulatorError;
 use super::scenario::Scenario;
 use crate::observer::Notice;
 
-/// What a scenario came to.
+/// The outcome of a scenario.
 #[derive(Debug, Clone)]
 pub struct Outcome {
-    /// Each run in the order in which they began: objects, calls with their requests, ends.
+    /// The runs in start order, each with its objects, its calls and their requests, and its results.
     pub runs: Vec<Value>,
-    /// Objects that handlers wrote, or that are members of sets, and that exist at the end, without what the server and the host keep for
-    /// themselves.
+    /// The objects that exist at the end and that handlers wrote or that are members of sets. Internal fields of the server and the host are
+    /// omitted.
     pub objects: Vec<Value>,
-    /// The sets that are there at the end: the status of each `ObjectSet`, without its conditions.
+    /// The status of each `ObjectSet` that exists at the end, without its conditions.
     pub sets: Vec<Value>,
     /// Keys of the config store with their values.
     pub config: BTreeMap<String, String>,
@@ -26,21 +26,21 @@ pub struct Outcome {
     pub secrets: Vec<String>,
     /// Events that were published: reason and note, sorted.
     pub events: Vec<String>,
-    /// Objects that were given up, with the reason.
+    /// Objects that failed permanently, with the reason.
     pub failures: BTreeMap<String, String>,
-    /// What was said of the Configurator.
+    /// The notices that the host reported for the Configurator.
     pub notices: Vec<Notice>,
-    /// For each object that the scenario expects, what was found.
+    /// The actual object, if any, for each object that the scenario expects.
     pub(super) expected_objects: Vec<Option<Value>>,
-    /// For each object that the scenario expects to be absent, whether it is.
+    /// One flag for each object that the scenario expects to be absent. True if the object is absent.
     pub(super) expected_absences: Vec<bool>,
 }
 
 impl Outcome {
-    /// What is kept in the golden file.
+    /// Returns the contents of the golden file.
     ///
     /// # Errors
-    /// When it cannot be written as YAML.
+    /// Fails if the outcome cannot be serialized as YAML.
     pub fn golden(&self) -> Result<String, SimulatorError> {
         let mut golden = Map::new();
         golden.insert("runs".into(), self.runs.clone().into());
@@ -64,7 +64,7 @@ impl Outcome {
         })
     }
 
-    /// Everything that is not as the scenario says, and where the golden file differs; empty when all is well.
+    /// Returns all unmet expectations and differences from the golden file. An empty list means that the scenario passed.
     ///
     /// # Errors
     /// When the golden file cannot be read.
@@ -87,7 +87,7 @@ impl Outcome {
     /// Writes the golden file. Returns whether it changed.
     ///
     /// # Errors
-    /// When it cannot be written.
+    /// Fails if the file cannot be written.
     pub fn accept(&self, scenario: &Scenario) -> Result<bool, SimulatorError> {
         let file = scenario.golden_file();
         let golden = self.golden()?;
@@ -98,7 +98,7 @@ impl Outcome {
         Ok(true)
     }
 
-    /// What the scenario expects and did not happen.
+    /// Returns the expectations of the scenario that were not met.
     #[must_use]
     pub fn unmet(&self, scenario: &Scenario) -> Vec<String> {
         let expect = &scenario.expect;
@@ -189,7 +189,7 @@ fn write(file: &Path, text: &str) -> Result<(), SimulatorError> {
     })
 }
 
-/// The difference between what was accepted and what happened, if any.
+/// Returns the diff between the golden file and the actual outcome, if they differ.
 fn difference(path: &str, accepted: &str, happened: &str) -> Option<String> {
     (accepted != happened).then(|| {
         let diff = TextDiff::from_lines(accepted, happened);
@@ -217,7 +217,7 @@ fn brief(object: &Value) -> String {
     )
 }
 
-/// The paths at which `found` lacks what is wanted. Lists must be equal in length.
+/// Collects the paths at which `found` does not match `wanted`. Lists must have the same length.
 fn lacking(wanted: &Value, found: &Value, path: &mut String, paths: &mut Vec<String>) {
     match (wanted, found) {
         (Value::Object(wanted), Value::Object(found)) => {

@@ -1,4 +1,4 @@
-//! Plays a scenario.
+//! Runs a scenario.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -48,14 +48,14 @@ use crate::sinks::secretstore::{
 };
 use crate::workloads;
 
-/// Who applies what the scenario says.
+/// The field manager for the objects that a scenario applies.
 const MANAGER: &str = "scenario";
-/// Virtual time in which what has just happened reaches everyone.
+/// The virtual time allowed for a change to propagate to all components.
 const A_MOMENT: Duration = Duration::from_secs(2);
 
 type Failed = Box<dyn std::error::Error + Send + Sync>;
 
-/// Plays the scenario to its end.
+/// Runs the scenario to completion.
 pub(super) fn play(guest: &GuestRuntime, scenario: &Scenario) -> Result<Outcome, SimulatorError> {
     let played = play_and_look(guest, scenario, &[], &Arc::default(), false)?;
     match played.end {
@@ -67,23 +67,23 @@ pub(super) fn play(guest: &GuestRuntime, scenario: &Scenario) -> Result<Outcome,
     }
 }
 
-/// What was played.
+/// The result of running a scenario.
 pub(super) struct Played {
-    /// Whether it is of a machine.
+    /// True if the Configurator has a machine.
     pub(super) is_machine: bool,
-    /// The requests that came to the sinks.
+    /// The requests that reached the sinks.
     pub(super) requests: Vec<SeenRequest>,
     pub(super) end: Result<End, Unsettled>,
 }
 
-/// How it ended.
+/// The final state of a scenario that settled.
 pub(super) struct End {
     pub(super) outcome: Outcome,
-    /// The same after another start of the host, where there was one.
+    /// The outcome after the host was restarted for a repeat pass, if it was.
     pub(super) again: Option<Outcome>,
 }
 
-/// Why it has no end.
+/// The reason why a scenario did not settle.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum Unsettled {
     #[error("it did not settle within {0:?} of virtual time")]
@@ -94,9 +94,9 @@ pub(super) enum Unsettled {
     NoProgress(String),
 }
 
-/// Plays the scenario on a runtime of its own, whose clock is paused: it jumps to the next timer whenever nothing
-/// else is left to do. What is `tried` is met before the scenario's own faults. With `is_repeated` the host stops at the end and another one
-/// starts, which meets only the latter.
+/// Runs the scenario on its own runtime with a paused clock, which jumps to the next timer whenever all tasks are idle. The faults in
+/// `tried` take precedence over the scenario's own faults. With `is_repeated`, the host is restarted at the end, and only the scenario's own
+/// faults apply to the new host.
 pub(super) fn play_and_look(
     guest: &GuestRuntime,
     scenario: &Scenario,
@@ -135,14 +135,14 @@ pub(super) fn play_and_look(
     played.map_err(|error| setup(error.to_string()))
 }
 
-/// Returns the options of an embedded API in virtual time, whose uids and generated names follow from a seed.
+/// Returns the options for an embedded API in virtual time, whose uids and generated names are derived from a seed.
 pub(crate) fn api_options(clock: VirtualClock, seed: u64) -> ApiServerOptions {
     let now =
         move || jiff::Timestamp::from_millisecond(clock.now().as_millis()).unwrap_or_default();
     seeded(ApiServerOptions::new(now), seed)
 }
 
-/// Makes the uids and generated names of an API follow from a seed.
+/// Derives the uids and generated names of an API from a seed.
 pub(crate) fn seeded(options: ApiServerOptions, seed: u64) -> ApiServerOptions {
     let chance = Mutex::new(seed);
     options.with_random(move |buffer| {
@@ -164,7 +164,7 @@ struct World<'a> {
     recorder: Arc<Recorder>,
     observer: Arc<ScenarioObserver>,
     faults: Arc<FaultScript>,
-    /// Whether there are faults beside the scenario's own.
+    /// True if faults are injected in addition to the scenario's own.
     is_tried: bool,
     http: ScriptedHttp,
     extensions: ScriptedExtensions,
@@ -284,7 +284,7 @@ impl<'a> World<'a> {
         })
     }
 
-    /// What exists at the start.
+    /// Creates the initial state.
     async fn fill(&self) -> Result<(), Failed> {
         for definition in definitions() {
             self.apply(&definition).await?;
@@ -340,7 +340,7 @@ impl<'a> World<'a> {
         Ok(())
     }
 
-    /// Puts the uid of the namespace into a key or name in its partition: `namespaces/NAME/uid-of(Namespace NAME)/…`.
+    /// Substitutes the namespace uid into a key or name in a partition, such as `namespaces/NAME/uid-of(Namespace NAME)/…`.
     async fn placed(&self, key: &str) -> Result<String, Failed> {
         let Some((before, named)) = key.split_once("uid-of(") else {
             return Ok(key.to_owned());
@@ -387,8 +387,8 @@ impl<'a> World<'a> {
         Ok(Running { stop, task, report })
     }
 
-    /// Returns when what has just happened has reached everyone, and nothing is left to do. Objects that runs wait for have been read once
-    /// since.
+    /// Waits until the latest change has propagated and no work is left. Objects that runs wait for have been read at least once since the
+    /// change.
     async fn settle(&self, running: &mut Running) -> Result<(), Failed> {
         self.settle_once(running).await?;
         if self.scenario.workloads {
@@ -402,9 +402,10 @@ impl<'a> World<'a> {
         Ok(())
     }
 
-    /// Returns when the API has stopped changing. Idle controllers prove nothing, because they are also idle between two steps of a rollout.
+    /// Waits until the API stops changing. Idle controllers are not a sufficient sign, because they are also idle between two steps of a
+    /// rollout.
     async fn settle_workloads(&self, running: &mut Running) -> Result<(), Failed> {
-        // Any list has the revision of the whole API.
+        // Any list carries the revision of the whole API.
         let sets: Api<ObjectSet> = Api::all(self.client.clone());
         let mut revision = None;
         loop {
@@ -417,7 +418,7 @@ impl<'a> World<'a> {
         }
     }
 
-    /// Returns when nothing is left to do but to read objects that nobody has changed.
+    /// Waits until the only remaining work is polling unchanged objects.
     async fn settle_once(&self, running: &mut Running) -> Result<(), Failed> {
         tokio::time::sleep(A_MOMENT).await;
         let name = self.key.to_string();
@@ -445,7 +446,7 @@ impl<'a> World<'a> {
     }
 
     async fn apply_resolved(&self, object: &Value) -> Result<(), Failed> {
-        // A misspelt field is a mistake of the scenario.
+        // A misspelled field fails the scenario.
         let params = PatchParams {
             field_validation: Some(ValidationDirective::Strict),
             ..PatchParams::apply(MANAGER).force()
@@ -460,7 +461,7 @@ impl<'a> World<'a> {
         Ok(())
     }
 
-    /// Changes the status of an object that exists, as its controller does.
+    /// Changes the status of an existing object, as its controller would.
     async fn apply_status(&self, object: &Value) -> Result<(), Failed> {
         let name = ObjectName::of(object);
         let api = self.api(&name).await?;
@@ -469,7 +470,7 @@ impl<'a> World<'a> {
             .patch_status(&name.name, &PatchParams::default(), &patch)
             .await
         {
-            // A host that has met a fault may not have made it.
+            // After an injected fault, the host may not have created the object.
             Err(kube::Error::Api(status)) if status.code == 404 && self.is_tried => Ok(()),
             changed => {
                 changed?;
@@ -481,7 +482,7 @@ impl<'a> World<'a> {
     async fn delete(&self, name: &ObjectName) -> Result<(), Failed> {
         let api = self.api(name).await?;
         match api.delete(&name.name, &DeleteParams::background()).await {
-            // A handler that has met a fault may not have made it.
+            // After an injected fault, the handler may not have created the object.
             Err(kube::Error::Api(status)) if status.code == 404 && self.is_tried => Ok(()),
             deleted => {
                 deleted?;
@@ -494,7 +495,7 @@ impl<'a> World<'a> {
         objects::api(&self.client, &name.api_version, &name.kind, &name.namespace).await
     }
 
-    /// Puts uids in the place of `uid-of(Kind namespace/name)`.
+    /// Replaces each `uid-of(Kind namespace/name)` with the uid of that object.
     async fn resolve(&self, value: &mut Value) -> Result<(), Failed> {
         match value {
             Value::String(text) => {
@@ -531,7 +532,7 @@ impl<'a> World<'a> {
         });
         let name = match known {
             Some(known) => ObjectName::of(known),
-            // Some namespaces are there without being made.
+            // Some namespaces exist without the scenario creating them.
             None if kind == "Namespace" && namespace.is_empty() => ObjectName {
                 api_version: "v1".to_owned(),
                 kind: kind.to_owned(),
@@ -549,7 +550,7 @@ impl<'a> World<'a> {
             .unwrap_or_default())
     }
 
-    /// What is left at the end.
+    /// Collects the final state.
     async fn outcome(&self) -> Result<Outcome, Failed> {
         let seen = self.recorder.seen();
         let mut objects = Vec::new();
@@ -658,7 +659,7 @@ impl<'a> World<'a> {
         self.configurator.pointer("/spec/machine").is_some()
     }
 
-    /// In a machine, the watched objects with what has become of them, without what only the host reads.
+    /// For a machine, returns the watched objects in their current state, without the memento that only the host reads.
     async fn machines(&self) -> Result<Vec<Value>, Failed> {
         let declared = &self.configurator;
         if !self.is_machine() {
@@ -689,9 +690,9 @@ impl<'a> World<'a> {
         shown.collect()
     }
 
-    /// A member of a set, without the marks of the host. `None`: it does not exist.
+    /// Returns a member of a set without the host's marks, or `None` if it does not exist.
     async fn member(&self, member: &MemberSpec) -> Result<Option<Value>, Failed> {
-        // Keys and secrets are shown as such.
+        // Keys and secrets are listed separately in the outcome.
         if member.store != StoreSpec::Kubernetes {
             return Ok(None);
         }
@@ -720,7 +721,7 @@ impl<'a> World<'a> {
     }
 }
 
-/// The object without what the server keeps for itself.
+/// Returns the object without the metadata that the server manages.
 fn plain(mut object: Value) -> Value {
     if let Some(metadata) = object.get_mut("metadata").and_then(Value::as_object_mut) {
         for volatile in [
@@ -741,7 +742,7 @@ fn plain(mut object: Value) -> Value {
     object
 }
 
-/// Secrets that can be foretold: their name.
+/// A generator of predictable secrets, derived from their names.
 pub(crate) struct NamedSecrets;
 
 impl SecretGenerator for NamedSecrets {
@@ -755,7 +756,7 @@ impl SecretGenerator for NamedSecrets {
     }
 }
 
-/// Replaces the uid of the namespace in a key or name in its partition, as a scenario writes it.
+/// Replaces the namespace uid in a partition's key or name with the `uid-of(…)` placeholder that scenarios use.
 fn without_uid(key: String) -> String {
     let in_partition = key.strip_prefix(NAMESPACES).and_then(|rest| {
         let (namespace, rest) = rest.split_once('/')?;

@@ -14,24 +14,24 @@ use super::view;
 use crate::observer::{Notice, RunEnd, RunObserver};
 use crate::redaction::Redactor;
 
-/// How the end of an attempt begins that goes on when objects change.
+/// The prefix of the result text of an attempt that waits for objects to change.
 const WAITS: &str = "waits for ";
 
-/// What was seen so far.
+/// An observer that records runs, calls and notices.
 #[derive(Default)]
 pub(super) struct Recorder {
     seen: Mutex<Seen>,
     calls: Option<Calls>,
 }
 
-/// Calls as they were made, so that they can be made again.
+/// The recorded calls, kept so that they can be repeated.
 struct Calls {
     made: Mutex<Vec<MadeCall>>,
     max: usize,
     too_many: CancellationToken,
 }
 
-/// A call.
+/// A recorded call.
 pub(super) struct MadeCall {
     pub(super) handler: String,
     pub(super) module: RunModule,
@@ -40,7 +40,7 @@ pub(super) struct MadeCall {
     pub(super) result: Result<HandlerOutput, CallFault>,
 }
 
-/// Runs in the order in which they began.
+/// The observations so far, with the runs in start order.
 #[derive(Default, Clone)]
 pub(super) struct Seen {
     pub(super) runs: Vec<SeenRun>,
@@ -57,7 +57,7 @@ pub(super) struct SeenRun {
 }
 
 impl Recorder {
-    /// One that keeps calls as well, and lets no more than `max` be made.
+    /// Creates a recorder that also keeps calls, and allows at most `max` of them.
     pub(super) fn of_calls(max: usize) -> Self {
         Self {
             calls: Some(Calls {
@@ -69,7 +69,7 @@ impl Recorder {
         }
     }
 
-    /// Returns when there were this many calls, and another was to be made.
+    /// Waits until a call would exceed the limit, and returns the limit.
     pub(super) async fn too_many_calls(&self) -> usize {
         let Some(calls) = &self.calls else {
             return std::future::pending().await;
@@ -78,7 +78,7 @@ impl Recorder {
         calls.max
     }
 
-    /// The calls, which are not kept any more.
+    /// Removes and returns the recorded calls.
     pub(super) fn take_calls(&self) -> Vec<MadeCall> {
         let made = self.calls.as_ref().map(|calls| &calls.made);
         made.map(|made| std::mem::take(&mut *made.lock().unwrap_or_else(PoisonError::into_inner)))
@@ -128,7 +128,7 @@ impl Recorder {
     }
 }
 
-/// Without what the secret store has answered.
+/// Returns the view with the values from the secret store redacted.
 fn redacted(run: &Run, view: Map<String, Value>) -> Value {
     let mut redactor = Redactor::default();
     redactor.learn(run.secrets());
@@ -270,7 +270,7 @@ impl RunObserver for Arc<Recorder> {
                 .entry("ends")
                 .or_insert_with(|| Value::Array(Vec::new()));
             if let Some(ends) = ends.as_array_mut() {
-                // How often objects are looked at is no behaviour of the handler.
+                // The number of polls is not handler behavior, so record only the last wait.
                 let last = ends.last().and_then(Value::as_str);
                 if last.is_some_and(|last| last.starts_with(WAITS)) {
                     ends.pop();

@@ -1,4 +1,4 @@
-//! What a scenario says.
+//! The scenario file format.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -11,63 +11,63 @@ use serde_json::Value;
 use super::SimulatorError;
 use crate::objects::text;
 
-/// One test of a module, as it is written in YAML.
+/// One test of a module, as written in YAML.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Scenario {
-    /// The file that it was read from.
+    /// The file that the scenario was read from.
     #[serde(skip)]
     pub file: PathBuf,
-    /// What it shows, in a sentence.
+    /// A one-sentence description of what the scenario tests.
     #[serde(default)]
     pub description: String,
     /// The Configurator.
     #[serde(default)]
     pub configurator: ConfiguratorSource,
-    /// Folders with modules, from the scenario's folder. The simulator's own come after these.
+    /// Module folders, relative to the scenario's folder. They are searched before the simulator's own folders.
     #[serde(default)]
     pub modules: Vec<PathBuf>,
-    /// Simulates Nodes and [workloads](crate::workloads). Their runs are not recorded and meet no faults.
+    /// True to simulate Nodes and [workloads](crate::workloads). Their runs are not recorded and are exempt from faults.
     #[serde(default)]
     pub workloads: bool,
-    /// The most handler calls for one object at one instant of virtual time. One more fails the scenario with `NoProgress`.
+    /// The maximum number of handler calls for one object at one instant of virtual time. Exceeding it fails the scenario with `NoProgress`.
     #[serde(default = "default_calls_per_instant")]
     pub max_calls_per_instant: usize,
-    /// Decides uids, generated names, jitter, the Nodes of Pods, and the choice among Stages.
+    /// The seed for uids, generated names, jitter, the assignment of Pods to Nodes, and the choice among Stages.
     #[serde(default = "default_seed")]
     pub seed: u64,
-    /// What the clock shows at the start.
+    /// The initial time of the virtual clock.
     #[serde(default = "default_start")]
     pub start: String,
-    /// The longest that the scenario may take, in virtual time.
+    /// The maximum duration of the scenario, in virtual time.
     #[serde(default = "default_limit")]
     pub limit: Duration,
-    /// Files with objects at the start, from the scenario's folder. They are made before `objects`.
+    /// Files with initial objects, relative to the scenario's folder. These objects are created before `objects`.
     #[serde(default)]
     pub manifests: Vec<PathBuf>,
-    /// Objects at the start. `uid-of(Kind namespace/name)` stands for the uid of an object made before.
+    /// The initial objects. `uid-of(Kind namespace/name)` is replaced with the uid of an object created earlier.
     #[serde(default)]
     pub objects: Vec<Value>,
-    /// Keys of the config store at the start, as they lie there.
+    /// The initial contents of the config store, by full stored key.
     #[serde(default)]
     pub config: BTreeMap<String, String>,
-    /// Secrets at the start.
+    /// The initial secrets.
     #[serde(default)]
     pub secrets: BTreeMap<String, Value>,
-    /// What HTTP endpoints answer: the first that fits and was not given often enough.
+    /// The responses of HTTP endpoints. A request gets the first matching response that has uses left.
     #[serde(default)]
     pub http: Vec<HttpAnswer>,
-    /// What extensions answer: the first that fits and was not given often enough. The host of the scenario has the extensions that are
-    /// named here.
+    /// The responses of extensions. A request gets the first matching response that has uses left. The scenario's host has the extensions
+    /// that are named here.
     #[serde(default)]
     pub extensions: Vec<ExtensionAnswer>,
     /// Requests that fail.
     #[serde(default)]
     pub faults: Vec<InjectedFault>,
-    /// What happens once everything has settled, one after another.
+    /// The steps to execute in order, each after everything has settled.
     #[serde(default)]
     pub steps: Vec<Step>,
-    /// What must hold at the end, beside what is recorded in the golden file.
+    /// The expectations for the final state, in addition to the golden file.
     #[serde(default)]
     pub expect: Expectation,
 }
@@ -76,9 +76,9 @@ pub struct Scenario {
 #[derive(Debug, Clone, Deserialize)]
 #[serde(untagged)]
 pub enum ConfiguratorSource {
-    /// Its file, from the scenario's folder. Default: `../configurator.yaml`.
+    /// The manifest file, relative to the scenario's folder. Default: `../configurator.yaml`.
     File(PathBuf),
-    /// The manifest itself.
+    /// An inline manifest.
     Manifest(Value),
 }
 
@@ -88,14 +88,14 @@ impl Default for ConfiguratorSource {
     }
 }
 
-/// What an HTTP endpoint answers.
+/// A scripted response of an HTTP endpoint.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct HttpAnswer {
-    /// The method; `*` stands for any run of characters.
+    /// The method. `*` matches any number of characters.
     #[serde(default = "any")]
     pub method: String,
-    /// The URL; `*` stands for any run of characters.
+    /// The URL. `*` matches any number of characters.
     pub url: String,
     /// The status.
     #[serde(default = "ok")]
@@ -106,50 +106,50 @@ pub struct HttpAnswer {
     /// The body.
     #[serde(default)]
     pub body: String,
-    /// How often it is given; absent: as often as it fits.
+    /// The number of times that the response is used. Unlimited if absent.
     #[serde(default)]
     pub times: Option<u32>,
 }
 
-/// What an extension answers.
+/// A scripted response of an extension.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ExtensionAnswer {
     /// The name of the extension.
     pub extension: String,
-    /// The verb; `*` stands for any run of characters.
+    /// The verb. `*` matches any number of characters.
     #[serde(default = "any")]
     pub verb: String,
-    /// The target; `*` stands for any run of characters.
+    /// The target. `*` matches any number of characters.
     #[serde(default = "any")]
     pub target: String,
-    /// The objects of the answer.
+    /// The objects in the response.
     #[serde(default)]
     pub objects: Vec<Value>,
-    /// How often it is given; absent: as often as it fits.
+    /// The number of times that the response is used. Unlimited if absent.
     #[serde(default)]
     pub times: Option<u32>,
 }
 
-/// A request that fails instead of being sent, or is answered with something else.
+/// A fault that makes a request fail instead of being sent, or that alters its response.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct InjectedFault {
-    /// The request's name; `*` stands for any run of characters.
+    /// The name of the request. `*` matches any number of characters.
     pub request: String,
-    /// The object that it is made for, `namespace/name`; `*` stands for any run of characters.
+    /// The object that the request is sent for, as `namespace/name`. `*` matches any number of characters.
     #[serde(default = "any", skip_serializing_if = "is_any")]
     pub object: String,
-    /// Attempts that fail; empty: all.
+    /// The attempts that fail. Empty means all attempts.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub attempts: Vec<u32>,
-    /// How often it comes before it fails.
+    /// The number of matching requests that pass before the first failure.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub after: u32,
-    /// How often it fails in all; absent: as often as it comes.
+    /// The total number of failures. Unlimited if absent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub times: Option<u32>,
-    /// The kind of fault, as in `docs/errors`. Either this or `answer` is there.
+    /// The kind of fault, as listed in `docs/errors`. Set either this or `answer`.
     #[serde(
         default,
         deserialize_with = "fault_kind",
@@ -157,66 +157,66 @@ pub struct InjectedFault {
         skip_serializing_if = "Option::is_none"
     )]
     pub kind: Option<FaultKind>,
-    /// What it is answered.
+    /// The altered response. Set either this or `kind`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub answer: Option<InjectedAnswer>,
-    /// What the server says.
+    /// The server's error message.
     #[serde(
         default = "default_message",
         skip_serializing_if = "is_default_message"
     )]
     pub message: String,
-    /// The server's status.
+    /// The server's status code.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub status: Option<u16>,
-    /// How long the server asks to be left alone.
+    /// The retry delay that the server requests.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub retry_after: Option<Duration>,
 }
 
-/// An answer that is no failure of the server, and that a handler may not have thought of.
+/// A valid server response that a handler may not expect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum InjectedAnswer {
-    /// To a `list`: that there is nothing. To HTTP: no body.
+    /// An empty result for a `list`, or an empty body for HTTP.
     Empty,
-    /// Another writer comes between: after a `get` and before a write it changes the object in a place that nobody else
-    /// writes, if there is one. In the stores it has done the same just before. HTTP is answered with 409.
+    /// A concurrent writer interferes. After a `get` or before a write, it changes an otherwise unused annotation of the object, if the
+    /// object exists. In the stores, it executes the same request just before. HTTP requests get a 409 response.
     Conflicting,
 }
 
-/// Something that happens.
+/// A step of a scenario.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub enum Step {
-    /// The object is made, or changed by server-side apply.
+    /// Creates or changes the object with server-side apply.
     Apply(Value),
-    /// The status of an object that exists changes, as its controller changes it: a merge patch.
+    /// Changes the status of an existing object with a merge patch, as its controller would.
     Status(Value),
-    /// The object is deleted.
+    /// Deletes the object.
     Delete(ObjectName),
-    /// Others write keys of the config store, or delete those without a value.
+    /// Writes config store keys as an external writer. Keys without a value are deleted.
     Config(BTreeMap<String, Option<String>>),
-    /// Others change secrets, or delete those with `null`.
+    /// Writes secrets as an external writer. Secrets with the value `null` are deleted.
     Secrets(BTreeMap<String, Value>),
-    /// Time passes.
+    /// Advances virtual time.
     Wait(Duration),
-    /// The host stops, other things happen, and another host starts on the same stores.
+    /// Stops the host, executes the `meanwhile` steps, and starts a new host on the same stores.
     Restart {
-        /// What happens while there is no host.
+        /// The steps to execute while no host is running.
         #[serde(default)]
         meanwhile: Vec<Step>,
     },
 }
 
-/// Names an object.
+/// A reference to an object.
 #[derive(Debug, Clone, Deserialize, Serialize, PartialEq, Eq)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ObjectName {
-    /// As in `apps/v1`.
+    /// The API version, such as `apps/v1`.
     pub api_version: String,
     /// The kind.
     pub kind: String,
-    /// Empty for a cluster-scoped object.
+    /// The namespace. Empty for a cluster-scoped object.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub namespace: String,
     /// The name.
@@ -224,7 +224,7 @@ pub struct ObjectName {
 }
 
 impl ObjectName {
-    /// The name that an object says of itself.
+    /// Returns the reference to this object.
     #[must_use]
     pub fn of(object: &Value) -> Self {
         Self {
@@ -236,26 +236,26 @@ impl ObjectName {
     }
 }
 
-/// What must hold at the end.
+/// The expectations for the final state.
 #[derive(Debug, Clone, Default, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Expectation {
-    /// Objects that exist, with at least these fields.
+    /// Objects that must exist, with at least these fields.
     #[serde(default)]
     pub objects: Vec<Value>,
-    /// Objects that do not exist.
+    /// Objects that must not exist.
     #[serde(default)]
     pub absent: Vec<ObjectName>,
-    /// Keys of the config store with their values; `null`: the key must not exist.
+    /// Config store keys with their expected values. `null` means that the key must not exist.
     #[serde(default)]
     pub config: BTreeMap<String, Option<String>>,
-    /// Names of secrets that exist.
+    /// Names of secrets that must exist.
     #[serde(default)]
     pub secrets: Vec<String>,
-    /// Reasons of Events that were published.
+    /// Reasons of Events that must have been published.
     #[serde(default)]
     pub events: Vec<String>,
-    /// Objects that were given up, `namespace/name`; absent: none.
+    /// Objects that must have failed permanently, as `namespace/name`. If absent, no object may fail.
     #[serde(default)]
     pub failures: Vec<String>,
 }
@@ -264,7 +264,7 @@ impl Scenario {
     /// Reads a scenario.
     ///
     /// # Errors
-    /// When the file cannot be read, or says something that a scenario does not have.
+    /// Fails if the file cannot be read or is not a valid scenario.
     pub fn read(file: &Path) -> Result<Self, SimulatorError> {
         let path = file.display().to_string();
         let text = std::fs::read_to_string(file).map_err(|source| SimulatorError::File {
@@ -291,13 +291,13 @@ impl Scenario {
         Ok(scenario)
     }
 
-    /// The name: that of the file.
+    /// Returns the scenario's name, which is its file name without the extension.
     #[must_use]
     pub fn name(&self) -> String {
         Self::name_of(&self.file)
     }
 
-    /// The name of the scenario that a file holds, whether it can be read or not.
+    /// Returns the name of the scenario in a file, without reading the file.
     #[must_use]
     pub fn name_of(file: &Path) -> String {
         file.file_stem()
@@ -305,7 +305,7 @@ impl Scenario {
             .unwrap_or_default()
     }
 
-    /// A path from the scenario's folder.
+    /// Resolves a path relative to the scenario's folder.
     #[must_use]
     pub fn beside(&self, path: &Path) -> PathBuf {
         self.file
@@ -314,13 +314,14 @@ impl Scenario {
             .unwrap_or_else(|| path.to_owned())
     }
 
-    /// The file with what the scenario did when it was last accepted.
+    /// Returns the path of the golden file, which holds the last accepted outcome.
     #[must_use]
     pub fn golden_file(&self) -> PathBuf {
         self.file.with_extension("golden.yaml")
     }
 
-    /// The file of every scenario under a folder, by name: `*.yaml` in folders `scenarios`, or in the folder itself. None of them is read yet.
+    /// Returns all scenario files under a folder, sorted by path, without reading them. These are the `*.yaml` files in folders named
+    /// `scenarios`, or else in the folder itself.
     ///
     /// # Errors
     /// When a folder cannot be read.
@@ -336,7 +337,7 @@ impl Scenario {
     }
 }
 
-/// How deep folders are looked through.
+/// The maximum folder depth to search.
 const MAX_DEPTH: usize = 6;
 
 fn collect(

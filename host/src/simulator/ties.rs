@@ -1,4 +1,4 @@
-//! Lets a seed decide the order of requests that different runs send at the same instant.
+//! Uses a seed to order the requests that different runs send at the same instant.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -11,7 +11,7 @@ use configurator_core::result::Answer;
 
 use crate::sinks::{Scope, Sink, Sinks};
 
-/// A request lets the other runnable tasks go first fewer times than this. Virtual time does not advance meanwhile.
+/// The exclusive upper bound on how often a request yields to other runnable tasks. Virtual time does not advance meanwhile.
 const YIELDS: u64 = 16;
 
 /// Wraps the sinks. The same seed gives the same order.

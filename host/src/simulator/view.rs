@@ -1,4 +1,4 @@
-//! Requests as people write them, for golden files.
+//! Renders requests in a human-readable form for golden files.
 
 use configurator_core::desired::{Content, DesiredEntry, DesiredSet, Termination};
 use configurator_core::handler::{Cause, HandlerOutput, Outcome};
@@ -9,7 +9,7 @@ use configurator_core::request::{
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
-/// Why a leaf was entered.
+/// Renders the reason why a leaf was entered.
 pub(super) fn cause(cause: &Cause) -> Value {
     match cause {
         Cause::Entered => "entered".into(),
@@ -26,7 +26,7 @@ fn named(key: &ObjectKey) -> String {
     format!("{} {}/{}", key.plural, key.namespace, key.name)
 }
 
-/// What an output says beside its requests: how the call ended, and what is for the machine and for people.
+/// Adds the parts of an output other than its requests: the outcome of the call, and the data for the machine and for users.
 pub(super) fn said(output: &HandlerOutput, view: &mut Map<String, Value>) {
     let (name, value) = match &output.outcome {
         Outcome::Done => ("", Value::Null),
@@ -70,7 +70,7 @@ pub(super) fn pipeline_edits(output: &HandlerOutput, view: &mut Map<String, Valu
     unless_default(view, "removeFromPlan", &output.remove_from_plan);
 }
 
-/// The requests of an output: the strategy where it is not the default, then each request.
+/// Renders the requests of an output: the strategy, unless it is the default, and then each request.
 pub(super) fn requests(requests: &Requests) -> Vec<Value> {
     let mut lines = Vec::new();
     match requests.execute_strategy {
@@ -82,7 +82,7 @@ pub(super) fn requests(requests: &Requests) -> Vec<Value> {
     lines
 }
 
-/// A desired set: its entries, and what differs from the defaults.
+/// Renders a desired set: its entries and its non-default settings.
 pub(super) fn desired(set: &DesiredSet) -> Value {
     let mut view = Map::new();
     unless_default(&mut view, "allowEmpty", &set.allow_empty);

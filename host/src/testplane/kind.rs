@@ -79,9 +79,10 @@ impl TestKind {
         Ok(configurator)
     }
 
-    /// Applies the CustomResourceDefinition, and the [ClusterConfigurator](Self::configurator). Returns the name of the latter.
+    /// Applies the CustomResourceDefinition and the [ClusterConfigurator](Self::configurator). Returns the name of the ClusterConfigurator.
     ///
-    /// Anyone who can then create a test acts with the rights of the host. On a shared cluster, apply the namespaced Configurator of the module instead.
+    /// After this, any user who can create a test acts with the host's permissions. On a shared cluster, apply the module's namespaced
+    /// Configurator instead.
     ///
     /// # Errors
     /// When the API is unavailable or refuses an object. It is safe to call this again.
@@ -101,7 +102,7 @@ fn parse(manifest: &str) -> Result<Value, InstallError> {
 }
 
 fn unrestricted() -> Value {
-    // A pattern does not match the groups that extend rights.
+    // Wildcards do not match the API groups that can escalate privileges.
     let groups = [&["*"][..], &protected::GROUPS].concat();
     let verbs = [
         "get", "list", "create", "replace", "apply", "patch", "delete",

@@ -1,7 +1,7 @@
-//! The host's part of IntegrationTests and LoadTests.
+//! The host-side support for IntegrationTests and LoadTests.
 //!
-//! Their controllers are ordinary Configurators, with the modules of `configurators/integration-test` and `configurators/load-test`. For faults and
-//! measurements they ask two extensions, which [`TestSupport`] adds to a host. `docs/faults.md` describes both.
+//! Their controllers are ordinary Configurators that use the modules in `configurators/integration-test` and `configurators/load-test`. For
+//! faults and measurements, they call two extensions that [`TestSupport`] adds to a host. `docs/faults.md` describes both.
 
 mod kind;
 #[cfg(feature = "apiserver")]

@@ -25,20 +25,20 @@ use crate::clock::SharedClock;
 use crate::host::{Host, HostBuilder};
 use crate::sinks::{Scope, Sinks};
 
-/// Whether tests may inject faults, and what injects those of the Kubernetes API.
+/// The fault injection mode, which determines whether tests may inject faults and which component injects Kubernetes API faults.
 #[derive(Debug, Clone)]
 pub enum FaultMode {
     /// Tests can only measure.
     Forbidden,
-    /// The API does, because it is [behind a proxy](with_faults).
+    /// The API injects the faults, because it is [behind a proxy](with_faults).
     Proxy,
-    /// A layer in this process does.
+    /// A layer in this process injects the faults.
     Embedded,
-    /// The same, and `restart-host` wakes this. The caller must then replace the host.
+    /// Like `Embedded`, and the `restart-host` effect also triggers this notification. The caller must then replace the host.
     Restartable(Arc<Notify>),
 }
 
-/// The state of faults and measurements. It outlives a host, so one value serves the hosts of one API in turn.
+/// The state of faults and measurements. It outlives a host, so successive hosts of one API can share it.
 #[derive(Clone)]
 pub struct TestSupport {
     client: Client,
@@ -48,7 +48,7 @@ pub struct TestSupport {
 }
 
 impl TestSupport {
-    /// Creates the support for the hosts of an API. `clock` must be theirs. Call this inside a runtime.
+    /// Creates the test support for the hosts of an API. `clock` must be the clock that those hosts use. Call this inside a runtime.
     #[must_use]
     pub fn new(client: Client, clock: SharedClock, mode: FaultMode) -> Self {
         let (faults, is_embedded) = match mode {
@@ -70,7 +70,7 @@ impl TestSupport {
         }
     }
 
-    /// Sets the client, the extensions and the decorator of sinks. `decorate` wraps the sinks once more.
+    /// Sets the client, the extensions and the sink decorator. `decorate` adds an outer layer around the sinks.
     #[must_use]
     pub fn configure(
         &self,
@@ -95,12 +95,12 @@ impl TestSupport {
         }
     }
 
-    /// Reads the depths of queues from this host from now on.
+    /// Reads queue depths from this host from now on.
     pub fn observe(&self, host: &Host) {
         self.measurements.observe(host.metrics());
     }
 
-    /// Returns the requests of a Configurator so far. It is named `NAMESPACE/NAME`, or `NAME` for a ClusterConfigurator.
+    /// Returns the request counts of a Configurator so far. `configurator` is `NAMESPACE/NAME`, or `NAME` for a ClusterConfigurator.
     #[must_use]
     pub fn requests(&self, configurator: &str) -> BTreeMap<RequestClass, u64> {
         self.counters.of(configurator)
@@ -113,7 +113,7 @@ pub fn with_faults(api: Client) -> Client {
     faulty_api::wrap(api, FaultTable::default())
 }
 
-/// Confines the tests of a namespace to that namespace, whatever their rules grant.
+/// Confines the tests of a namespace to that namespace, regardless of what their rules grant.
 fn check_namespace(namespace: &str, scope: &Scope) -> Result<(), Fault> {
     match scope.configurator.namespace.as_str() {
         own if own.is_empty() || own == namespace => Ok(()),

@@ -5,7 +5,7 @@ use crate::declaration::FlowSet;
 use crate::resource::Configurator;
 use crate::resource::flow::Flow;
 
-/// What is said of a machine with a change.
+/// Checks the validation result for a machine after applying `change`.
 #[track_caller]
 fn check(change: impl FnOnce(&mut Value), expected: Expect) {
     let mut machine = json!({

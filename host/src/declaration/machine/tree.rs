@@ -1,4 +1,4 @@
-//! From trees of handlers and flows to checked nodes.
+//! Validates trees of handlers and flows, and converts them to nodes.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,15 +16,15 @@ use crate::resource::machine::{
     FlowSpec, NodeRetrySpec, NodeSpec, RecoverFromSpec, ViewSpec, WhenUnfinishedSpec,
 };
 
-/// Trees and flows in one another.
+/// The maximum nesting depth of trees and flows.
 const MAX_DEPTH: usize = 16;
-/// Nodes of one phase, those of its flows included.
+/// The maximum number of nodes in one phase, including the nodes of its flows.
 const MAX_NODES: usize = 1000;
 
-/// What a tree has grown to so far.
+/// The current depth and size of the tree being validated.
 #[derive(Default)]
 struct Growth {
-    /// Flows that the node is in, outermost first.
+    /// The flows that enclose the current node, outermost first.
     within: Vec<String>,
     depth: usize,
     nodes: usize,
@@ -37,7 +37,7 @@ pub(super) struct Trees<'a> {
 }
 
 impl<'a> Trees<'a> {
-    /// Trees that may use the flows of the Configurator, and those that are resources of their own.
+    /// Creates a validator for trees that may use the Configurator's own flows and the shared flow resources.
     pub(super) fn new(own: &'a BTreeMap<String, FlowSpec>, shared: &'a Flows) -> Self {
         Self { own, shared }
     }
@@ -253,13 +253,13 @@ impl<'a> Trees<'a> {
 }
 
 impl NodeSpec {
-    /// A node that the schema of the API does not describe.
+    /// Deserializes a node that the API schema does not describe.
     fn deserialize_value(value: &Value) -> Result<Self, serde_json::Error> {
         serde_json::from_value(value.clone())
     }
 }
 
-/// A step that names no handler has that of its name.
+/// Defaults the handler of a step to the step's name.
 fn step(step: &Value) -> Value {
     let mut step = step.clone();
     if let Value::Object(fields) = &mut step {

@@ -1,4 +1,4 @@
-//! Which servers modules are pulled from, and through which connections.
+//! The servers that modules may be pulled from, and the connections to them.
 
 use std::time::Duration;
 
@@ -7,15 +7,15 @@ use reqwest::{Client, Url};
 use super::client::RegistryOptions;
 use crate::network::{ClientOptions, Clients, NetworkError, authority};
 
-/// How long a registry may take to be connected to.
+/// The timeout for connecting to a registry.
 const CONNECT: Duration = Duration::from_secs(10);
 /// The trust domain of all pulls.
 const DOMAIN: &str = "modules";
 
-/// How registries are reached. All pulls share the connections: a login is part of a request, and never of a connection.
+/// The HTTP clients for registries. All pulls share the connections, because a login belongs to a request and never to a connection.
 pub(super) struct Access {
     clients: Clients,
-    /// As [`authority`] writes them.
+    /// The servers that are reached without TLS, in the format of [`authority`].
     plain_http: Vec<String>,
 }
 
@@ -41,15 +41,15 @@ impl Access {
         }
     }
 
-    /// Whether the operator permits this URL, which has no TLS.
+    /// Returns whether this is a plain HTTP URL that the operator permits.
     pub fn is_plain(&self, url: &Url) -> bool {
         url.scheme() == "http" && self.plain_http.contains(&authority(url))
     }
 
-    /// The client for the server of a URL.
+    /// Returns the client for the server of a URL.
     ///
     /// # Errors
-    /// As [`Clients::client`].
+    /// See [`Clients::client`].
     pub fn client(&self, url: &Url) -> Result<Client, NetworkError> {
         self.clients.client(DOMAIN, url)
     }

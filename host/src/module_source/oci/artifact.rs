@@ -1,4 +1,4 @@
-//! What a module is in a registry: a manifest, a configuration, and one layer that is the component.
+//! The layout of a module in a registry: a manifest, a configuration, and one layer that holds the component.
 
 use std::collections::BTreeMap;
 
@@ -9,23 +9,23 @@ use serde::Serialize;
 use super::super::MAX_MODULE;
 use super::client::RegistryError;
 
-/// The configuration of a Wasm artifact.
+/// The media type of a Wasm artifact's configuration.
 const CONFIG: &str = "application/vnd.wasm.config.v0+json";
-/// Its layer.
+/// The media type of a Wasm artifact's layer.
 const LAYER: &str = "application/wasm";
-/// The layer, as it was called before there was a common format.
+/// The layer's media type from before the common format existed.
 const OLD_LAYER: &str = "application/vnd.wasm.content.layer.v1+wasm";
 
-/// What a module says of itself, for people who look at the registry. All of it may be empty.
+/// A module's metadata, for people who browse the registry. Every field may be empty.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct About {
-    /// Its name.
+    /// The module's name.
     pub name: Option<String>,
-    /// Its version.
+    /// The module's version.
     pub version: Option<String>,
-    /// The revision of its sources.
+    /// The revision of the module's source code.
     pub revision: Option<String>,
-    /// When it was made, as RFC 3339 has it.
+    /// The creation time, in RFC 3339 format.
     pub created: String,
     /// The interfaces that it imports.
     pub imports: Vec<String>,
@@ -58,7 +58,7 @@ struct Component<'a> {
 }
 
 impl Artifact {
-    /// That of a component, with its configuration.
+    /// Builds the artifact for a component, and returns it with its configuration.
     pub(super) fn of(component: &[u8], about: &About) -> (Self, Vec<u8>) {
         let layer = descriptor(LAYER, component);
         let config = Config {
@@ -99,7 +99,7 @@ impl Artifact {
     /// Reads a manifest.
     ///
     /// # Errors
-    /// When it is none, or not that of one component.
+    /// Fails if the text is not a manifest, or does not describe exactly one component.
     pub(super) fn read(text: Vec<u8>) -> Result<Self, RegistryError> {
         let manifest: OciImageManifest = serde_json::from_slice(&text).map_err(|error| {
             RegistryError::Garbled(format!(
@@ -121,26 +121,26 @@ impl Artifact {
             )));
         }
         let layer = OciDescriptor {
-            // Other places than the registry are not looked at.
+            // Ignore locations outside the registry.
             urls: None,
             ..layer.clone()
         };
         Ok(Self { text, layer })
     }
 
-    /// The manifest.
+    /// Returns the bytes of the manifest.
     #[must_use]
     pub fn text(&self) -> &[u8] {
         &self.text
     }
 
-    /// Of the manifest: what a reference pins, and signatures are made over.
+    /// Returns the digest of the manifest. References pin this digest, and signatures cover it.
     #[must_use]
     pub fn digest(&self) -> String {
         Digest::of(&self.text).to_string()
     }
 
-    /// Of the component: what `spec.module.digest` pins.
+    /// Returns the digest of the component, which `spec.module.digest` pins.
     #[must_use]
     pub fn component(&self) -> &str {
         &self.layer.digest
@@ -151,7 +151,8 @@ impl Artifact {
     }
 }
 
-/// The place of a parse error. The parser's own message quotes the answer of a server, which authors of Configurators must not see.
+/// Describes the position of a parse error. The parser's own message quotes the server's response, which authors of Configurators must not
+/// see.
 pub(super) fn place_of(error: &serde_json::Error) -> String {
     let (line, column) = (error.line(), error.column());
     format!("line {line}, column {column} is not as expected")

@@ -1,33 +1,33 @@
-//! Who vouches for registries.
+//! Certificate authorities for registries.
 
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 
-/// Certificates that registries may be vouched for by.
+/// CA certificates that are trusted for registries.
 #[derive(Debug, Clone)]
 pub struct Authority(Vec<CertificateDer<'static>>);
 
-/// Why a text has no certificates.
+/// An error in parsing certificates.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum AuthorityError {
-    /// It has none.
+    /// The text contains no certificate.
     #[error("there is no certificate in it: one in PEM begins with -----BEGIN CERTIFICATE-----")]
     Nothing,
-    /// One of them is none.
+    /// One of the certificates is invalid.
     #[error("its certificate {number} cannot be read: {why}")]
     Strange {
-        /// Which one, from 1.
+        /// The certificate's position, starting at 1.
         number: usize,
-        /// What is wrong with it.
+        /// The reason why the certificate is invalid.
         why: String,
     },
 }
 
 impl Authority {
-    /// Reads certificates in PEM, of which there is at least one.
+    /// Parses one or more certificates in PEM format.
     ///
     /// # Errors
-    /// When there is none, or one of them cannot be read.
+    /// Fails if the text contains no certificate, or one of them is invalid.
     pub fn from_pem(pem: &[u8]) -> Result<Self, AuthorityError> {
         let mut found = Vec::new();
         for (index, certificate) in CertificateDer::pem_slice_iter(pem).enumerate() {

@@ -1,21 +1,21 @@
-//! What a registry wants to know of who asks.
+//! Parses the authentication challenges of registries.
 
 use http_auth::parser::ChallengeParser;
 use reqwest::header::{HeaderMap, WWW_AUTHENTICATE};
 
-/// What a registry wants to know of who asks.
+/// An authentication method that a registry requests.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Challenge {
-    /// A token, which another server gives.
+    /// A bearer token from a token server.
     Token {
         realm: String,
         service: Option<String>,
     },
-    /// Name and password.
+    /// A username and password.
     Password,
 }
 
-/// What the headers of an answer want to know. What cannot be read wants nothing.
+/// Returns the challenges in a response's headers. Unreadable challenges are ignored.
 pub(super) fn challenges(headers: &HeaderMap) -> Vec<Challenge> {
     let mut found = Vec::new();
     for value in headers.get_all(WWW_AUTHENTICATE) {

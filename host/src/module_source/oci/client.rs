@@ -1,4 +1,4 @@
-//! One name in a registry: what stands there is read or written.
+//! A client that reads and writes one reference in a registry.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -26,77 +26,77 @@ use super::signature::{
 use super::transport::{Transport, read, receive};
 use crate::network::Reach;
 
-/// How long a small answer may take in all.
+/// The total timeout for a small response.
 const ANSWER: Duration = Duration::from_secs(30);
-/// How long all signatures may take.
+/// The total timeout for fetching all signatures.
 const SIGNATURES: Duration = Duration::from_secs(120);
-/// How long a component may take in all.
+/// The total timeout for transferring a component.
 const TRANSFER: Duration = Duration::from_secs(600);
-/// The most bytes of a manifest or a list of manifests; what registries take at least.
+/// The maximum size of a manifest or manifest list, in bytes. Registries accept at least this size.
 const MAX_MANIFEST: usize = 4 << 20;
-/// The types of manifests that are read: the one that is written here, and that of Docker, which says the same.
+/// The accepted manifest media types: the OCI type, which this client writes, and Docker's equivalent.
 const MANIFESTS: [&str; 2] = [OCI_IMAGE_MEDIA_TYPE, IMAGE_MANIFEST_MEDIA_TYPE];
-/// The types of lists of them.
+/// The media types of manifest lists.
 const INDEXES: [&str; 2] = [OCI_IMAGE_INDEX_MEDIA_TYPE, IMAGE_MANIFEST_LIST_MEDIA_TYPE];
 /// The header that names the digest of a manifest.
 const DIGEST: &str = "docker-content-digest";
-/// The most signatures of one module that are looked at.
+/// The maximum number of signatures that are checked per module.
 const MAX_SIGNATURES: usize = 32;
 
-/// How registries are reached.
+/// The connection options for registries.
 #[derive(Debug, Clone, Default)]
 pub struct RegistryOptions {
-    /// Who is trusted beside those whom the system trusts.
+    /// Certificate authorities to trust in addition to the system's.
     pub ca: Vec<Authority>,
     /// The addresses that registries, their token servers and the servers that they redirect to may have. Default: public
     /// addresses only.
     pub reach: Reach,
-    /// Servers that are reached without TLS, such as `127.0.0.1:5000`: registries, and servers that these name. Logins are
-    /// sent to them in plain text. Any other server needs TLS.
+    /// Servers that are reached without TLS, such as `127.0.0.1:5000`. This covers registries and the servers that they refer to. Logins are
+    /// sent to them in plain text. All other servers require TLS.
     pub plain_http: Vec<String>,
 }
 
-/// Why a registry did not do what it was asked for.
+/// An error from a registry operation.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum RegistryError {
-    /// It cannot be reached, or asks to be left alone.
+    /// The registry is unreachable or is throttling requests.
     #[error("the registry cannot be asked now: {0}")]
     Unavailable(String),
-    /// It can be reached, and cannot answer.
+    /// The registry responded with a server error.
     #[error("the registry cannot be asked now: it answers {code}")]
     Failing {
-        /// The status of its answer, from 500.
+        /// The HTTP status, 500 or above.
         code: u16,
     },
-    /// A server may not be connected to: the registry, its token server, or one that it redirects to.
+    /// Connecting to a server is not permitted. The server is the registry, its token server, or a redirect target.
     #[error("{0}")]
     NotPermitted(String),
-    /// What it answers makes no sense: it is no registry, or something is between.
+    /// The response is malformed. The server is not a registry, or a proxy interfered.
     #[error("{0}")]
     Garbled(String),
-    /// There is no such thing.
+    /// The requested item does not exist.
     #[error("the registry has nothing of this name")]
     Missing,
-    /// Nobody has logged in, or the login is not known.
+    /// The request has no login, or the registry does not accept the login.
     #[error(
         "the registry does not know who asks, or does not let them: it wants a login that has the right"
     )]
     Unauthorized,
-    /// Whoever asks has not the right.
+    /// The caller lacks the required permission.
     #[error("the registry does not let whoever asks do this: it wants a login that has the right")]
     Forbidden,
-    /// It refuses, or has something else.
+    /// The registry refused the request, or holds something other than expected.
     #[error("{0}")]
     Refused(String),
 }
 
-/// Registry and repository of a reference: `ghcr.io/team/greeter`.
+/// Returns the registry and repository of a reference, such as `ghcr.io/team/greeter`.
 #[must_use]
 pub fn repository(reference: &Reference) -> String {
     format!("{}/{}", reference.registry(), reference.repository())
 }
 
-/// A reference, and who asks for it.
+/// A registry client for one reference, with its login.
 pub struct Registry {
     transport: Transport,
     reference: Reference,
@@ -110,10 +110,10 @@ impl fmt::Debug for Registry {
 }
 
 impl Registry {
-    /// Makes no connection.
+    /// Creates a client without connecting.
     ///
     /// # Errors
-    /// When no URL can have the name of the registry.
+    /// Fails if the registry name is not valid in a URL.
     pub fn new(
         reference: Reference,
         login: Login,
@@ -122,7 +122,7 @@ impl Registry {
         Self::through(Arc::new(Access::new(options)), reference, login)
     }
 
-    /// As [`new`](Self::new), with the connections of others.
+    /// Creates a client like [`new`](Self::new), but reuses shared connections.
     pub(super) fn through(
         access: Arc<Access>,
         reference: Reference,
@@ -135,22 +135,22 @@ impl Registry {
         })
     }
 
-    /// The reference.
+    /// Returns the reference.
     #[must_use]
     pub const fn reference(&self) -> &Reference {
         &self.reference
     }
 
-    /// Whether it is anybody who asks.
+    /// Returns whether the client has credentials.
     #[must_use]
     pub const fn has_login(&self) -> bool {
         self.transport.login().is_somebody()
     }
 
-    /// The digest of the manifest that the reference stands for now.
+    /// Returns the digest of the manifest that the reference currently resolves to.
     ///
     /// # Errors
-    /// As of [`RegistryError`].
+    /// See [`RegistryError`].
     pub async fn resolve(&self) -> Result<String, RegistryError> {
         let url = self.transport.url(&manifest_path(&self.reference))?;
         let headers = accepting(&[MANIFESTS, INDEXES].concat());
@@ -170,10 +170,10 @@ impl Registry {
         .await
     }
 
-    /// The manifest of the module.
+    /// Fetches the manifest of the module.
     ///
     /// # Errors
-    /// As of [`RegistryError`]; also when it is no module.
+    /// See [`RegistryError`]. Also fails if the artifact is not a module.
     pub async fn artifact(&self) -> Result<Artifact, RegistryError> {
         let text = self.manifest(&self.reference, &MANIFESTS).await?;
         let artifact = Artifact::read(text)?;
@@ -199,10 +199,10 @@ impl Registry {
         .await
     }
 
-    /// The component of the module, which has the digest that the manifest says.
+    /// Fetches the module's component and verifies it against the digest in the manifest.
     ///
     /// # Errors
-    /// As of [`RegistryError`].
+    /// See [`RegistryError`].
     pub async fn component(&self, artifact: &Artifact) -> Result<ModuleBytes, RegistryError> {
         self.blob(artifact.layer(), TRANSFER).await
     }
@@ -235,7 +235,7 @@ impl Registry {
             }
         })
         .await?;
-        // To hash a large one takes a while.
+        // Hashing a large blob takes a while.
         let hashed = tokio::task::spawn_blocking(move || ModuleBytes::from(bytes)).await;
         let bytes = hashed.map_err(|_| garbled("was not heard to the end".to_owned()))?;
         let found = bytes.digest();
@@ -247,11 +247,12 @@ impl Registry {
         Ok(bytes)
     }
 
-    /// The signatures that are stored beside the module, as cosign puts them there. Bundles are looked for where none of the others is by one of
-    /// these signers. Whose they are is for [`is_signed`] to say. One that cannot be had does not hide the others.
+    /// Fetches the signatures that cosign stores next to the module. Looks for bundles only if none of the tagged signatures is from one of
+    /// `signers`. Use [`is_signed`] to verify the result. A signature that cannot be fetched does not hide the others.
     ///
     /// # Errors
-    /// As of [`RegistryError`], where none that could be had is by one of the signers; none where there are no signatures.
+    /// Fails with a [`RegistryError`] only if a fetch failed and no fetched signature is from one of the signers. A module without
+    /// signatures is not an error.
     pub async fn signatures(
         &self,
         artifact: &Artifact,
@@ -296,8 +297,9 @@ impl Registry {
         }
     }
 
-    /// What refers to the module: <https://github.com/opencontainers/distribution-spec/blob/main/spec.md#listing-referrers>, or, where the
-    /// registry knows nothing of that, what is under the tag that stands in for it.
+    /// Lists the artifacts that refer to the module:
+    /// <https://github.com/opencontainers/distribution-spec/blob/main/spec.md#listing-referrers>. Uses the fallback tag if the registry
+    /// lacks the referrers API.
     async fn referrers(&self, artifact: &Artifact) -> Result<OciImageIndex, RegistryError> {
         let digest = artifact.digest();
         let url = self.transport.url(&format!("referrers/{digest}"))?;
@@ -369,7 +371,8 @@ impl Registry {
         Reference::with_tag(registry.to_owned(), repository.to_owned(), tag)
     }
 
-    /// Where cosign puts the signatures of a manifest: <https://github.com/sigstore/cosign/blob/main/specs/SIGNATURE_SPEC.md>.
+    /// Returns the reference under which cosign stores the signatures of a manifest:
+    /// <https://github.com/sigstore/cosign/blob/main/specs/SIGNATURE_SPEC.md>.
     fn signature_reference(&self, artifact: &Artifact) -> Reference {
         self.tagged(format!("{}.sig", artifact.digest().replace(':', "-")))
     }
@@ -390,10 +393,10 @@ impl Registry {
         Ok(Some(manifest))
     }
 
-    /// Puts a component there.
+    /// Pushes a component to the reference.
     ///
     /// # Errors
-    /// As of [`RegistryError`].
+    /// See [`RegistryError`].
     pub async fn push(&self, component: Vec<u8>, about: &About) -> Result<Artifact, RegistryError> {
         let (artifact, config) = Artifact::of(&component, about);
         self.push_blob(config, ANSWER).await?;
@@ -403,7 +406,7 @@ impl Registry {
         Ok(artifact)
     }
 
-    /// <https://github.com/opencontainers/distribution-spec/blob/main/spec.md#pushing-blobs>.
+    /// Uploads a blob: <https://github.com/opencontainers/distribution-spec/blob/main/spec.md#pushing-blobs>.
     async fn push_blob(&self, bytes: Vec<u8>, time: Duration) -> Result<(), RegistryError> {
         let digest = Digest::of(&bytes).to_string();
         let url = self.transport.url("blobs/uploads/")?;
@@ -430,10 +433,10 @@ impl Registry {
         within(ANSWER, put).await.map(drop)
     }
 
-    /// Signs a manifest that is there, and puts the signature beside those that it has.
+    /// Signs a pushed manifest, and adds the signature to its existing signatures.
     ///
     /// # Errors
-    /// As of [`RegistryError`].
+    /// See [`RegistryError`].
     pub async fn sign(&self, artifact: &Artifact, key: &SigningKey) -> Result<(), RegistryError> {
         let Signature {
             payload, signature, ..
@@ -469,12 +472,12 @@ impl Registry {
     }
 }
 
-/// The signatures of a manifest, as far as they could be had.
+/// The signatures of a manifest that could be fetched.
 struct Found<'s> {
     manifest: String,
     signers: &'s [Signer],
     signatures: Vec<Signature>,
-    /// Why one could not be had that may be there.
+    /// The error that prevented fetching a signature that may exist.
     trouble: Option<RegistryError>,
 }
 
@@ -483,7 +486,8 @@ impl Found<'_> {
         is_signed(&self.manifest, &self.signatures, self.signers)
     }
 
-    /// One is not to be had. What is damaged or refused stays so; what is away may be the one that counts.
+    /// Handles a signature that could not be fetched. A corrupt or refused signature is skipped, since that is permanent. An unavailable one
+    /// is remembered, because it may be the valid signature.
     fn lacks(&mut self, error: RegistryError) {
         match error {
             RegistryError::Unavailable(_)
@@ -499,13 +503,13 @@ impl Found<'_> {
     }
 }
 
-/// Where the manifest is, below its repository.
+/// Returns the manifest's path relative to its repository.
 fn manifest_path(reference: &Reference) -> String {
     let tag = reference.tag().unwrap_or("latest");
     format!("manifests/{}", reference.digest().unwrap_or(tag))
 }
 
-/// The header that says which types of answers are wanted.
+/// Returns an `Accept` header for these media types.
 fn accepting(types: &[&str]) -> HeaderMap {
     let types = HeaderValue::from_str(&types.join(", ")).ok();
     types.into_iter().map(|types| (ACCEPT, types)).collect()

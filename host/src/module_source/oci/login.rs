@@ -1,4 +1,4 @@
-//! Who the host is to a registry.
+//! The host's credentials for registries.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -7,40 +7,40 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use serde::Deserialize;
 
-/// A login at one registry. Its text is never shown.
+/// The credentials for one registry. They are never displayed.
 #[derive(Clone)]
 pub struct Login(Who);
 
-/// Who logs in.
+/// The kind of credentials.
 #[derive(Clone)]
 pub(super) enum Who {
-    /// Nobody.
+    /// No credentials.
     Nobody,
-    /// Somebody with a password.
+    /// A username and password.
     User {
-        /// Their name.
+        /// The username.
         name: String,
-        /// Their password.
+        /// The password.
         password: String,
     },
-    /// Whoever has this, which the registry's token server exchanges for a token.
+    /// An identity token, which the registry's token server exchanges for an access token.
     Identity(String),
 }
 
-/// Why a configuration has no login.
+/// An error in reading a login from a Docker configuration.
 #[derive(Debug, thiserror::Error)]
 pub enum LoginError {
-    /// It has another form.
+    /// The configuration is malformed.
     #[error("it is no configuration of logins as `docker login` writes it: {0}")]
     Form(String),
-    /// It names a program that has the login.
+    /// The configuration delegates the login to a credential helper.
     #[error(
         "the login at {registry} is kept by the program docker-credential-{program}, which is not asked"
     )]
     Elsewhere {
         /// The registry.
         registry: String,
-        /// What the program's name ends in.
+        /// The suffix of the credential helper's name.
         program: String,
     },
 }
@@ -63,13 +63,13 @@ struct Entry {
 }
 
 impl Login {
-    /// Nobody.
+    /// Returns a login without credentials.
     #[must_use]
     pub const fn anonymous() -> Self {
         Self(Who::Nobody)
     }
 
-    /// By name and password.
+    /// Returns a login with a username and password.
     #[must_use]
     pub fn basic(user: &str, password: &str) -> Self {
         Self(Who::User {
@@ -78,18 +78,18 @@ impl Login {
         })
     }
 
-    /// That of a registry, or of a repository there, in a configuration as `docker login` writes it, and as Secrets of the type
-    /// `kubernetes.io/dockerconfigjson` have it. A login is given to the registry that it is for, and to no other. Of several, the one for the
-    /// longest path counts, as with the kubelet. `None` where there is none.
+    /// Finds the login for a registry or repository in a Docker configuration. `docker login` writes this format, and Secrets of type
+    /// `kubernetes.io/dockerconfigjson` hold it. A login is used only for its own registry. If several match, the longest path wins, as in
+    /// the kubelet. Returns `None` if none matches.
     ///
     /// # Errors
-    /// When the text has another form, or says that another program has the login.
+    /// Fails if the configuration is malformed, or delegates the login to a credential helper.
     pub fn of(
         configuration: &[u8],
         registry: &str,
         repository: &str,
     ) -> Result<Option<Self>, LoginError> {
-        // The parser's own message quotes what it has found, which may be a password.
+        // The parser's own message quotes the input, which may contain a password.
         let configuration: Configuration =
             serde_json::from_slice(configuration).map_err(|error| {
                 let (line, column) = (error.line(), error.column());
@@ -118,7 +118,7 @@ impl Login {
         }
     }
 
-    /// Whether it is that of anybody.
+    /// Returns whether the login has credentials.
     #[must_use]
     pub const fn is_somebody(&self) -> bool {
         !matches!(self.0, Who::Nobody)
@@ -138,7 +138,7 @@ impl fmt::Debug for Login {
     }
 }
 
-/// A key without what docker writes around registry and path.
+/// Reduces a configuration key to registry and path, without the scheme and API version that Docker adds.
 fn place(key: &str) -> String {
     let bare = key.split_once("://").map_or(key, |(_, rest)| rest);
     let bare = bare.trim_end_matches('/');

@@ -1,4 +1,4 @@
-//! Modules that are OCI artifacts in registries, as the CNCF's Wasm artifact format has them:
+//! Modules stored in registries as OCI artifacts, in the CNCF's Wasm artifact format:
 //! <https://tag-runtime.cncf.io/wgs/wasm/deliverables/wasm-oci-artifact/>.
 
 mod access;

@@ -1,4 +1,4 @@
-//! Why a registry refuses a request.
+//! Converts a registry's error responses to errors.
 
 use reqwest::{Response, StatusCode};
 use serde::Deserialize;
@@ -7,10 +7,10 @@ use super::client::RegistryError;
 use super::transport::receive;
 use crate::network::authority;
 
-/// The most bytes that are read of why something is refused.
+/// The maximum number of bytes read from an error response.
 const MAX_REFUSAL: usize = 64 << 10;
 
-/// What a registry says of a refusal: <https://github.com/opencontainers/distribution-spec/blob/main/spec.md#error-codes>.
+/// The body of a registry's error response: <https://github.com/opencontainers/distribution-spec/blob/main/spec.md#error-codes>.
 #[derive(Deserialize)]
 struct Envelope {
     errors: Vec<Stated>,
@@ -41,8 +41,8 @@ const CODES: [&str; 15] = [
     "UNSUPPORTED",
 ];
 
-/// Why an answer is no success. Its text goes to the debug log alone: messages are shown to authors of Configurators, who choose which
-/// server is asked.
+/// Converts an unsuccessful response to an error. The body goes only to the debug log, because authors of Configurators see error messages
+/// and also choose which server is contacted.
 pub(super) async fn refusal(answer: Response) -> RegistryError {
     let code = answer.status();
     let host = authority(answer.url());
@@ -91,7 +91,7 @@ fn refused(code: StatusCode, text: &[u8]) -> RegistryError {
     }
 }
 
-/// What a stranger writes has a limit.
+/// Truncates untrusted text.
 pub(super) fn shortened(text: &str) -> String {
     let mut short: String = text.trim().chars().take(300).collect();
     if short.len() < text.trim().len() {

@@ -1,6 +1,6 @@
-//! Signatures of modules, as cosign makes and stores them: before its version 3 over a text of its own
-//! (<https://github.com/sigstore/cosign/blob/main/specs/SIGNATURE_SPEC.md>), and since then over a statement in a bundle
-//! (<https://github.com/sigstore/cosign/blob/main/specs/BUNDLE_SPEC.md>). Both are made here and there with the same keys.
+//! Module signatures in the formats of cosign. Before version 3, cosign signs its own payload format
+//! (<https://github.com/sigstore/cosign/blob/main/specs/SIGNATURE_SPEC.md>). Since version 3, it signs a statement in a bundle
+//! (<https://github.com/sigstore/cosign/blob/main/specs/BUNDLE_SPEC.md>). The same keys work for both formats, here and in cosign.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -16,43 +16,44 @@ use rustls::pki_types::{PrivatePkcs8KeyDer, SubjectPublicKeyInfoDer};
 use serde::{Deserialize, Serialize};
 use webpki::RawPublicKeyEntity;
 
-/// The media type of what is signed.
+/// The media type of the signed payload.
 pub(super) const PAYLOAD: &str = "application/vnd.dev.cosign.simplesigning.v1+json";
-/// The annotation that has the signature.
+/// The annotation that holds the signature.
 pub(super) const ANNOTATION: &str = "dev.cosignproject.cosign/signature";
-/// The most bytes of what is signed.
+/// The maximum size of a signed payload, in bytes.
 pub(super) const MAX_PAYLOAD: usize = 64 << 10;
-/// What a payload says that it is.
+/// The type that a signature payload declares.
 const KIND: &str = "cosign container image signature";
-/// How the media types of bundles begin, whatever their version.
+/// The prefix of bundle media types, for all versions.
 pub(super) const BUNDLE: &str = "application/vnd.dev.sigstore.bundle";
-/// The most bytes of a bundle. A transcript of a transparency log may be part of it.
+/// The maximum size of a bundle, in bytes. A bundle may include a transparency log entry.
 pub(super) const MAX_BUNDLE: usize = 256 << 10;
 /// The type of statements in envelopes.
 const STATEMENT: &str = "application/vnd.in-toto+json";
-/// What a statement says that is a signature. Others, such as a list of parts, are signed by the same keys and say nothing of the kind.
+/// The predicate type of a statement that is a signature. Other statements, such as a bill of materials, are signed with the same keys but
+/// do not count as signatures.
 const SIGNED: &str = "https://sigstore.dev/cosign/sign/v1";
 
-/// What is signed, and the signature of it in Base64.
+/// A signed payload and its Base64 signature.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Signature {
     /// JSON that names the manifest, byte for byte as it was signed.
     pub payload: String,
-    /// In Base64.
+    /// The signature, in Base64.
     pub signature: String,
-    /// Where it was in an envelope: the type of the payload, which is signed with it.
+    /// The payload type, if the signature came from an envelope. It is signed together with the payload.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub payload_type: Option<String>,
 }
 
-/// The part of a bundle that counts.
+/// The relevant part of a bundle.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct Bundle {
     dsse_envelope: Option<Envelope>,
 }
 
-/// <https://github.com/secure-systems-lab/dsse/blob/master/envelope.md>.
+/// A DSSE envelope: <https://github.com/secure-systems-lab/dsse/blob/master/envelope.md>.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct Envelope {
@@ -66,7 +67,7 @@ struct EnvelopeSignature {
     sig: String,
 }
 
-/// <https://github.com/in-toto/attestation/blob/main/spec/v1/statement.md>.
+/// An in-toto statement: <https://github.com/in-toto/attestation/blob/main/spec/v1/statement.md>.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct Statement {
@@ -81,7 +82,7 @@ struct Subject {
 }
 
 impl Signature {
-    /// Those of a bundle; none where it is no bundle, or has something else in it.
+    /// Returns the signatures in a bundle. The result is empty if the bundle is invalid or holds other content.
     pub(super) fn of_bundle(bundle: &[u8]) -> Vec<Self> {
         let bundle: Option<Bundle> = serde_json::from_slice(bundle).ok();
         let Some(envelope) = bundle.and_then(|bundle| bundle.dsse_envelope) else {
@@ -99,7 +100,7 @@ impl Signature {
         envelope.signatures.into_iter().map(one).collect()
     }
 
-    /// Whether what is signed is that this manifest may be run.
+    /// Returns whether the payload is a signature statement for this manifest.
     fn is_of(&self, manifest: &str) -> bool {
         match self.payload_type.as_deref() {
             None => {
@@ -127,7 +128,7 @@ impl Signature {
         }
     }
 
-    /// The bytes that were signed.
+    /// Returns the bytes that were signed.
     fn signed(&self) -> Vec<u8> {
         let payload = &self.payload;
         match &self.payload_type {
@@ -141,7 +142,7 @@ impl Signature {
     }
 }
 
-/// Whether one of these signers has made one of the signatures, of the manifest of this digest.
+/// Returns whether one of `signatures` is by one of `signers` and covers the manifest with this digest.
 #[must_use]
 pub fn is_signed(manifest: &str, signatures: &[Signature], signers: &[Signer]) -> bool {
     signatures.iter().any(|signature| {
@@ -150,7 +151,7 @@ pub fn is_signed(manifest: &str, signatures: &[Signature], signers: &[Signer]) -
     })
 }
 
-/// Why a text is no key, or a key cannot be used.
+/// An error in parsing or using a key.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct KeyError(String);
@@ -161,7 +162,7 @@ impl KeyError {
     }
 }
 
-/// The public key of one who may sign: ECDSA with P-256 or P-384, Ed25519, or RSA of at least 2,048 bits.
+/// The public key of a trusted signer: ECDSA with P-256 or P-384, Ed25519, or RSA of at least 2,048 bits.
 #[derive(Clone, PartialEq, Eq, Deserialize)]
 #[serde(try_from = "String")]
 pub struct Signer {
@@ -182,7 +183,7 @@ impl TryFrom<String> for Signer {
     }
 }
 
-/// The part of a payload that counts.
+/// The relevant part of a payload.
 #[derive(Serialize, Deserialize)]
 struct Payload {
     critical: Critical,
@@ -213,7 +214,7 @@ impl Signer {
     /// Reads a key in PEM: `-----BEGIN PUBLIC KEY-----`, as `cosign public-key` prints it.
     ///
     /// # Errors
-    /// When the text is none.
+    /// Fails if the text is not a valid public key.
     pub fn from_pem(pem: &str) -> Result<Self, KeyError> {
         let key = SubjectPublicKeyInfoDer::from_pem_slice(pem.as_bytes()).map_err(|_| {
             KeyError::new(
@@ -225,7 +226,7 @@ impl Signer {
         Ok(Self { key })
     }
 
-    /// Whether this signer has signed the manifest of this digest.
+    /// Returns whether `signature` is this signer's signature of the manifest with this digest.
     #[must_use]
     pub fn has_signed(&self, manifest: &str, signature: &Signature) -> bool {
         let (true, Ok(bytes), Ok(key)) = (
@@ -244,7 +245,7 @@ impl Signer {
     }
 }
 
-/// A private key that signs: ECDSA with P-256, as `cosign generate-key-pair` and `openssl` make it.
+/// A private signing key: ECDSA with P-256, as `cosign generate-key-pair` and `openssl` create it.
 pub struct SigningKey(EcdsaKeyPair);
 
 impl fmt::Debug for SigningKey {
@@ -282,10 +283,10 @@ struct Cipher {
 }
 
 impl SigningKey {
-    /// Reads a key in PEM: PKCS #8, or encrypted by a password as cosign does.
+    /// Reads a key in PEM: either PKCS #8, or cosign's password-encrypted format.
     ///
     /// # Errors
-    /// When the text is none, or the password is another.
+    /// Fails if the text is not a valid key, or the password is wrong.
     pub fn from_pem(pem: &str, password: &str) -> Result<Self, KeyError> {
         let pkcs8 = match encrypted(pem)? {
             Some(text) => decrypted(&text, password)?,
@@ -308,10 +309,10 @@ impl SigningKey {
         })
     }
 
-    /// Signs that this manifest stands in this repository.
+    /// Signs a payload that names this manifest and repository.
     ///
     /// # Errors
-    /// When the system has no random numbers.
+    /// Fails if the system provides no random numbers.
     pub fn sign(&self, repository: &str, manifest: &str) -> Result<Signature, KeyError> {
         let payload = Payload {
             critical: Critical {
@@ -337,7 +338,7 @@ impl SigningKey {
     }
 }
 
-/// What is between the lines that say that a key is encrypted.
+/// Returns the decoded PEM body of an encrypted key, or `None` if the key is not encrypted.
 fn encrypted(pem: &str) -> Result<Option<Vec<u8>>, KeyError> {
     for name in [
         "ENCRYPTED SIGSTORE PRIVATE KEY",
@@ -370,7 +371,7 @@ fn decrypted(text: &[u8], password: &str) -> Result<Vec<u8>, KeyError> {
     let bytes = |text: &str| BASE64_STANDARD.decode(text).map_err(|_| strange());
     let Scrypt { n, r, p } = kdf.params;
     let rounds = u8::try_from(n.ilog2()).map_err(|_| strange())?;
-    // What a file asks for has a limit: this is some times what cosign takes.
+    // Limit the scrypt cost that a key file can request to a few times what cosign uses.
     if rounds > 18 || r > 8 || p > 4 {
         return Err(strange());
     }
@@ -392,7 +393,7 @@ fn decrypted(text: &[u8], password: &str) -> Result<Vec<u8>, KeyError> {
 mod tests {
     use super::*;
 
-    // Made by cosign 3.1.3: `cosign generate-key-pair` without a password, `cosign sign` and `cosign attest` of this manifest.
+    // Created by cosign 3.1.3: `cosign generate-key-pair` without a password, then `cosign sign` and `cosign attest` on this manifest.
     const KEY: &str = include_str!("testdata/cosign.key");
     const PUBLIC: &str = include_str!("testdata/cosign.pub");
     const BUNDLE: &str = include_str!("testdata/signature.json");
@@ -436,7 +437,7 @@ mod tests {
             let signatures = Signature::of_bundle(changed.as_bytes());
             assert!(!is_signed(MANIFEST, &signatures, &signers()), "{from}");
         }
-        // The statement names another manifest, and is signed no more.
+        // The statement now names another manifest, so its signature is invalid.
         let mut signatures = Signature::of_bundle(BUNDLE.as_bytes());
         signatures[0].payload = signatures[0].payload.replace("1567e7", "0567e7");
         assert!(!is_signed(OTHER, &signatures, &signers()));

@@ -22,17 +22,17 @@ use super::signature::{Signature, Signer, is_signed};
 use crate::objects;
 use crate::resource::{ModuleSpec, OciSpec, SecretReference};
 
-/// The type of Secrets that are logins.
+/// The type of Secrets that hold registry logins.
 const LOGINS: &str = "kubernetes.io/dockerconfigjson";
-/// Their key.
+/// The data key of the logins in such a Secret.
 const LOGINS_KEY: &str = ".dockerconfigjson";
-/// How often a tag is resolved at most.
+/// The minimum interval between resolutions of a tag.
 const MIN_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Modules are artifacts in registries, held to a policy.
+/// A source that pulls modules from registries, subject to a policy.
 ///
-/// A reference or a digest that was pulled is found among the copies afterwards: what is pinned is not pulled again, and while a registry is away,
-/// a tag stands for what it stood for last. Signatures are kept with the copies, and verified each time.
+/// Pulled references and digests are cached. A pinned module is not pulled again. While a registry is unavailable, a tag resolves to its
+/// last known module. Signatures are cached with the modules and verified on every use.
 pub struct Registries {
     access: Arc<Access>,
     policy: Arc<ModulePolicy>,
@@ -40,7 +40,7 @@ pub struct Registries {
     secrets: Option<Client>,
 }
 
-/// What was pulled, so that it is found without the registry.
+/// The cached record of a pull, which lets the host find the module without the registry.
 #[derive(Serialize, Deserialize)]
 struct Pulled {
     manifest: String,
@@ -48,7 +48,7 @@ struct Pulled {
 }
 
 impl Registries {
-    /// Reached so, and held to this policy.
+    /// Creates a source with these connection options and this policy.
     #[must_use]
     pub fn new(options: &RegistryOptions, policy: Arc<ModulePolicy>) -> Self {
         Self {
@@ -59,14 +59,14 @@ impl Registries {
         }
     }
 
-    /// With copies of what was pulled.
+    /// Sets the cache for pulled modules.
     #[must_use]
     pub fn copies(mut self, copies: Arc<Copies>) -> Self {
         self.copies = Some(copies);
         self
     }
 
-    /// With the Secrets of this cluster for `spec.module.oci.pullSecret`.
+    /// Sets the cluster whose Secrets `spec.module.oci.pullSecret` refers to.
     #[must_use]
     pub fn pull_secrets(mut self, client: Client) -> Self {
         self.secrets = Some(client);
@@ -133,7 +133,7 @@ impl Registries {
             .ok_or_else(|| refused(&format!("has no login at {}", reference.registry())))
     }
 
-    /// Checks that each policy that wants a signature finds one among these.
+    /// Checks that these signatures satisfy every policy that requires one.
     fn check_signatures(
         &self,
         policies: &ModulePolicies,
@@ -167,7 +167,7 @@ impl Registries {
             [] => Vec::new(),
             signers => registry.signatures(&artifact, signers).await?,
         };
-        // Nothing is transferred that would not be run.
+        // Verify first, so that a rejected module is never downloaded.
         self.check_signatures(policies, &artifact, &signatures)?;
         let bytes = match self.copy(artifact.component()).await {
             Some(bytes) => bytes,
@@ -200,7 +200,7 @@ impl Registries {
         copies.on_thread(keep).await;
     }
 
-    /// Returns what is among the copies under this name, if it is what is pinned and all policies allow it now.
+    /// Returns the module cached under this name, if it matches the pinned digests and all policies currently allow it.
     async fn kept(
         &self,
         name: String,
@@ -220,7 +220,7 @@ impl Registries {
     }
 }
 
-/// The digests that a Configurator names: of the manifest in its reference, and of the component.
+/// The digests that a Configurator pins: the manifest digest in its reference, and the component digest.
 struct Pinned<'m> {
     manifest: Option<&'m str>,
     component: Option<&'m str>,
@@ -242,18 +242,18 @@ impl<'m> Pinned<'m> {
                 .is_none_or(|digest| digest == artifact.component())
     }
 
-    /// Whether it stands for one thing for ever.
+    /// Returns whether a digest is pinned, so that the module can never change.
     fn is_for_ever(&self) -> bool {
         self.manifest.is_some() || self.component.is_some()
     }
 }
 
-/// Under what name that which a reference stands for is kept.
+/// Returns the cache record name for a reference.
 fn by_reference(reference: &Reference) -> String {
     format!("oci {}", reference.whole())
 }
 
-/// Under what name a component of a repository is kept.
+/// Returns the cache record name for a component of a repository.
 fn by_component(repository: &str, digest: &str) -> String {
     format!("oci {repository} {digest}")
 }
@@ -262,7 +262,7 @@ impl From<RegistryError> for SourceError {
     fn from(error: RegistryError) -> Self {
         let message = error.to_string();
         match error {
-            // Who answers nonsense may be anybody: as with a registry that is away, it is not known what it has.
+            // A malformed response may not come from the registry at all. As in an outage, the registry's content is unknown.
             RegistryError::Unavailable(_)
             | RegistryError::Failing { .. }
             | RegistryError::NotPermitted(_)
@@ -368,7 +368,7 @@ mod tests {
     use super::*;
     use crate::module_source::DEFAULT_COPIES;
 
-    /// A cluster that answers nothing that helps.
+    /// Returns a client whose requests all fail.
     fn failing_cluster() -> Client {
         let answer = async |_: Request<Body>| {
             let answer = Response::builder().status(500).body(Body::empty());
@@ -404,7 +404,7 @@ mod tests {
         let open = registries("{}").copies(copies.clone());
         let tag = "example.com/team/a:1".to_owned();
         let other = format!("example.com/team/a@sha256:{}", "0".repeat(64));
-        // What is kept under the name of another manifest does not pass for it.
+        // A record stored under another manifest's name is not accepted as that manifest.
         let names = [&tag, &other].map(|name| by_reference(&name.parse().unwrap()));
         open.keep(names.to_vec(), pulled, b"component".into()).await;
 

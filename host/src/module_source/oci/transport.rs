@@ -1,4 +1,4 @@
-//! Requests to one registry: a login goes to nobody else, and no answer is larger than it may be.
+//! HTTP requests to one registry. The login is never sent to an unrelated server, and every response has a size limit.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,13 +18,13 @@ use super::login::{Login, Who};
 use super::refusal::{refusal, shortened};
 use crate::network::{NetworkError, authority};
 
-/// How long it may say nothing, unless it is being sent something large.
+/// The time that a registry may stay silent, except during an upload.
 const SILENCE: Duration = Duration::from_secs(20);
-/// The most bytes of a token, with what is said around it.
+/// The maximum size of a token response, in bytes.
 const MAX_TOKEN: usize = 256 << 10;
-/// The most redirects of one request that are followed.
+/// The maximum number of redirects followed per request.
 const MAX_REDIRECTS: usize = 5;
-/// What is to be done with a repository.
+/// The access that a request needs to a repository.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Right {
     Pull,
@@ -32,7 +32,7 @@ pub(super) enum Right {
 }
 
 impl Right {
-    /// <https://distribution.github.io/distribution/spec/auth/scope/>.
+    /// Returns the actions of the token scope: <https://distribution.github.io/distribution/spec/auth/scope/>.
     const fn actions(self) -> &'static str {
         match self {
             Self::Pull => "pull",
@@ -41,22 +41,22 @@ impl Right {
     }
 }
 
-/// The way to one repository of a registry, for one who asks.
+/// The transport to one repository of a registry, for one login.
 ///
-/// Tokens that a registry gives are kept in here, so nobody else's login is used by mistake.
+/// Each transport caches its own tokens, so another caller's login is never used by mistake.
 pub(super) struct Transport {
     access: Arc<Access>,
-    /// `https://registry/v2/`.
+    /// The base URL, such as `https://registry/v2/`.
     base: Url,
     repository: String,
     login: Login,
-    /// As [`SILENCE`].
+    /// The idle timeout. See [`SILENCE`].
     silence: Duration,
-    /// What was last said of who asks, and what for.
+    /// The last `Authorization` header, and the access that it was obtained for.
     said: Mutex<Option<(Right, Option<HeaderValue>)>>,
 }
 
-/// What a token server answers: <https://distribution.github.io/distribution/spec/auth/token/>.
+/// A token server's response: <https://distribution.github.io/distribution/spec/auth/token/>.
 #[derive(Deserialize)]
 struct Token {
     token: Option<String>,
@@ -64,10 +64,10 @@ struct Token {
 }
 
 impl Transport {
-    /// Makes no connection.
+    /// Creates a transport without connecting.
     ///
     /// # Errors
-    /// When no URL can have the name of the registry.
+    /// Fails if the registry name is not valid in a URL.
     pub fn new(
         reference: &Reference,
         login: Login,
@@ -99,14 +99,14 @@ impl Transport {
         &self.login
     }
 
-    /// What is below the repository.
+    /// Returns the URL of a path under the repository.
     pub fn url(&self, path: &str) -> Result<Url, RegistryError> {
         let path = format!("{}/{path}", self.repository);
         let url = self.base.join(&path);
         url.map_err(|error| RegistryError::Refused(format!("{path:?} is no path: {error}")))
     }
 
-    /// Where an answer says that something goes on.
+    /// Returns the URL at which an upload continues, from the response's `Location` header.
     pub fn location(answer: &Response) -> Result<Url, RegistryError> {
         let garbled = |why: &str| {
             RegistryError::Garbled(format!(
@@ -120,7 +120,7 @@ impl Transport {
         url.ok_or_else(|| garbled("says in no way that can be read"))
     }
 
-    /// Asks for something, with these headers.
+    /// Sends a read request with these headers.
     pub async fn ask(
         &self,
         method: Method,
@@ -135,7 +135,7 @@ impl Transport {
         sent.await
     }
 
-    /// Sends something, which may take long.
+    /// Sends an upload request, which may take a long time.
     pub async fn put(
         &self,
         method: Method,
@@ -151,7 +151,7 @@ impl Transport {
         sent.await
     }
 
-    /// Sends a request and says who asks; again when that was not enough. What is no success is an error.
+    /// Sends an authenticated request. After a 401, retries once if new authorization is available. Any unsuccessful status is an error.
     async fn send(
         &self,
         right: Right,
@@ -176,7 +176,7 @@ impl Transport {
         }
     }
 
-    /// Sends a request and follows redirects, each of which is checked as the first URL is. The login goes to the registry alone.
+    /// Sends a request and follows redirects, checking each like the first URL. Only the registry receives the credentials.
     async fn send_once(
         &self,
         url: &Url,
@@ -221,10 +221,10 @@ impl Transport {
         sent.map_err(|error| self.failed(&url, error))
     }
 
-    /// The client for a URL, which the registry may have named.
+    /// Returns the client for a URL, which may come from the registry.
     ///
     /// # Errors
-    /// When the URL has no TLS and the operator does not permit that for its server, or has an address that is not permitted.
+    /// Fails if the URL lacks TLS and the operator does not permit that for its server, or if its address is not permitted.
     fn client(&self, url: &Url) -> Result<Client, RegistryError> {
         if !url.username().is_empty() || url.password().is_some() {
             return Err(RegistryError::Garbled(
@@ -255,7 +255,7 @@ impl Transport {
         }
     }
 
-    /// The server in a message. The name of one that the registry has named is part of its answer, so it is left out.
+    /// Describes the server for an error message. A server name that the registry supplied is response content, so it is omitted.
     fn server(&self, url: &Url) -> &'static str {
         match url.origin() == self.base.origin() {
             true => "the registry",
@@ -270,7 +270,7 @@ impl Transport {
         }
     }
 
-    /// What is said of who asks: what was said before, or what the registry wants to be told first of all.
+    /// Returns the `Authorization` header: the cached one if it grants this access, or else one for the registry's initial challenge.
     async fn authorization(&self, right: Right) -> Result<Option<HeaderValue>, RegistryError> {
         let mut known = self.said.lock().await;
         if let Some((of, said)) = &*known
@@ -286,8 +286,8 @@ impl Transport {
         Ok(said)
     }
 
-    /// The authorization for the first challenge that can be answered. Challenges of servers that the registry redirects to are ignored:
-    /// they could name a token server of their own, which would get the login.
+    /// Returns the authorization for the first challenge that the login can meet. Challenges from redirect targets are ignored, because they
+    /// could name their own token server and receive the login.
     async fn authorized(
         &self,
         answer: &Response,
@@ -312,7 +312,7 @@ impl Transport {
         Ok(None)
     }
 
-    /// Gets a token: <https://distribution.github.io/distribution/spec/auth/token/>, and for what a login has been exchanged for,
+    /// Fetches a token: <https://distribution.github.io/distribution/spec/auth/token/>. An identity token uses the OAuth flow:
     /// <https://distribution.github.io/distribution/spec/auth/oauth/>.
     async fn token(
         &self,
@@ -353,7 +353,7 @@ impl Transport {
         let is_exchange = matches!(self.login.who(), Who::Identity(_));
         match answer.status() {
             status if status.is_success() => {}
-            // So it says that what was to be exchanged has had its day.
+            // A 400 means that the identity token has expired.
             StatusCode::BAD_REQUEST if is_exchange => return Err(RegistryError::Unauthorized),
             StatusCode::NOT_FOUND | StatusCode::METHOD_NOT_ALLOWED if is_exchange => {
                 return Err(RegistryError::Refused(
@@ -371,7 +371,7 @@ impl Transport {
             _ => return Err(refusal(answer).await),
         }
         let text = read(answer, MAX_TOKEN).await?;
-        // Nothing of what was answered is shown: it may be a token.
+        // Never show the response, because it may contain a token.
         let garbled =
             || RegistryError::Garbled("the registry's token server answers no token".to_owned());
         let token: Token = serde_json::from_slice(&text).map_err(|_| garbled())?;
@@ -381,7 +381,7 @@ impl Transport {
     }
 }
 
-/// The target of a redirect that keeps the method and body of the request; `None` for any other answer.
+/// Returns the target of a redirect that preserves the request's method and body, or `None` for any other response.
 fn redirect(method: &Method, answer: &Response) -> Result<Option<Url>, RegistryError> {
     let is_followed = match answer.status() {
         StatusCode::TEMPORARY_REDIRECT | StatusCode::PERMANENT_REDIRECT => true,
@@ -401,7 +401,7 @@ fn redirect(method: &Method, answer: &Response) -> Result<Option<Url>, RegistryE
     })
 }
 
-/// A header that is not shown.
+/// Returns a header value that is marked as sensitive.
 fn secret(text: &str) -> Result<HeaderValue, RegistryError> {
     let value = HeaderValue::from_str(text);
     let mut value = value.map_err(|_| {
@@ -413,7 +413,7 @@ fn secret(text: &str) -> Result<HeaderValue, RegistryError> {
     Ok(value)
 }
 
-/// The body of an answer, which has at most so many bytes.
+/// Reads a response body. Fails if it exceeds `limit` bytes.
 pub(super) async fn read(answer: Response, limit: usize) -> Result<Vec<u8>, RegistryError> {
     match receive(answer, limit).await? {
         (body, true) => Ok(body),
@@ -423,7 +423,7 @@ pub(super) async fn read(answer: Response, limit: usize) -> Result<Vec<u8>, Regi
     }
 }
 
-/// The body of an answer up to this limit, and whether that is all of it.
+/// Reads up to `limit` bytes of a response body. Also returns whether the body is complete.
 pub(super) async fn receive(
     mut answer: Response,
     limit: usize,
@@ -449,7 +449,7 @@ fn silent() -> RegistryError {
     RegistryError::Unavailable(format!("it has said nothing for {} s", SILENCE.as_secs()))
 }
 
-/// Of a URL no more is shown than its host, which the name of the module has as well.
+/// Converts a client error without its URL. The message shows at most the host, which the module's name already contains.
 fn failed(error: reqwest::Error) -> RegistryError {
     let error = error.without_url();
     let mut text = error.to_string();
@@ -477,7 +477,7 @@ mod tests {
         assert!(format!("{:?}", secret("Bearer a")).contains("Sensitive"));
     }
 
-    /// Who answers no question, and takes an upload once this is said.
+    /// Starts a server that never responds to reads, and accepts an upload once `go_on` is notified.
     async fn slow(go_on: Arc<Notify>) -> String {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap().to_string();
@@ -518,7 +518,7 @@ mod tests {
         let url = transport.url("blobs/uploads/").unwrap();
         let kind = HeaderValue::from_static("application/octet-stream");
         let put = transport.put(Method::PUT, url.clone(), "bytes".into(), kind);
-        // It begins after the upload, and the upload is taken after it was given up.
+        // The read starts after the upload. The server accepts the upload only after the read has timed out.
         let ask = async {
             let asked = transport.ask(Method::GET, url, HeaderMap::new()).await;
             go_on.notify_one();

@@ -5,7 +5,7 @@ use configurator_core::graph::member::{Member, MemberFacts, MemberKey};
 
 use crate::resource::object_set::{MemberSpec, OnDeleteSpec, StoreSpec};
 
-/// The record of a member, as an `ObjectSet` has it.
+/// Converts a member into its record in an `ObjectSet`.
 pub(super) fn member_spec(key: &MemberKey, member: &Member) -> MemberSpec {
     let (store, group, kind, namespace, name) = match key {
         MemberKey::Kubernetes {
@@ -42,7 +42,7 @@ pub(super) fn member_spec(key: &MemberKey, member: &Member) -> MemberSpec {
     }
 }
 
-/// A member, as an `ObjectSet` records it.
+/// Reads a member from its record in an `ObjectSet`.
 pub(super) fn read_member(spec: &MemberSpec) -> (MemberKey, Member) {
     let member = Member {
         facts: MemberFacts {

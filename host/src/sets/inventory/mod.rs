@@ -1,10 +1,11 @@
 //! Stores the inventories of sets: the record of each member is written before the member is created and removed after it is gone.
 //!
-//! An inventory is the `spec` of an `ObjectSet`, and of further ones if it has more members than one may have: its pages. Each page is sealed,
-//! so that the host does not take for its own what somebody else wrote, and has a sequence number whose newest value is in the config store
-//! (`sets/<Configurator>/<uid of the owner>`), so that an older page which was put back is noticed. A host that stops after it has written a
-//! page and before it has written the number leaves a page that is one ahead; nothing else is. A member is on one page, and no fact of the
-//! inventory needs two pages to agree. The first page names the number of pages before another one is created, and goes last.
+//! An inventory is stored in the `spec` of one `ObjectSet`, or of several (its pages) if it has too many members for one. Each page is
+//! sealed, so that the host does not trust content from another writer. Each page also has a sequence number, whose newest value is in the
+//! config store (`sets/<Configurator>/<uid of the owner>`), so that the host detects a restored older page. A page is ahead of that value
+//! only if a host stopped between writing the page and writing the number, and then by exactly one. Each member is on one page, and no fact
+//! of the inventory depends on two pages agreeing. The first page records the page count before another page is created, and is deleted
+//! last.
 
 mod member;
 mod page;
@@ -37,17 +38,18 @@ use crate::resource::segment_of;
 use crate::seal::HostKey;
 use crate::sinks::configstore::{ConfigStore, Fence};
 
-/// The most members of an inventory: of two sets of the largest size, since the members of a set are pruned after those of the next are created.
+/// The maximum number of members in an inventory. This fits two sets of the maximum size, because old members are pruned only after the new
+/// ones are created.
 const MAX_MEMBERS: usize = 40_000;
-/// The finalizer of an `ObjectSet`: it stays until the inventory is empty.
+/// The finalizer that keeps an `ObjectSet` until its inventory is empty.
 const FINALIZER: &str = "configurator.dev/object-set";
-/// The tool that the specification of ApplySets asks for.
+/// The tooling identifier that the ApplySet specification requires.
 const TOOLING: &str = "configurator/v1";
-/// The characters of the owner's name in the name of its `ObjectSet`.
+/// The number of characters of the owner's name that appear in the name of its `ObjectSet`.
 const SHOWN: usize = 40;
-/// The hexadecimal digits that make the name of an `ObjectSet` unique.
+/// The number of hexadecimal digits that make the name of an `ObjectSet` unique.
 const DIGITS: usize = 16;
-/// The namespace of the inventories of cluster-scoped owners, as of their Events and Commands.
+/// The namespace for the inventories of cluster-scoped owners. Their Events and Commands are there too.
 const NAMESPACE_OF_CLUSTER: &str = "default";
 /// The prefix of sequence numbers in the config store.
 const PREFIX: &str = "sets/";
@@ -61,21 +63,21 @@ pub(crate) struct InventoryStore {
     prefix: String,
 }
 
-/// An inventory, without its members, as it is stored.
+/// The stored form of an inventory, without its members.
 #[derive(Debug, Clone)]
 #[cfg_attr(test, derive(Default))]
 pub(crate) struct Stored {
     /// The `ObjectSet`: the first page.
     pub(crate) object_set: ObjectRef,
     pub(crate) owner: SetOwner,
-    /// The fate of the members: see [`ObjectSetSpec::termination_policy`].
+    /// The termination policy for the members. See [`ObjectSetSpec::termination_policy`].
     pub(crate) termination_policy: String,
     /// The version of the set.
     pub(crate) version: u64,
     pub(crate) pre_terminate: PreTerminate,
     /// See [`ObjectSetSpec::has_history`].
     pub(crate) has_history: bool,
-    /// At least one.
+    /// The pages. Always at least one.
     pages: Vec<Page>,
     distribution: Pages,
     /// The status that was written last.
@@ -83,13 +85,13 @@ pub(crate) struct Stored {
 }
 
 impl Stored {
-    /// Whether there is an inventory.
+    /// Returns whether the inventory exists.
     pub(crate) fn exists(&self) -> bool {
         let head = self.pages.first();
         head.is_some_and(|head| head.resource_version.is_some())
     }
 
-    /// The status that was written last.
+    /// Returns the last written status.
     pub(crate) const fn status(&self) -> Option<&ObjectSetStatus> {
         self.status.as_ref()
     }
@@ -116,13 +118,13 @@ impl InventoryStore {
         }
     }
 
-    /// The `ObjectSet` of an owner, whether it exists or not.
+    /// Returns the name of an owner's `ObjectSet`, whether or not it exists.
     pub(crate) fn name_of(&self, owner: &SetOwner) -> ObjectRef {
         let digest = digest_of([self.configurator.uid.as_bytes(), owner.uid.as_bytes()]);
         let digest = digest.get(..DIGITS).unwrap_or_default();
-        // Names may end neither with `-` nor with `.`; here the digest follows.
+        // A name must not end with `-` or `.`. Truncating is safe because the digest follows.
         let shown: String = owner.name.chars().take(SHOWN).collect();
-        // Some kinds allow more in names than others.
+        // Some kinds allow characters in names that other kinds do not.
         let shown = shown.replace(|character: char| !character.is_ascii_alphanumeric(), "-");
         let shown = shown.to_ascii_lowercase();
         let namespace = match owner.namespace.as_str() {
@@ -137,11 +139,12 @@ impl InventoryStore {
         }
     }
 
-    /// Reads the inventory of an owner. One that does not exist is empty. That of a new owner is not read if the config store does not know
-    /// it: if it exists all the same, the API refuses to create it.
+    /// Reads the inventory of an owner. A missing inventory is empty. For a new owner, skips the read if the config store has no record of
+    /// the inventory. If it exists anyway, the API rejects its creation.
     ///
     /// # Errors
-    /// When a server cannot be asked. When the inventory is not as a host has left it: then nothing may be written or deleted.
+    /// Fails if a request to a server fails. Also fails if the inventory is not as a host left it, in which case nothing may be written or
+    /// deleted.
     pub(crate) async fn load(
         &self,
         owner: &SetOwner,
@@ -211,10 +214,10 @@ impl InventoryStore {
         Ok((stored, inventory))
     }
 
-    /// Whether an owner has an inventory.
+    /// Returns whether an owner has an inventory.
     ///
     /// # Errors
-    /// When the API cannot be asked.
+    /// Fails if the API request fails.
     pub(crate) async fn exists(&self, owner: &SetOwner) -> Result<bool, Fault> {
         let object_set = self.name_of(owner);
         let found = self
@@ -226,12 +229,12 @@ impl InventoryStore {
         Ok(found.is_some())
     }
 
-    /// Writes the pages of an inventory that have changed. On success, `stored` is what is stored now.
+    /// Writes the changed pages of an inventory. On success, updates `stored` to match.
     ///
     /// If the inventory has one page and it has changed, the same request writes `status`. Otherwise the status stays as it is.
     ///
     /// # Errors
-    /// When a server cannot be asked, or somebody else has written the inventory meanwhile: then it is to be read again.
+    /// Fails if a request to a server fails, or if another writer has changed the inventory. The caller must then read it again.
     pub(crate) async fn save<'a>(
         &self,
         stored: &mut Stored,
@@ -301,7 +304,7 @@ impl InventoryStore {
         Ok(())
     }
 
-    /// Reads which members are on the first page, before there is another one.
+    /// Reads which members are on the first page, before a second page is added.
     async fn keep_first_page(&self, stored: &mut Stored) -> Result<(), Fault> {
         let [head] = stored.pages.as_slice() else {
             return Ok(());
@@ -324,7 +327,7 @@ impl InventoryStore {
     /// Deletes an empty inventory.
     ///
     /// # Errors
-    /// When a server cannot be asked.
+    /// Fails if a request to a server fails.
     pub(crate) async fn delete(&self, stored: &mut Stored, fences: &[Fence]) -> Result<(), Fault> {
         for page in stored.pages.iter_mut().rev() {
             self.delete_page(page, fences).await?;
@@ -332,10 +335,10 @@ impl InventoryStore {
         Ok(())
     }
 
-    /// Deletes the inventory of an owner, whatever it says.
+    /// Deletes the inventory of an owner, regardless of its content.
     ///
     /// # Errors
-    /// When a server cannot be asked.
+    /// Fails if a request to a server fails.
     pub(crate) async fn discard(&self, owner: &SetOwner, fences: &[Fence]) -> Result<(), Fault> {
         let object_set = self.name_of(owner);
         let numbers = self.config.scan(&self.sequence_key(owner, 0)).await?;
@@ -364,7 +367,7 @@ impl InventoryStore {
     /// Publishes the state of a set, unless it is published already.
     ///
     /// # Errors
-    /// When the API cannot be asked.
+    /// Fails if the API request fails.
     pub(crate) async fn publish(
         &self,
         stored: &mut Stored,
@@ -391,7 +394,7 @@ impl InventoryStore {
         Ok(())
     }
 
-    /// The metadata of a page. The first one is the parent of an ApplySet.
+    /// Returns the metadata of a page. The first page is the parent of an ApplySet.
     fn metadata(&self, set: Option<&SetId>, kinds: &str, namespaces: &str) -> ObjectMeta {
         let text = |name: &str, value: &str| {
             let name = format!("applyset.kubernetes.io/{name}");
@@ -415,7 +418,7 @@ impl InventoryStore {
         }
     }
 
-    /// A page that has not been read.
+    /// Returns a page that has not been read yet.
     fn page(&self, object_set: &ObjectRef, owner: &SetOwner, index: usize) -> Page {
         let object_set = match index {
             0 => object_set.clone(),
@@ -439,7 +442,7 @@ impl InventoryStore {
     }
 }
 
-/// The kinds of members, as an ApplySet names them.
+/// Returns the kinds of the members, in ApplySet format.
 fn kinds_of(members: &[(&MemberKey, &Member)]) -> String {
     let mut kinds = BTreeSet::new();
     for (key, _) in members {
@@ -453,7 +456,7 @@ fn kinds_of(members: &[(&MemberKey, &Member)]) -> String {
     kinds.into_iter().collect::<Vec<String>>().join(",")
 }
 
-/// The namespaces of members other than that of the `ObjectSet`, as an ApplySet names them.
+/// Returns the namespaces of the members other than the `ObjectSet`'s own, in ApplySet format.
 fn namespaces_of(members: &[(&MemberKey, &Member)], own: &str) -> String {
     let mut namespaces = BTreeSet::new();
     for (key, _) in members {

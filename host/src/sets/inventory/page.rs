@@ -17,7 +17,7 @@ use crate::objects::{Written, hash};
 use crate::resource::object_set::{ObjectSet, ObjectSetSpec};
 use crate::sinks::configstore::{Condition, Fence};
 
-/// A page, as it is stored, without its members.
+/// The stored form of a page, without its members.
 #[derive(Debug, Clone)]
 pub(super) struct Page {
     /// The `ObjectSet`.
@@ -25,9 +25,9 @@ pub(super) struct Page {
     /// The key of its sequence number in the config store.
     pub(super) sequence_key: String,
     pub(super) sequence: u64,
-    /// The sequence number that the config store has.
+    /// The sequence number recorded in the config store.
     pub(super) booked: u64,
-    /// `None`: it has not been created.
+    /// `None` if the page has not been created.
     pub(super) resource_version: Option<String>,
     pub(super) uid: String,
     /// The content that was read or written last.
@@ -44,7 +44,7 @@ struct Content {
 }
 
 impl Page {
-    /// A page that has not been created.
+    /// Returns a page that has not been created yet.
     pub(super) fn new(object_set: ObjectRef, sequence_key: String) -> Self {
         Self {
             object_set,
@@ -57,7 +57,7 @@ impl Page {
         }
     }
 
-    /// The fault of a page that is not as a host has left it.
+    /// Returns the fault for a page that is not as a host left it.
     pub(super) fn damaged(&self, why: &str) -> Fault {
         let message = format!(
             "the ObjectSet {} {why}, so its members can be neither written nor deleted; restore it as it was, or give up the set with the annotation {} of its owner",
@@ -67,7 +67,7 @@ impl Page {
         Fault::new(FaultKind::ResourceGeneric, message)
     }
 
-    /// The fault of a page that was written by somebody else since it was read.
+    /// Returns the fault for a page that another writer has changed since it was read.
     pub(super) fn overtaken(&self) -> Fault {
         let message = format!(
             "another host has written the ObjectSet {} meanwhile; it is read again",
@@ -78,10 +78,10 @@ impl Page {
 }
 
 impl InventoryStore {
-    /// Reads a page, whose sequence number in the config store is known. `None`: it does not exist.
+    /// Reads a page whose sequence number was already read from the config store. Returns `None` if the page does not exist.
     ///
     /// # Errors
-    /// When the API cannot be asked, or the page is not as a host has left it.
+    /// Fails if the API request fails, or if the page is not as a host left it.
     pub(super) async fn read_page(&self, page: &mut Page) -> Result<Option<ObjectSet>, Fault> {
         let name = &page.object_set;
         let found = self.api(&name.namespace).get_opt(&name.name).await;
@@ -105,7 +105,7 @@ impl InventoryStore {
         }
         let booked = page.booked;
         let is_newest = spec.sequence == booked || spec.sequence == booked + 1;
-        // The number goes first when the inventory is deleted.
+        // Deleting an inventory removes the sequence number first.
         let is_ending = booked == 0 && spec.members.is_empty();
         if !is_newest && !is_ending {
             return Err(page.damaged(&format!(
@@ -120,11 +120,11 @@ impl InventoryStore {
         Ok(Some(found))
     }
 
-    /// Writes a page unless its spec is stored already, and returns whether it did. The spec has neither a sequence number nor a seal. On success,
-    /// `page` is what is stored now.
+    /// Writes a page unless its spec is already stored, and returns whether it wrote. The given spec has no sequence number or seal. On
+    /// success, updates `page` to match.
     ///
     /// # Errors
-    /// When a server cannot be asked, or somebody else has written the page meanwhile: then the inventory is to be read again.
+    /// Fails if a request to a server fails, or if another writer has changed the page. The caller must then read the inventory again.
     pub(super) async fn write_page(
         &self,
         page: &mut Page,
@@ -137,7 +137,7 @@ impl InventoryStore {
         if stored == Some(content) {
             return Ok(false);
         }
-        // A host may have stopped before it wrote the number of the page that is stored.
+        // A host may have stopped before it wrote the sequence number of the stored page.
         self.book(page, fences).await?;
         // Rolling back only uids is harmless: it equals a crash before they were recorded, and the nonces still identify the members.
         spec.sequence = match stored {
@@ -178,7 +178,7 @@ impl InventoryStore {
     /// Deletes a page without members.
     ///
     /// # Errors
-    /// When a server cannot be asked.
+    /// Fails if a request to a server fails.
     pub(super) async fn delete_page(&self, page: &mut Page, fences: &[Fence]) -> Result<(), Fault> {
         let key = page.sequence_key.clone();
         self.config.write(vec![Write::Delete(key)], fences).await?;
@@ -221,13 +221,13 @@ impl InventoryStore {
         Ok(())
     }
 
-    /// The sequence number that the config store has; 0 where it has none.
+    /// Returns the sequence number in the config store, or 0 if it is missing.
     async fn booked(&self, key: &str) -> Result<u64, Fault> {
         let number = self.config.get(key).await?;
         Ok(number.and_then(|number| number.parse().ok()).unwrap_or(0))
     }
 
-    /// Writes the sequence number of the stored page, unless the config store has it.
+    /// Writes the sequence number of the stored page, unless the config store already has it.
     async fn book(&self, page: &mut Page, fences: &[Fence]) -> Result<(), Fault> {
         if page.sequence <= page.booked {
             return Ok(());
@@ -239,7 +239,7 @@ impl InventoryStore {
         };
         let write = Write::Put(key.to_owned(), page.sequence.to_string());
         if !self.config.write_if(vec![write], &[condition], fences).await?
-            // An earlier attempt was carried out, and its answer lost.
+            // An earlier attempt may have succeeded although its response was lost.
             && self.booked(key).await? != page.sequence
         {
             return Err(page.overtaken());
@@ -249,7 +249,7 @@ impl InventoryStore {
     }
 }
 
-/// The text that is sealed: the name, and everything but the seal.
+/// Returns the text to seal: the name, and the whole spec except the seal.
 fn sealed_text(object_set: &ObjectRef, unsealed: &ObjectSetSpec) -> Result<String, Fault> {
     let sealed = (&object_set.namespace, &object_set.name, unsealed);
     let text = serde_json::to_string(&sealed);

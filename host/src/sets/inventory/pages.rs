@@ -4,30 +4,29 @@ use std::collections::HashMap;
 
 use configurator_core::graph::member::MemberKey;
 
-/// The most members of a page.
+/// The maximum number of members per page.
 pub(super) const PAGE: usize = 500;
 
 /// The page of each member. A member stays on its page, so that a change of one member writes one page.
 ///
-/// While one page is enough, the pages of members are not kept.
+/// While one page suffices, the mapping is not tracked.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Pages {
     of: HashMap<MemberKey, usize>,
 }
 
 impl Pages {
-    /// Whether the page of each member is kept.
+    /// Returns whether the page of each member is tracked.
     pub(super) fn are_kept(&self) -> bool {
         !self.of.is_empty()
     }
 
-    /// Takes in the members of a page.
+    /// Records the members of a page.
     pub(super) fn keep<'a>(&mut self, page: usize, members: impl Iterator<Item = &'a MemberKey>) {
         self.of.extend(members.map(|member| (member.clone(), page)));
     }
 
-    /// Distributes the members. Those without a page are put into the first one that has room. Returns the members of each page, `pages` at
-    /// least.
+    /// Assigns each new member to the first page that has room. Returns the members of each page, for at least `pages` pages.
     pub(super) fn distribute<'a, M>(
         &mut self,
         members: Vec<(&'a MemberKey, M)>,
@@ -97,7 +96,7 @@ mod tests {
         let mut pages = Pages::default();
         pages.keep(0, keys(0..PAGE).iter());
         assert_eq!(sizes(&mut pages, &keys(0..1200), 1), [500, 500, 200]);
-        // 100 of the first page go, and 150 others come: they take the places.
+        // 100 members leave the first page and 150 are added. The new members fill the gaps first.
         let mut changed = keys(100..1200);
         changed.extend(keys(2000..2150));
         assert_eq!(sizes(&mut pages, &changed, 3), [500, 500, 250]);

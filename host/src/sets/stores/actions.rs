@@ -1,4 +1,4 @@
-//! Carries out the actions of members that are in a store.
+//! Executes the actions of members that are in a store.
 
 use std::fmt::Display;
 
@@ -19,13 +19,13 @@ use crate::sinks::configstore::Companion;
 
 /// A member that was written.
 struct Written {
-    /// What its store answered.
+    /// The store's response.
     value: Value,
     is_changed: bool,
 }
 
 impl MemberActions<'_> {
-    /// Carries out an action for a member of a store. Reads the member instead if it has changed since it was read last.
+    /// Executes an action for a member in a store. If the member has changed since it was last read, reads it instead.
     pub(in crate::sets) async fn attempt_in_store(
         self,
         prepared: &Prepared,
@@ -66,7 +66,7 @@ impl MemberActions<'_> {
         match done {
             Ok(Some(done)) => return Ok(done),
             Ok(None) => {}
-            // Others have changed the member meanwhile.
+            // Another writer has changed the member meanwhile.
             Err(fault) if fault.kind == FaultKind::ResourceConflict => {
                 match self.stores.mark(&prepared.key).await? {
                     Some(found) => stored = found,
@@ -78,7 +78,7 @@ impl MemberActions<'_> {
         self.look_in_store(prepared, stored).await
     }
 
-    /// Reads a member whose mark was read.
+    /// Reads a member whose mark was already read.
     async fn look_in_store(
         self,
         prepared: &Prepared,
@@ -90,14 +90,14 @@ impl MemberActions<'_> {
             && prepared.unconfirmed.as_ref() == Some(&mark.nonce)
             && self.stores.digest(&stored, value).await? != mark.value
         {
-            // Somebody else created the secret after this host had written the mark, and before it could create the secret.
+            // Another writer created the secret after this host wrote the mark, but before this host could create the secret.
             self.put_mark(&mut stored, None).await?;
         }
         let object = self.stores.object(key, &stored, value).await?;
         Ok(Done::Seen(object.map(Box::new), ReadFor::Look))
     }
 
-    /// Reads the value of a member, in the form of the store's answer. `None`: it has no value.
+    /// Reads the value of a member, in the format of the store's response. Returns `None` if it has no value.
     pub(in crate::sets) async fn value(self, key: &MemberKey) -> Result<Option<Value>, Fault> {
         let operation = StoreRequests { run: self.run }.get(key)?;
         let answer = if_found(self.answer(key, &operation, Companion::default()).await)?;
@@ -105,7 +105,7 @@ impl MemberActions<'_> {
         Ok(document.map(|document| document.to_value()))
     }
 
-    /// Creates a member. `None`: it exists.
+    /// Creates a member. Returns `None` if it already exists.
     async fn create(
         self,
         prepared: &Prepared,
@@ -148,7 +148,7 @@ impl MemberActions<'_> {
         Ok(Done::Seen(object.map(Box::new), ReadFor::Write))
     }
 
-    /// Writes a member and its mark. `before` is what the store has.
+    /// Writes a member and its mark. `before` is the current value in the store.
     async fn write_member(
         self,
         key: &MemberKey,
@@ -231,7 +231,7 @@ impl MemberActions<'_> {
         let digest = self.stores.digest(stored, &json!({"value": value})).await?;
         let mark = self.mark_of(entry, digest);
         let is_claimed = stored.get().is_some();
-        // A mark that is written before the value announces it, for a host that continues after a crash.
+        // Writing the mark before the value lets a host that continues after a crash recognize the value.
         let is_first = !is_claimed || before.is_none();
         if is_first {
             self.put_mark(stored, Some(mark.clone())).await?;
@@ -318,7 +318,7 @@ impl MemberActions<'_> {
     /// Writes or deletes a mark.
     ///
     /// # Errors
-    /// [`FaultKind::ResourceConflict`] if it is not as it was read.
+    /// Fails with [`FaultKind::ResourceConflict`] if the mark has changed since it was read.
     async fn put_mark(self, stored: &mut StoredMark, mark: Option<StoreMark>) -> Result<(), Fault> {
         if let Some(permit) = self.permit {
             permit.ready(None).await;
@@ -335,7 +335,7 @@ impl MemberActions<'_> {
     }
 }
 
-/// The outcome of an action for a member in the partition of a namespace that does not exist.
+/// Returns the outcome of an action for a member whose partition belongs to a missing namespace.
 fn without_partition(prepared: &Prepared) -> Result<Done, Fault> {
     match &prepared.step {
         PreparedStep::Create(_) | PreparedStep::Update { .. } => Err(Fault::new(

@@ -1,8 +1,8 @@
 //! Members in the config store and the secret store.
 //!
-//! Each member has a mark: a key of the config store that names the set of the member ([`configurator_core::desired::store_mark`]). A member
-//! exists while it has a value or a mark. The host writes a key of the config store in one transaction with its mark. It writes the mark of a secret
-//! before the secret, and deletes it after: who writes to a name that has a mark changes a member.
+//! Each member has a mark: a key in the config store that names the member's set ([`configurator_core::desired::store_mark`]). A member
+//! exists while it has a value or a mark. The host writes a config store key and its mark in one transaction. It writes the mark of a secret
+//! before the secret, and deletes the mark after the secret. Any write to a name that has a mark therefore changes a member.
 
 mod actions;
 mod poll;
@@ -25,7 +25,7 @@ use crate::sinks::configstore::{Condition, ConfigStore, ConfigTransaction};
 use crate::sinks::partitions::Partitions;
 use crate::sinks::secretstore::{SecretGenerator, SecretStore};
 
-/// The stores, as far as sets need them.
+/// The store access that sets need.
 pub(crate) struct Stores {
     pub(crate) config: Arc<dyn ConfigStore>,
     pub(crate) secrets: Arc<dyn SecretStore>,
@@ -61,7 +61,7 @@ impl StoredMark {
         });
     }
 
-    /// The condition that the mark is as it was read.
+    /// Returns the condition that the mark is unchanged since it was read.
     fn is_unchanged(&self) -> Condition {
         match &self.mark {
             None => Condition::is_absent(self.key.as_str()),
@@ -69,7 +69,7 @@ impl StoredMark {
         }
     }
 
-    /// The write that replaces the mark. `None` deletes it.
+    /// Returns the write that replaces the mark. `None` deletes it.
     fn write(&self, mark: Option<&StoreMark>) -> Write {
         match mark {
             None => Write::Delete(self.key.clone()),
@@ -83,7 +83,7 @@ fn text_of(mark: &StoreMark) -> String {
 }
 
 impl Stores {
-    /// Reads a member to see what others have done to it. The handler does not see it.
+    /// Reads a member to detect external changes. The handler does not see the result.
     async fn poll(&self, key: &MemberKey) -> Result<Option<Value>, Fault> {
         let Some(mark) = self.mark(key).await? else {
             return Ok(None);
@@ -108,7 +108,8 @@ impl Stores {
         self.object(key, &mark, value).await
     }
 
-    /// Reads the mark of a member. `None`: the namespace whose partition the member is in does not exist, so it does not either.
+    /// Reads the mark of a member. Returns `None` if the namespace of the member's partition does not exist, in which case the member does
+    /// not exist either.
     async fn mark(&self, key: &MemberKey) -> Result<Option<StoredMark>, Fault> {
         let (Some(partition), Some(mark_key)) = (key.partition(), store_mark::key_of(key)) else {
             return Ok(None);
@@ -136,7 +137,7 @@ impl Stores {
         }))
     }
 
-    /// Returns a member in the form of an object. `value` is what its store answers. `None`: it does not exist.
+    /// Returns a member in the form of an object, or `None` if it does not exist. `value` is the store's response.
     async fn object(
         &self,
         key: &MemberKey,
@@ -156,14 +157,14 @@ impl Stores {
             Some(Value::Object(fields)) => fields,
             _ => Map::new(),
         };
-        // Expressions see no value of a secret.
+        // Expressions never see the value of a secret.
         if let MemberKey::Secret { .. } = key {
             fields.remove("value");
         }
         Ok(Some(store_mark::object_of(mark, fields, is_changed)))
     }
 
-    /// The keyed digest of the value of a member, as its store answers it.
+    /// Returns the keyed digest of a member's value, given the store's response.
     async fn digest(&self, mark: &StoredMark, value: &Value) -> Result<String, Fault> {
         let text = json!([value.get("uid"), value.get("value")]).to_string();
         let parts: [&[u8]; 3] = [b"member", mark.key.as_bytes(), text.as_bytes()];
@@ -171,7 +172,7 @@ impl Stores {
     }
 }
 
-/// Returns the answer of a server. `None`: the server has no such object, key or secret.
+/// Converts a not-found fault for an object, key or secret into `None`.
 pub(super) fn if_found<T>(answer: Result<T, Fault>) -> Result<Option<T>, Fault> {
     match answer {
         Ok(answer) => Ok(Some(answer)),

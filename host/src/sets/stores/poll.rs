@@ -11,10 +11,11 @@ use crate::sets::registry::{PolledMember, Sets, Shown};
 
 /// The longest time between two reads of a member that is not ready.
 const UNREADY: Duration = Duration::from_secs(5);
-/// The most members that are read at one time.
+/// The maximum number of concurrent reads.
 const PARALLEL: usize = 8;
 
-/// Reads the members of sets at rest, each after `interval`, and those that are not ready more often. Returns the owners that need a run.
+/// Polls the members of sets that are not in a run. Reads each member every `interval`, and unready members more often. Yields the owners
+/// that need a run.
 pub(crate) fn poll(
     sets: Arc<Sets>,
     clock: SharedClock,
@@ -40,7 +41,7 @@ pub(crate) fn poll(
     rounds.flatten()
 }
 
-/// Reads members. Returns the owners of those that others have changed.
+/// Reads members, and returns the owners of members that were changed externally.
 async fn owners(sets: &Sets, clock: &SharedClock, members: Vec<PolledMember>) -> Vec<ObjectRef> {
     let looks = members.into_iter().map(|member| look(sets, clock, member));
     let looks = stream::iter(looks).buffer_unordered(PARALLEL);

@@ -10,7 +10,7 @@ use configurator_core::request::{
 };
 use configurator_core::run::Run;
 
-/// Makes the requests of one run.
+/// Builds the requests of one run.
 #[derive(Clone, Copy)]
 pub(in crate::sets) struct StoreRequests<'a> {
     pub(in crate::sets) run: &'a Run,
@@ -25,7 +25,7 @@ impl StoreRequests<'_> {
         })
     }
 
-    /// Writes the value of a key of the config store, with `Create` only if it is absent.
+    /// Writes the value of a config store key. With `Create`, writes only if the key is absent.
     pub(super) fn write_config(
         self,
         key: &MemberKey,
@@ -44,7 +44,7 @@ impl StoreRequests<'_> {
         self.authorize(self.secret(key, SecretVerb::Create, Some(value), None))
     }
 
-    /// Writes another value of a secret that has this version.
+    /// Updates the value of a secret, if it still has this version.
     pub(super) fn update_secret(
         self,
         key: &MemberKey,
@@ -62,7 +62,7 @@ impl StoreRequests<'_> {
         })
     }
 
-    /// Whether rules grant each verb that an entry needs. Empty for a Kubernetes object.
+    /// Returns the authorization result for each verb that an entry needs. Empty for a Kubernetes object.
     pub(in crate::sets) fn asked(self, key: &MemberKey) -> Vec<(&'static str, Result<(), Fault>)> {
         let asked = |verb, operation| (verb, self.authorize(operation).map(drop));
         match key {
@@ -82,7 +82,7 @@ impl StoreRequests<'_> {
         }
     }
 
-    /// The namespace that a request for a member names. `None`: the partition is the Configurator's own.
+    /// Returns the namespace that a request for a member names, or `None` for the Configurator's own partition.
     pub(in crate::sets) fn partition(self, key: &MemberKey) -> Option<String> {
         let own = &self.run.configurator().key.namespace;
         let partition = key.partition()?;

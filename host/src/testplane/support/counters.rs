@@ -11,7 +11,7 @@ use serde::Serialize;
 use super::request::RequestInfo;
 use crate::mutex::lock;
 
-/// The most classes of one Configurator. Requests of further classes are counted without their verb and resource.
+/// The maximum number of request classes per Configurator. Requests in additional classes are counted without their verb and resource.
 const MAX_CLASSES: usize = 256;
 
 /// The properties by which requests are counted.
@@ -23,7 +23,7 @@ pub struct RequestClass {
     pub verb: String,
     /// The plural of a Kubernetes resource, with its subresource. Empty for other servers.
     pub resource: String,
-    /// The HTTP status, or 0 without an answer. A store answers with 200, 404 or 409.
+    /// The HTTP status, or 0 if no response arrived. Store responses count as 200, 404 or 409.
     pub status: u16,
 }
 
@@ -58,7 +58,7 @@ impl Counters {
         lock(&self.0).get(configurator).cloned().unwrap_or_default()
     }
 
-    /// Returns a client that counts the requests which name a Configurator.
+    /// Returns a client that counts the requests that identify a Configurator.
     pub(super) fn wrap_client(&self, client: Client) -> Client {
         let (namespace, counters) = (client.default_namespace().to_owned(), self.clone());
         let send = tower::service_fn(move |request: http::Request<Body>| {

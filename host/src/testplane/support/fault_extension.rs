@@ -60,7 +60,7 @@ impl Sink for FaultExtension {
         let Body { id, rule } = body_of(request)?;
         let order = Order {
             configurator: target.to_string(),
-            // Two controllers of tests cannot clear each other's faults.
+            // The prefix keeps two test controllers from clearing each other's faults.
             id: format!("{}/{id}", scope.configurator),
             rule,
             clears: match request.verb.as_str() {

@@ -18,14 +18,14 @@ use crate::mutex::lock;
 const LEASE: Duration = Duration::from_secs(30);
 /// The time for which the counts of an ended fault are kept, for a test that was paused or sends a request twice.
 const RETENTION: Duration = Duration::from_secs(600);
-/// The most faults of the Configurators of one namespace.
+/// The maximum number of faults for all Configurators in one namespace.
 const MAX_FAULTS: usize = 1_000;
 /// The time for which `timeout` holds a request.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(5);
-/// The wait that `throttle` asks for.
+/// The retry delay that `throttle` requests.
 pub(super) const RETRY_AFTER: Duration = Duration::from_secs(1);
 
-/// Injects, renews or clears one fault.
+/// A request to inject, renew or clear one fault.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Order {
     pub(super) configurator: String,
@@ -43,7 +43,7 @@ pub(super) struct Rule {
     filter: Option<Filter>,
     #[serde(rename = "do")]
     effect: Effect,
-    /// Zero: no limit.
+    /// The maximum number of hits. Zero means unlimited.
     times: u32,
     #[serde(default)]
     after: u32,
@@ -77,7 +77,7 @@ pub(super) enum Effect {
 #[derive(Clone, Default)]
 pub(super) struct FaultTable {
     faults: Arc<Mutex<BTreeMap<String, Vec<Injected>>>>,
-    /// Changes when a `watch-cut` is injected.
+    /// A channel that is notified when a `watch-cut` is injected.
     pub(super) watch_cuts: watch::Sender<()>,
     restart: Option<Arc<Notify>>,
 }
@@ -87,7 +87,7 @@ struct Injected {
     rule: Rule,
     since: Instant,
     until: Instant,
-    /// The matching requests that have passed, and those that were hit.
+    /// The number of matching requests that passed unaffected. `hits` counts the affected ones.
     passed: u32,
     hits: u32,
 }
@@ -133,7 +133,7 @@ impl FaultTable {
         }
     }
 
-    /// Carries out an order, and returns the hits of its fault. Repeating an order only renews the lease.
+    /// Injects, renews or clears a fault, and returns its number of hits. Repeating an injection only renews the lease.
     pub(super) fn execute(&self, order: Order) -> Result<u32, String> {
         let Order {
             configurator,
@@ -177,7 +177,7 @@ impl FaultTable {
                 "this namespace has had {MAX_FAULTS} faults within {RETENTION:?}; try again later"
             ));
         }
-        // Without a match, the host restarts at once, and once.
+        // Without a `match`, the host restarts immediately and only once.
         let restarts = rule.effect == Effect::RestartHost && rule.filter.is_none();
         let effect = rule.effect;
         let rule = Rule {
@@ -200,7 +200,7 @@ impl FaultTable {
         Ok(restarts.into())
     }
 
-    /// Returns the effect that hits a request. Only faults whose effect is `possible` see the request.
+    /// Returns the effect to apply to a request. Only faults whose effect satisfies `possible` count the request.
     pub(super) fn hit(
         &self,
         request: &RequestInfo,

@@ -1,4 +1,4 @@
-//! A layer before a Kubernetes API that injects faults into the requests of Configurators.
+//! A layer in front of a Kubernetes API that injects faults into the requests of Configurators.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
@@ -18,11 +18,11 @@ use super::request::RequestInfo;
 use crate::mutex::lock;
 use crate::objects::text;
 
-/// The path that takes orders. No request of a handler can have it.
+/// The path for requests that control faults. Handler requests cannot use this path.
 pub(super) const CONTROL_PATH: &str = "/faults";
-/// The most bytes of earlier answers. At this limit all are forgotten.
+/// The maximum total size of cached responses, in bytes. When the limit is reached, the cache is cleared.
 const MAX_EARLIER: usize = 16 << 20;
-/// The bytes that one earlier answer counts for, beside its URL and body.
+/// The bytes charged for each cached response, in addition to its URL and body.
 const OVERHEAD: usize = 1 << 10;
 
 type Answer = Response<UnsyncBoxBody<Bytes, BoxError>>;
@@ -33,7 +33,7 @@ struct FaultyApi {
     earlier: Mutex<EarlierAnswers>,
 }
 
-/// The last answer to each read, by Configurator and URL. `stale-read` repeats it.
+/// The last response to each read, by Configurator and URL. `stale-read` replays it.
 #[derive(Default)]
 struct EarlierAnswers {
     answers: HashMap<(String, String), (StatusCode, HeaderMap, Bytes)>,
@@ -128,7 +128,7 @@ impl FaultyApi {
         Ok(answer.map(|body| body.map_err(BoxError::from).boxed_unsync()))
     }
 
-    /// Forwards a read, and remembers its answer.
+    /// Forwards a read and caches its response.
     async fn read(
         &self,
         request: Request<Body>,

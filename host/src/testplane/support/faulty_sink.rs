@@ -98,7 +98,7 @@ fn unavailable(target: SinkName) -> Fault {
     )
 }
 
-/// Answers as the server does: a handler sees the status of an endpoint, and the fault of a store.
+/// Fails a request as the real server would. A handler sees a status code from an HTTP endpoint, and a fault from a store.
 fn refuse(target: SinkName, status: u16) -> Result<Answer, Fault> {
     let retry_after = (status == 429).then_some(RETRY_AFTER);
     if target == SinkName::Http {

@@ -21,10 +21,10 @@ use crate::metrics::Metrics;
 use crate::mutex::lock;
 use crate::sinks::{Scope, Sink};
 
-/// Clones share their state.
+/// The `measurements` extension. Clones share their state.
 #[derive(Clone)]
 pub(super) struct Measurements {
-    /// The time at which the counters began.
+    /// The time at which the counters started.
     session: String,
     counters: Counters,
     metrics: Arc<Mutex<Option<Arc<Metrics>>>>,
@@ -69,7 +69,7 @@ impl Measurements {
     }
 }
 
-/// Returns the resident memory of the process. `None` on other systems than Linux.
+/// Returns the resident memory of the process, or `None` on systems other than Linux.
 fn resident_bytes() -> Option<u64> {
     let status = std::fs::read_to_string("/proc/self/status").ok()?;
     let line = status

@@ -1,4 +1,4 @@
-//! Watches the objects of a load, and notes when each revision becomes ready.
+//! Watches the objects of a load test and records when each revision becomes ready.
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::{Arc, Mutex};
@@ -29,9 +29,9 @@ const LABEL: &str = "testplane.io/load";
 const REVISION: &str = "testplane.io/revision";
 /// The time for which a watch outlives its last poll.
 const LEASE: Duration = Duration::from_secs(60);
-/// The most watches of one Configurator.
+/// The maximum number of watches per Configurator.
 const MAX_WATCHES: usize = 32;
-/// The most objects of one watch, and the most events that wait for a poll.
+/// The maximum number of objects per watch, and of events buffered for the next poll.
 const MAX_EVENTS: usize = 20_000;
 
 type Changes = BoxStream<'static, watcher::Result<Event<DynamicObject>>>;
@@ -58,7 +58,7 @@ pub(super) struct ReadyWatches {
 }
 
 struct Log {
-    /// The start of the watch. A test that sees another one knows that events are lost.
+    /// The start time of the watch. If this value changes, the test knows that events were lost.
     session: String,
     expiry: Instant,
     /// The number of events before `events`.
@@ -82,7 +82,7 @@ impl ReadyWatches {
         }
     }
 
-    /// Returns the events from the cursor on. Starts the watch if there is none.
+    /// Returns the events from the cursor onward. Starts the watch if it is not running.
     pub(super) async fn poll(
         &self,
         namespace: &str,
@@ -145,7 +145,7 @@ impl ReadyWatches {
         };
         if logs.insert(key.clone(), log).is_none() {
             let (logs, clock) = (self.logs.clone(), self.clock.clone());
-            // It outlives a host, and ends with its lease.
+            // The task outlives a host and ends when its lease expires.
             tokio::spawn(async move {
                 follow(changes, &ready_when, &clock, &logs, &key).await;
                 lock(&logs).remove(&key);
@@ -154,7 +154,7 @@ impl ReadyWatches {
         Ok(())
     }
 
-    /// Watches as the ServiceAccount of the test. No part of the body can leave the namespace.
+    /// Starts a watch as the test's ServiceAccount. Validates the request body so that the watch cannot escape the namespace.
     fn changes(&self, namespace: &str, poll: &Poll, scope: &Scope) -> Result<Changes, Fault> {
         let is_name = |part: &str| {
             part.starts_with(|c: char| c.is_ascii_alphanumeric())
@@ -180,7 +180,7 @@ impl ReadyWatches {
     }
 }
 
-/// Notes events until the lease ends, or until one may have been missed or delayed.
+/// Records events until the lease expires, or until an event may have been missed or delayed.
 async fn follow(
     mut changes: Changes,
     ready_when: &ReadyWhen,

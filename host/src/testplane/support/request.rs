@@ -1,4 +1,4 @@
-//! Describes requests in the terms in which tests count and match them.
+//! Describes requests by the properties that tests use to count and match them.
 
 use configurator_apiserver::ResourcePath;
 use configurator_core::authorization::AuthorizedOperation;
@@ -21,7 +21,7 @@ pub(super) struct RequestInfo {
     pub(super) configurator: String,
     pub(super) target: SinkName,
     pub(super) verb: String,
-    /// A plural with its subresource. Empty for other targets than Kubernetes.
+    /// The resource plural with its subresource. Empty for targets other than Kubernetes.
     pub(super) resource: String,
     pub(super) namespace: String,
     /// The name of an object or a secret, a key, or a URL.
