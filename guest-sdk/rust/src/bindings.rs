@@ -1,4 +1,4 @@
-//! What `wit-bindgen` makes of the contract.
+//! The bindings that `wit-bindgen` generates from the contract.
 //!
 //! The types are re-exported at the crate's root under shorter names, with builders and accessors added to them.
 #![allow(

@@ -1,17 +1,18 @@
 //! A bump allocator.
 //!
-//! A call is short, so memory that it frees is seldom worth reusing. The allocator hands out memory upwards from the end of the module's data, and
-//! grows it in steps. Only the newest block can be resized in place or given back, which is what a growing `Vec` or `String` mostly is.
+//! A call is short, so freed memory is seldom worth reusing. The allocator hands out memory upward from the end of the module's data, and
+//! grows the memory in steps. Only the newest block can be resized in place or released, which covers most growing `Vec`s and `String`s.
 //!
-//! When all blocks are free, it starts over. So a reused instance needs no more memory than its largest call, unless a global holds a block.
+//! When all blocks are free, the allocator starts over. A reused instance therefore needs no more memory than its largest call, unless a
+//! global holds a block.
 
-/// Bytes of a page of linear memory.
+/// The size of a page of linear memory, in bytes.
 const PAGE: usize = 64 * 1024;
 
-/// Pages to grow by at least. A grow costs the host a system call; untouched pages cost nothing.
+/// The minimum number of pages to grow by. Each growth costs the host a system call, but untouched pages cost nothing.
 const STEP: usize = 16;
 
-/// Where the next block goes. Addresses, not pointers: it is arithmetic, and is tested as such.
+/// The state of the allocator. It uses addresses instead of pointers, so that it can be tested as plain arithmetic.
 #[derive(Debug)]
 pub(crate) struct Bump {
     first: usize,
@@ -31,7 +32,7 @@ impl Bump {
         }
     }
 
-    /// Takes over `from..to`, the memory that no block has.
+    /// Initializes the allocator with the free memory `from..to`.
     pub(crate) fn start(&mut self, from: usize, to: usize) {
         self.first = from;
         self.next = from;
@@ -42,7 +43,7 @@ impl Bump {
         self.end != 0
     }
 
-    /// The address of a new block, or nothing when memory is out. `align` is a power of two.
+    /// Returns the address of a new block, or `None` if memory is exhausted. `align` is a power of two.
     ///
     /// `grow` adds pages and returns the address of the first.
     #[inline]
@@ -78,7 +79,7 @@ impl Bump {
                 None => (grow(missing)?, missing),
             };
             if first != self.end {
-                // Someone else grew the memory in between: what is left below is lost.
+                // Other code grew the memory in the meantime, so the free space below is lost.
                 self.first = first;
                 self.next = first;
             }
@@ -86,7 +87,7 @@ impl Bump {
         }
     }
 
-    /// Resizes the block at `address` in place: the newest, or any that shrinks.
+    /// Resizes the block at `address` in place. Any block can shrink, but only the newest can grow.
     #[inline]
     pub(crate) fn resize(
         &mut self,
@@ -146,7 +147,7 @@ mod global {
     unsafe impl Sync for Global {}
 
     unsafe extern "C" {
-        /// The end of the module's data and stack; set by the linker. Only its address means anything.
+        /// The end of the module's data and stack, set by the linker. Only its address is meaningful.
         static __heap_base: u8;
     }
 
@@ -169,8 +170,8 @@ mod global {
         }
     }
 
-    // SAFETY: `Bump::place` returns memory inside the module's own linear memory, aligned as asked, which no other
-    // block has: it only hands out what lies above every block that is in use.
+    // SAFETY: `Bump::place` returns memory inside the module's own linear memory, with the requested alignment. The memory overlaps no other
+    // block, because it lies above every block in use.
     unsafe impl GlobalAlloc for Global {
         #[inline]
         unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
@@ -190,7 +191,7 @@ mod global {
             if self.bump().resize(block.addr(), layout.size(), size, grow) {
                 return block;
             }
-            // SAFETY: the caller vouches that `size`, rounded up to the alignment, does not overflow.
+            // SAFETY: the caller guarantees that `size`, rounded up to the alignment, does not overflow.
             let moved =
                 unsafe { self.alloc(Layout::from_size_align_unchecked(size, layout.align())) };
             if !moved.is_null() {
@@ -209,7 +210,7 @@ mod tests {
 
     use super::*;
 
-    /// A memory of at most `limit` pages that starts with one.
+    /// Returns a fake memory that starts with one page and grows to at most `limit` pages.
     fn memory(limit: usize) -> impl FnMut(usize) -> Option<usize> {
         let mut pages = 1;
         move |more| {

@@ -1,6 +1,6 @@
 //! Requests to the config store.
 //!
-//! A request names only the leaf: the host keeps the layers above it. Deleting what is absent is success.
+//! A request names only the leaf, and the host manages the levels above it. Deleting an absent key succeeds.
 //!
 //! ```
 //! use configurator_sdk::Request;
@@ -37,7 +37,7 @@ pub struct Entry {
 }
 
 impl Entry {
-    /// Of a Pod.
+    /// Refers to the entry of a Pod.
     pub fn pod(namespace: impl Into<String>, name: impl Into<String>) -> Entry {
         Entry {
             namespace: Some(namespace.into()),
@@ -45,17 +45,17 @@ impl Entry {
         }
     }
 
-    /// Of a Node.
+    /// Refers to the entry of a Node.
     pub fn node(name: impl Into<String>) -> Entry {
         Entry::new(ConfigType::Node, name)
     }
 
-    /// Of a Namespace.
+    /// Refers to the entry of a Namespace.
     pub fn namespace(name: impl Into<String>) -> Entry {
         Entry::new(ConfigType::Namespace, name)
     }
 
-    /// Of a workload of this kind: `Deployment`, `StatefulSet` and the like.
+    /// Refers to the entry of a workload of this kind, such as `Deployment` or `StatefulSet`.
     pub fn workload(
         namespace: impl Into<String>,
         kind: impl Into<String>,
@@ -78,8 +78,8 @@ impl Entry {
         }
     }
 
-    /// The resource's uid. A write then replaces the entry of an older uid and what hangs on it; a `get` finds only
-    /// this uid.
+    /// Sets the resource's uid. A write then replaces the entry of an older uid, including its dependent keys. A `get` finds only an entry
+    /// with this uid.
     pub fn uid(mut self, uid: impl Into<String>) -> Entry {
         self.uid = Some(uid.into());
         self
@@ -90,7 +90,7 @@ impl Entry {
         self.operation(ConfigVerb::Get, None)
     }
 
-    /// Writes the entry unless it exists; one that exists is success.
+    /// Writes the entry unless it exists. The request also succeeds if the entry exists.
     pub fn create(self, value: impl Into<String>) -> ConfigOperation {
         self.operation(ConfigVerb::Create, Some(value.into()))
     }
@@ -100,12 +100,12 @@ impl Entry {
         self.operation(ConfigVerb::Update, Some(value.into()))
     }
 
-    /// Deletes the entry and what hangs on it.
+    /// Deletes the entry and its dependent keys.
     pub fn delete(self) -> ConfigOperation {
         self.operation(ConfigVerb::Delete, None)
     }
 
-    /// As an entry of a set, with this value.
+    /// Returns the content for an entry of a desired set, with this value.
     pub fn content(self, value: impl Into<String>) -> ConfigContent {
         let key = ConfigKey::Resource(ConfigResourceKey {
             config_type: self.config_type,
@@ -140,7 +140,7 @@ pub struct AppConf {
 }
 
 impl AppConf {
-    /// A key of this Pod, in the namespace of the object being handled.
+    /// Refers to a key of this Pod, in the namespace of the object being handled.
     pub fn new(pod: impl Into<String>, key: impl Into<String>) -> AppConf {
         AppConf {
             pod: pod.into(),
@@ -149,13 +149,13 @@ impl AppConf {
         }
     }
 
-    /// The Pod's namespace, where it is not that of the object being handled.
+    /// Sets the Pod's namespace, if it differs from the namespace of the object being handled.
     pub fn namespace(mut self, namespace: impl Into<String>) -> AppConf {
         self.namespace = Some(namespace.into());
         self
     }
 
-    /// Writes the key unless it exists; one that exists is success.
+    /// Writes the key unless it exists. The request also succeeds if the key exists.
     pub fn create(self, value: impl Into<String>) -> ConfigOperation {
         self.operation(ConfigAppConfVerb::Create, Some(value.into()))
     }
@@ -170,7 +170,7 @@ impl AppConf {
         self.operation(ConfigAppConfVerb::Delete, None)
     }
 
-    /// As an entry of a set, with this value.
+    /// Returns the content for an entry of a desired set, with this value.
     pub fn content(self, value: impl Into<String>) -> ConfigContent {
         let key = ConfigKey::AppConf(ConfigAppConfKey {
             pod_name: self.pod,
@@ -191,7 +191,7 @@ impl AppConf {
     }
 }
 
-/// A key by itself.
+/// A standalone key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use]
 pub struct Basic {
@@ -199,7 +199,7 @@ pub struct Basic {
 }
 
 impl Basic {
-    /// This key.
+    /// Refers to this key.
     pub fn new(key: impl Into<String>) -> Basic {
         Basic { key: key.into() }
     }
@@ -219,7 +219,7 @@ impl Basic {
         self.operation(ConfigBasicVerb::Delete, None)
     }
 
-    /// As an entry of a set, with this value.
+    /// Returns the content for an entry of a desired set, with this value.
     pub fn content(self, value: impl Into<String>) -> ConfigContent {
         content(ConfigKey::Basic(self.key), value)
     }
@@ -242,7 +242,7 @@ pub struct TwoLayers {
 }
 
 impl TwoLayers {
-    /// The leaf `third` under `second`.
+    /// Refers to the leaf `third` under `second`.
     pub fn new(second: impl Into<String>, third: impl Into<String>) -> TwoLayers {
         TwoLayers {
             second: second.into(),
@@ -255,7 +255,7 @@ impl TwoLayers {
         self.operation(ConfigTwoLayersVerb::Get, None)
     }
 
-    /// Writes the leaf unless it exists; one that exists is success.
+    /// Writes the leaf unless it exists. The request also succeeds if the leaf exists.
     pub fn create(self, value: impl Into<String>) -> ConfigOperation {
         self.operation(ConfigTwoLayersVerb::Create, Some(value.into()))
     }
@@ -270,7 +270,7 @@ impl TwoLayers {
         self.operation(ConfigTwoLayersVerb::Delete, None)
     }
 
-    /// As an entry of a set, with this value.
+    /// Returns the content for an entry of a desired set, with this value.
     pub fn content(self, value: impl Into<String>) -> ConfigContent {
         let key = ConfigKey::TwoLayers(ConfigTwoLayersKey {
             second_path: self.second,
@@ -297,7 +297,7 @@ fn content(key: ConfigKey, value: impl Into<String>) -> ConfigContent {
     }
 }
 
-/// Operations of which all happen, or none.
+/// A list of operations that is applied atomically.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[must_use]
 pub struct Transaction {
@@ -305,7 +305,7 @@ pub struct Transaction {
 }
 
 impl Transaction {
-    /// No operations yet.
+    /// Creates an empty transaction.
     pub fn new() -> Transaction {
         Transaction::default()
     }
@@ -316,7 +316,7 @@ impl Transaction {
         self
     }
 
-    /// Adds an operation, inside a loop.
+    /// Adds an operation in place, which is convenient in loops.
     pub fn push(&mut self, operation: ConfigOperation) {
         self.operations.push(operation);
     }
@@ -330,7 +330,7 @@ impl From<Transaction> for Operation {
     }
 }
 
-/// An operation by itself is a request.
+/// Converts a single operation into the operation of a request.
 impl From<ConfigOperation> for Operation {
     fn from(operation: ConfigOperation) -> Operation {
         match operation {

@@ -12,7 +12,7 @@ use crate::{
 };
 
 impl DesiredSet {
-    /// A set without entries. It deletes all members, and needs [`allow_empty`](DesiredSet::allow_empty) for that.
+    /// Creates an empty set. Returning an empty set deletes all members, and requires [`allow_empty`](DesiredSet::allow_empty).
     ///
     /// ```
     /// use configurator_sdk::secretstore::Secret;
@@ -55,19 +55,19 @@ impl DesiredSet {
         self
     }
 
-    /// Adds an entry, inside a loop.
+    /// Adds an entry in place, which is convenient in loops.
     pub fn push(&mut self, entry: DesiredEntry) {
         self.entries.push(entry);
     }
 
-    /// Deletes all members if there are no entries. Without this, a set without entries is an error.
+    /// Allows an empty set, which deletes all members. By default, an empty set is an error.
     #[must_use]
     pub fn allow_empty(mut self) -> DesiredSet {
         self.allow_empty = true;
         self
     }
 
-    /// Sets what becomes of the members when the owner is deleted. Default: [`TerminationPolicy::Delete`].
+    /// Sets what happens to the members when the owner is deleted. Default: [`TerminationPolicy::Delete`].
     #[must_use]
     pub fn termination_policy(mut self, policy: TerminationPolicy) -> DesiredSet {
         self.termination_policy = Some(Termination::Policy(policy));
@@ -104,8 +104,8 @@ impl DesiredSet {
         self
     }
 
-    /// Adds a request that is executed when the owner is being deleted, before any member is. It waits for what it names in
-    /// [`Request::depends_on`].
+    /// Adds a request that the host executes when the owner is being deleted, before it deletes any member. The request waits for its
+    /// dependencies in [`Request::depends_on`].
     #[must_use]
     pub fn pre_terminate(mut self, request: Request) -> DesiredSet {
         self.pre_terminate.push(request);
@@ -128,8 +128,8 @@ impl Default for DesiredSet {
 }
 
 impl DesiredEntry {
-    /// An entry of this name, with the defaults of the contract for everything else. The content is a Kubernetes object,
-    /// or made by `content` of a [`Secret`](crate::secretstore::Secret) or of a key of the [config store](crate::configstore).
+    /// Creates an entry with this name and the contract's defaults. The content is a Kubernetes object, or the result of `content` on a
+    /// [`Secret`](crate::secretstore::Secret) or on a key of the [config store](crate::configstore).
     pub fn new(name: impl Into<String>, content: impl Into<Content>) -> DesiredEntry {
         DesiredEntry {
             name: name.into(),
@@ -146,7 +146,7 @@ impl DesiredEntry {
         }
     }
 
-    /// The entry of this name must be ready first.
+    /// Adds a dependency: the entry with this name must be ready first.
     #[must_use]
     pub fn depends_on(mut self, name: impl Into<String>) -> DesiredEntry {
         self.depends_on.push(name.into());
@@ -167,7 +167,7 @@ impl DesiredEntry {
         self
     }
 
-    /// Sets how long the entry may take to be ready after it was written, or after it was ready last. Default: no limit.
+    /// Sets how long the entry may take to become ready, counted from its write or from the last time it was ready. Default: no limit.
     #[must_use]
     pub fn timeout(mut self, timeout: Duration) -> DesiredEntry {
         self.timeout = Some(milliseconds(timeout));
@@ -181,7 +181,7 @@ impl DesiredEntry {
         self
     }
 
-    /// Sets what happens if another field manager has a field. Default: [`OnConflict::Fail`].
+    /// Sets what happens if another field manager owns a field. Default: [`OnConflict::Fail`].
     #[must_use]
     pub fn on_conflict(mut self, on_conflict: OnConflict) -> DesiredEntry {
         self.on_conflict = Some(on_conflict);
@@ -195,14 +195,14 @@ impl DesiredEntry {
         self
     }
 
-    /// Leaves a field alone once the object exists: `.spec.replicas`.
+    /// Ignores a field, such as `.spec.replicas`, once the object exists.
     #[must_use]
     pub fn ignore_path(mut self, path: impl Into<String>) -> DesiredEntry {
         self.ignored_paths.push(path.into());
         self
     }
 
-    /// Sets what becomes of the member when the owner is deleted. Default: [`OnDelete::WithOwner`].
+    /// Sets what happens to the member when the owner is deleted. Default: [`OnDelete::WithOwner`].
     #[must_use]
     pub fn on_delete(mut self, on_delete: OnDelete) -> DesiredEntry {
         self.on_delete = Some(on_delete);
@@ -211,7 +211,7 @@ impl DesiredEntry {
 }
 
 impl ConfigContent {
-    /// In the partition of this namespace. Default: the Configurator's own partition.
+    /// Uses the partition of this namespace. Default: the Configurator's own partition.
     #[must_use]
     pub fn partition(mut self, namespace: impl Into<String>) -> ConfigContent {
         self.partition = Some(namespace.into());
@@ -220,7 +220,7 @@ impl ConfigContent {
 }
 
 impl SecretContent {
-    /// In the partition of this namespace. Default: the Configurator's own partition.
+    /// Uses the partition of this namespace. Default: the Configurator's own partition.
     #[must_use]
     pub fn partition(mut self, namespace: impl Into<String>) -> SecretContent {
         self.partition = Some(namespace.into());

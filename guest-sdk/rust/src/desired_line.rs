@@ -1,4 +1,4 @@
-//! A set in lines, for golden tests and logs.
+//! Formats a desired set as lines of text, for golden tests and logs.
 
 use std::fmt::{self, Display, Formatter};
 
@@ -11,7 +11,7 @@ use crate::{
     DesiredEntry, DesiredSet, OnConflict, OnDelete, OnExisting, OnImmutable, TerminationPolicy,
 };
 
-/// A line for each entry, one for the options of the set if it has any, and one for each request before a deletion. Not a stable format.
+/// Writes one line per entry, one for the options of the set if it has any, and one per pre-terminate request. The format is not stable.
 impl Display for DesiredSet {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         for entry in &self.entries {
@@ -55,7 +55,7 @@ impl Display for DesiredSet {
     }
 }
 
-/// Name, content, and the options that differ from the defaults. Not a stable format.
+/// Writes the name, the content, and the options that differ from the defaults. The format is not stable.
 impl Display for DesiredEntry {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         write!(f, "{}: {}", self.name, ContentLine(&self.content))?;

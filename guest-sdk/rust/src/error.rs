@@ -5,7 +5,7 @@ use std::time::Duration;
 use crate::HandlerError;
 
 impl HandlerError {
-    /// An error that may pass: after backoff the run begins again, at the root phase and with the newest object.
+    /// Creates a retryable error. After the backoff, the run starts again at the root phase with the newest version of the object.
     ///
     /// ```
     /// use configurator_sdk::HandlerError;
@@ -24,8 +24,8 @@ impl HandlerError {
         }
     }
 
-    /// An error that the same input will always give: the phase fails at once, and the object is given up until it
-    /// changes.
+    /// Creates a fatal error, for a failure that the same input always causes. The phase fails immediately, and the host stops retrying the
+    /// object until it changes.
     pub fn fatal(message: impl Into<String>) -> HandlerError {
         HandlerError {
             message: message.into(),
@@ -35,14 +35,15 @@ impl HandlerError {
         }
     }
 
-    /// When to begin again, in place of the configurator's backoff. Whole milliseconds; no use on a fatal error.
+    /// Sets the delay before the retry, which replaces the Configurator's backoff. The delay is truncated to milliseconds, and has no effect
+    /// on a fatal error.
     #[must_use]
     pub fn after(mut self, delay: Duration) -> HandlerError {
         self.retry_after = Some(milliseconds(delay));
         self
     }
 
-    /// The code that the Configurator's `errorCodes` may know. Unread in a chain, which has none.
+    /// Sets the code that the Configurator's `errorCodes` can match. A chain has no error codes and ignores it.
     #[must_use]
     pub fn code(mut self, code: impl Into<String>) -> HandlerError {
         self.code = Some(code.into());
@@ -50,14 +51,14 @@ impl HandlerError {
     }
 }
 
-/// What does not parse now will not parse on a retry: fatal.
+/// Converts a JSON error into a fatal error, because a retry would parse the same input.
 impl From<serde_json::Error> for HandlerError {
     fn from(error: serde_json::Error) -> HandlerError {
         HandlerError::fatal(error.to_string())
     }
 }
 
-/// The contract's span of time. Saturates after 584 million years.
+/// Converts a duration to the contract's milliseconds. Saturates at 584 million years.
 pub(crate) fn milliseconds(span: Duration) -> u64 {
     u64::try_from(span.as_millis()).unwrap_or(u64::MAX)
 }

@@ -13,7 +13,7 @@
 use crate::Json;
 use crate::bindings::configurator::handler::requests::{ExtensionRequest, Operation};
 
-/// An extension by its name.
+/// An extension, identified by its name.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use]
 pub struct Extension {
@@ -21,12 +21,12 @@ pub struct Extension {
 }
 
 impl Extension {
-    /// This extension. A host without it refuses the request with `UnsupportedResourceOperation`.
+    /// Refers to the extension with this name. A host without it refuses the request with `UnsupportedResourceOperation`.
     pub fn new(name: impl Into<String>) -> Extension {
         Extension { name: name.into() }
     }
 
-    /// Makes a request with this verb, which the extension defines, for this target.
+    /// Creates a request for this target. The extension defines the verbs.
     pub fn request(self, verb: impl Into<String>, target: impl Into<String>) -> ExtensionRequest {
         ExtensionRequest {
             extension: self.name,
@@ -36,7 +36,7 @@ impl Extension {
         }
     }
 
-    /// As [`request`](Extension::request), with a body.
+    /// Creates a request like [`request`](Extension::request), with a body.
     pub fn request_with(
         self,
         verb: impl Into<String>,

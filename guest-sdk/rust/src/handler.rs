@@ -32,7 +32,7 @@ pub struct Handler {
 }
 
 impl Handler {
-    /// A handler of one object, without view or parameters.
+    /// Creates a handler that accepts one object and has no view or parameters.
     pub const fn new(
         name: &'static str,
         run: fn(&Input) -> Result<Output, HandlerError>,
@@ -48,45 +48,44 @@ impl Handler {
         }
     }
 
-    /// One sentence for `configurator inspect`.
+    /// Sets the one-sentence description that `configurator inspect` shows.
     #[must_use]
     pub const fn description(mut self, description: &'static str) -> Handler {
         self.description = description;
         self
     }
 
-    /// How a person sees the handler's progress. Default: [`View::None`]. In a chain only `configurator inspect`
-    /// shows it.
+    /// Sets how the handler's progress is displayed. Default: [`View::None`]. In a chain, only `configurator inspect` shows the view.
     #[must_use]
     pub const fn view(mut self, view: View) -> Handler {
         self.view = view;
         self
     }
 
-    /// Whether it takes one object, a batch, or both. Default: [`Accepts::One`].
+    /// Sets whether the handler accepts one object, a batch, or both. Default: [`Accepts::One`].
     #[must_use]
     pub const fn accepts(mut self, accepts: Accepts) -> Handler {
         self.accepts = accepts;
         self
     }
 
-    /// The JSON Schema that the Configurator's `spec.parameters` must meet. `configurator inspect` shows it; the host
-    /// does not hold the parameters to it, so the handler has to.
+    /// Sets the JSON Schema for the Configurator's `spec.parameters`. `configurator inspect` shows the schema. The host does not validate
+    /// the parameters against it, so the handler must check them.
     #[must_use]
     pub const fn parameters_schema(mut self, schema: &'static str) -> Handler {
         self.parameters_schema = Some(schema);
         self
     }
 
-    /// What the handler may ask for at most: JSON in the form of the Configurator's `spec.capabilities`. A host does
-    /// not run the module where a Configurator grants less. Without it nothing is said.
+    /// Declares the capabilities that the handler needs at most, as JSON in the format of the Configurator's `spec.capabilities`. A host
+    /// does not run the module if a Configurator grants less. By default, the handler declares nothing.
     #[must_use]
     pub const fn capabilities(mut self, capabilities: &'static str) -> Handler {
         self.capabilities = Some(capabilities);
         self
     }
 
-    /// The name.
+    /// Returns the name of the handler.
     pub const fn name(&self) -> &'static str {
         self.name
     }
@@ -99,10 +98,10 @@ pub struct Registry {
 }
 
 impl Registry {
-    /// A registry of these handlers. Meant for a `static`, where the checks are made by the compiler.
+    /// Creates a registry of these handlers. Use it in a `static`, so that the checks run at compile time.
     ///
     /// # Panics
-    /// When there are no handlers, when one has no name, or when two have the same name.
+    /// Panics if the list is empty, a handler has an empty name, or two handlers have the same name.
     #[allow(
         clippy::indexing_slicing,
         reason = "iterators are not const; the indices are below the length"
@@ -125,7 +124,7 @@ impl Registry {
         Registry { handlers }
     }
 
-    /// The handlers, in the order given.
+    /// Returns the handlers in the order in which they were given.
     pub const fn handlers(&self) -> &'static [Handler] {
         self.handlers
     }
@@ -133,7 +132,7 @@ impl Registry {
     /// Calls the handler of this name.
     ///
     /// # Errors
-    /// Fatal, when there is no such handler or it does not accept this input; and whatever the handler returns.
+    /// Fails fatally if the handler does not exist or does not accept this input. Also returns any error from the handler.
     pub fn call(&self, name: &str, input: &Input) -> Result<Output, HandlerError> {
         let Some(handler) = self.handlers.iter().find(|handler| handler.name == name) else {
             let known: Vec<&str> = self.handlers.iter().map(Handler::name).collect();
@@ -168,7 +167,7 @@ impl Registry {
     }
 }
 
-/// Equality of strings that a `const fn` can compute.
+/// Compares two strings in a `const fn`.
 #[allow(
     clippy::indexing_slicing,
     reason = "iterators are not const; the index is below both lengths"

@@ -1,7 +1,7 @@
 //! Requests to HTTP endpoints.
 //!
-//! Any answer is a success, whatever its status; only a transport that fails is a fault. Redirects are not followed.
-//! Addresses that are not public are refused unless the operator of the host lists the name.
+//! Every response counts as a success, regardless of its status. Only a transport failure is a fault. The host does not follow redirects. It
+//! refuses non-public addresses unless its operator lists the host name.
 //!
 //! ```
 //! use configurator_sdk::Request;
@@ -27,10 +27,10 @@ pub struct Http {
 }
 
 impl Http {
-    /// A request of any method, in upper case. The URL holds no credentials, and writes its host plainly.
+    /// Creates a request with any method, written in upper case. The URL must not contain credentials, and must spell its host plainly.
     ///
-    /// The host adds an `Idempotency-Key` unless there is one: the same on every attempt of the request, also after a
-    /// restart of the host.
+    /// The host adds an `Idempotency-Key` header unless the request has one. The key is the same for every attempt of the request, even
+    /// after a restart of the host.
     pub fn new(method: impl Into<String>, url: impl Into<String>) -> Http {
         Http {
             request: HttpRequest {
@@ -42,23 +42,23 @@ impl Http {
         }
     }
 
-    /// A GET.
+    /// Creates a GET request.
     pub fn get(url: impl Into<String>) -> Http {
         Http::new("GET", url)
     }
 
-    /// A POST.
+    /// Creates a POST request.
     pub fn post(url: impl Into<String>) -> Http {
         Http::new("POST", url)
     }
 
-    /// Adds a header. `host` is refused, since it follows from the URL; `content-length` must be that of the body.
+    /// Adds a header. The header `host` is refused, because the URL determines it. `content-length` must match the body.
     pub fn header(mut self, name: impl Into<String>, value: impl Into<String>) -> Http {
         self.request.headers.push((name.into(), value.into()));
         self
     }
 
-    /// The body.
+    /// Sets the body.
     pub fn body(mut self, body: impl Into<Vec<u8>>) -> Http {
         self.request.body = Some(body.into());
         self
@@ -66,16 +66,16 @@ impl Http {
 }
 
 impl HttpResponse {
-    /// The value of the header of this name, in lower case.
+    /// Returns the value of a header. `name` must be in lower case.
     pub fn header(&self, name: &str) -> Option<&str> {
         let found = self.headers.iter().find(|(known, _)| known == name);
         found.map(|(_, value)| value.as_str())
     }
 
-    /// The body as `T`.
+    /// Parses the body as JSON into `T`.
     ///
     /// # Errors
-    /// Fatal, when it is not a `T` in JSON.
+    /// Fails fatally if the body is not valid JSON for `T`.
     pub fn json<'a, T: Deserialize<'a>>(&'a self) -> Result<T, HandlerError> {
         let text = std::str::from_utf8(&self.body).ok();
         let document = text.filter(|text| serde_json::from_str::<&RawValue>(text).is_ok());

@@ -1,4 +1,4 @@
-//! Reading what a handler got.
+//! Accessors for the input of a handler.
 
 use std::slice;
 
@@ -9,17 +9,17 @@ use crate::{
     WatchedObject, json,
 };
 
-/// Who leaves results and arguments.
+/// The source of results and arguments, as error messages name it.
 const PREVIOUS: &str = "the previous phase";
 
 impl Input {
-    /// Starts an input for a test.
+    /// Returns a builder that creates an input for a test.
     pub fn builder() -> InputBuilder {
         InputBuilder::new()
     }
 
-    /// The object as `T`: a struct of your own with the fields that matter, which may borrow from the input; a type of
-    /// `k8s-openapi`; or a [`serde_json::Value`].
+    /// Parses the object as `T`. `T` can be your own struct with the fields you need, which may borrow from the input. It can also be a type
+    /// of `k8s-openapi` or a [`serde_json::Value`].
     ///
     /// ```
     /// use configurator_sdk::Input;
@@ -43,26 +43,26 @@ impl Input {
     /// ```
     ///
     /// # Errors
-    /// Fatal, when the object is not a `T`; the message names the field.
+    /// Fails fatally if the object is not a `T`. The message names the field.
     pub fn object<'a, T: Deserialize<'a>>(&'a self) -> Result<T, HandlerError> {
         json::read(self.object_json(), "the object")
     }
 
-    /// The object's JSON, as it was watched. Of a batch, the first.
+    /// Returns the object's JSON as the watch delivered it. For a batch, returns the first object.
     pub fn object_json(&self) -> &str {
         self.objects()
             .first()
             .map_or("null", |watched| &watched.object)
     }
 
-    /// Why the object is in the run. Of a batch, the first.
+    /// Returns the event that caused the run. For a batch, returns the event of the first object.
     pub fn event(&self) -> WatchEvent {
         self.objects()
             .first()
             .map_or(WatchEvent::Modified, |watched| watched.event)
     }
 
-    /// All objects of the run: one, or those of the batch, which is never empty.
+    /// Returns all objects of the run: the single object, or the objects of the batch. The slice is never empty.
     pub fn objects(&self) -> &[WatchedObject] {
         match &self.resource_object {
             ResourceObject::One(object) => slice::from_ref(object),
@@ -70,11 +70,11 @@ impl Input {
         }
     }
 
-    /// The result of the request of this name.
+    /// Returns the result of the request with this name.
     ///
     /// # Errors
-    /// Fatal, when there is none, or when a group has this key; the message lists the results that there are. A
-    /// request that failed with `dropError` has no result: use [`Input::result_opt`] for those.
+    /// Fails fatally if the result is missing, or the name refers to a group. If the result is missing, the message lists the available
+    /// results. A request that failed with `dropError` has no result, so use [`Input::result_opt`] for such requests.
     pub fn result(&self, request_name: &str) -> Result<&RequestResult, HandlerError> {
         match self.entry(request_name)? {
             ResultEntry::One(result) => Ok(result),
@@ -84,7 +84,7 @@ impl Input {
         }
     }
 
-    /// The result of the request of this name, or nothing: also when a group has this key.
+    /// Returns the result of the request with this name. Returns `None` if the result is missing, or the name refers to a group.
     pub fn result_opt(&self, request_name: &str) -> Option<&RequestResult> {
         match self.find(request_name)? {
             ResultEntry::One(result) => Some(result),
@@ -92,10 +92,11 @@ impl Input {
         }
     }
 
-    /// The results of all requests with this `groupBy`, in the order of the requests.
+    /// Returns the results of all requests with this `groupBy`, in the order of the requests.
     ///
     /// # Errors
-    /// Fatal, when there are none, or when a single request has this name; the message lists the results that there are.
+    /// Fails fatally if the group is missing, or the name refers to a single request. If the group is missing, the message lists the
+    /// available results.
     pub fn group(&self, group_by: &str) -> Result<&[RequestResult], HandlerError> {
         match self.entry(group_by)? {
             ResultEntry::Group(results) => Ok(results),
@@ -105,7 +106,7 @@ impl Input {
         }
     }
 
-    /// The results of all requests with this `groupBy`; empty where no request had it.
+    /// Returns the results of all requests with this `groupBy`, or an empty slice if no request had it.
     pub fn group_opt(&self, group_by: &str) -> &[RequestResult] {
         match self.find(group_by) {
             Some(ResultEntry::Group(results)) => results,
@@ -113,10 +114,10 @@ impl Input {
         }
     }
 
-    /// What the previous phase passed on under this key.
+    /// Parses the argument that the previous phase passed under this key.
     ///
     /// # Errors
-    /// Fatal, when it passed on no such key, or when the value is not a `T`.
+    /// Fails fatally if the argument is missing or is not a `T`.
     pub fn arg<'a, T: Deserialize<'a>>(&'a self, key: &str) -> Result<T, HandlerError> {
         let Some(text) = self.arg_json(key) else {
             return Err(HandlerError::fatal(missing(
@@ -129,7 +130,7 @@ impl Input {
         json::read(text, &format!("the argument `{key}`"))
     }
 
-    /// The JSON that the previous phase passed on under this key.
+    /// Returns the JSON that the previous phase passed under this key.
     pub fn arg_json(&self, key: &str) -> Option<&str> {
         self.pass_through_args
             .iter()
@@ -137,8 +138,8 @@ impl Input {
             .map(|(_, value)| value.as_str())
     }
 
-    /// In a machine: the result of the request of this name that the entry before asked for. Nothing on the first entry, where the
-    /// request was not asked for, and where the host does not remember: then ask again.
+    /// Returns the result of a request from the previous entry, in a machine. Returns `None` in the first entry, if the request was not
+    /// sent, or if the host no longer has the result. In that case, send the request again.
     pub fn answer(&self, request_name: &str) -> Option<&RequestResult> {
         match find(&self.last.as_ref()?.request_results, request_name)? {
             ResultEntry::One(result) => Some(result),
@@ -146,8 +147,8 @@ impl Input {
         }
     }
 
-    /// In a machine: the results of all requests with this `groupBy` that the entry before asked for; empty as
-    /// [`answer`](Self::answer) is nothing.
+    /// Returns the results of the previous entry's requests with this `groupBy`, in a machine. The slice is empty in the cases in which
+    /// [`answer`](Self::answer) returns `None`.
     pub fn answers(&self, group_by: &str) -> &[RequestResult] {
         let results = self.last.as_ref().map(|last| &last.request_results);
         match results.and_then(|results| find(results, group_by)) {
@@ -156,20 +157,21 @@ impl Input {
         }
     }
 
-    /// In a machine: what this handler has noted with [`Output::data`](crate::Output::data), or nothing.
+    /// Parses the notes that this handler stored with [`Output::data`](crate::Output::data), in a machine. Returns `None` if it stored none.
     ///
     /// # Errors
-    /// Fatal, when it is not a `T`.
+    /// Fails fatally if the notes are not a `T`.
     pub fn notes<'a, T: Deserialize<'a>>(&'a self) -> Result<Option<T>, HandlerError> {
         let data = self.last.as_ref().and_then(|last| last.data.as_deref());
         data.map(|data| json::read(data, "the notes")).transpose()
     }
 
-    /// In a machine: what the step at this path has left with [`Output::output`](crate::Output::output). The path is that within the
-    /// flow; outside a flow it begins with the phase.
+    /// Parses the value that the step at this path stored with [`Output::output`](crate::Output::output), in a machine. The path is relative
+    /// to the flow. Outside a flow, it starts with the phase.
     ///
     /// # Errors
-    /// Fatal, when the step has left nothing, or when that is not a `T`; the message lists the steps that have.
+    /// Fails fatally if the step has no output, or the output is not a `T`. If the output is missing, the message lists the steps that have
+    /// one.
     pub fn output_of<'a, T: Deserialize<'a>>(&'a self, path: &str) -> Result<T, HandlerError> {
         let known = self.outputs.iter().map(|(path, _)| path);
         match self.outputs.iter().find(|(step, _)| step == path) {
@@ -183,10 +185,10 @@ impl Input {
         }
     }
 
-    /// The Configurator's `spec.parameters`, with those of the node laid over; an empty object where it has none.
+    /// Parses the Configurator's `spec.parameters`, overlaid with the parameters of the node. Missing parameters count as an empty object.
     ///
     /// # Errors
-    /// Fatal, when they are not a `T`.
+    /// Fails fatally if the parameters are not a `T`.
     pub fn parameters<'a, T: Deserialize<'a>>(&'a self) -> Result<T, HandlerError> {
         json::read(&self.context.parameters, "the parameters")
     }
@@ -213,7 +215,7 @@ fn find<'a>(results: &'a [(String, ResultEntry)], key: &str) -> Option<&'a Resul
 }
 
 impl WatchedObject {
-    /// The object as `T`, as [`Input::object`] reads it.
+    /// Parses the object as `T`, like [`Input::object`].
     ///
     /// # Errors
     /// Fatal, when the object is not a `T`.
@@ -222,7 +224,7 @@ impl WatchedObject {
     }
 }
 
-/// What to say where `who` has left no `what` under this key.
+/// Returns the error message for a missing key. `who` names the producer, and `what` the kind of value.
 fn missing<'a>(
     who: &str,
     what: &str,

@@ -9,7 +9,7 @@ use crate::{
 
 /// Builds an [`Input`] as the host would, so that `cargo test` can call a handler.
 ///
-/// Without further calls: the root phase of `{}`, first entry, first attempt, at the start of 2026.
+/// The default input is the object `{}` in the root phase, in the first entry and first attempt, at the start of 2026.
 ///
 /// ```
 /// use configurator_sdk::{Input, RequestResult, RequestSink};
@@ -56,14 +56,14 @@ impl InputBuilder {
         }
     }
 
-    /// The object that the run is about.
+    /// Sets the object of the run.
     #[must_use]
     pub fn object(mut self, object: impl Into<Json>) -> InputBuilder {
         self.input.resource_object = ResourceObject::One(watched(object));
         self
     }
 
-    /// The objects of a batch, in place of one object.
+    /// Sets a batch of objects instead of one object.
     #[must_use]
     pub fn batch<J: Into<Json>>(mut self, objects: impl IntoIterator<Item = J>) -> InputBuilder {
         self.input.resource_object =
@@ -71,7 +71,7 @@ impl InputBuilder {
         self
     }
 
-    /// Why the object, or each of the batch, is in the run. Default: modified. Call it after `object` or `batch`.
+    /// Sets the watch event of the object, or of each object in the batch. Default: modified. Call it after `object` or `batch`.
     #[must_use]
     pub fn event(mut self, event: WatchEvent) -> InputBuilder {
         match &mut self.input.resource_object {
@@ -83,7 +83,7 @@ impl InputBuilder {
         self
     }
 
-    /// A result of the previous phase, under the name of its request.
+    /// Adds a result of the previous phase, under the name of its request.
     #[must_use]
     pub fn result(mut self, result: RequestResult) -> InputBuilder {
         self.input
@@ -92,7 +92,7 @@ impl InputBuilder {
         self
     }
 
-    /// Results of the previous phase that share a `groupBy`.
+    /// Adds results of the previous phase that share a `groupBy`.
     #[must_use]
     pub fn group(
         mut self,
@@ -106,7 +106,7 @@ impl InputBuilder {
         self
     }
 
-    /// What the previous phase passed on under a key. A value that has no form in JSON is passed on as `null`.
+    /// Adds an argument from the previous phase. A value that cannot be serialized as JSON becomes `null`.
     #[must_use]
     pub fn arg<T: Serialize + ?Sized>(mut self, key: impl Into<String>, value: &T) -> InputBuilder {
         let text = serde_json::to_string(value).unwrap_or_else(|_| "null".to_owned());
@@ -114,7 +114,7 @@ impl InputBuilder {
         self
     }
 
-    /// Everything that the output of the previous phase passed on.
+    /// Adds all arguments that the output of the previous phase passed on.
     #[must_use]
     pub fn args_of(mut self, previous: &Output) -> InputBuilder {
         self.input
@@ -123,21 +123,21 @@ impl InputBuilder {
         self
     }
 
-    /// The Configurator's `spec.parameters`.
+    /// Sets the Configurator's `spec.parameters`.
     #[must_use]
     pub fn parameters(mut self, parameters: impl Into<Json>) -> InputBuilder {
         self.input.context.parameters = parameters.into().into_string();
         self
     }
 
-    /// What the previous entry of this handler left behind.
+    /// Sets the state from the previous entry of this handler.
     #[must_use]
     pub fn last(mut self, state: HandlerState) -> InputBuilder {
         self.input.last = Some(state);
         self
     }
 
-    /// What this handler finds when it is entered again after `previous`: its notes, and these answers to what it asked for.
+    /// Sets up the entry that follows the output `previous`, with the notes of that output and these results for its requests.
     #[must_use]
     pub fn after(
         mut self,
@@ -156,7 +156,7 @@ impl InputBuilder {
         self
     }
 
-    /// What the step at this path has left. A value that has no form in JSON is `null`.
+    /// Adds the output of the step at this path. A value that cannot be serialized as JSON becomes `null`.
     #[must_use]
     pub fn step_output<T: Serialize + ?Sized>(
         mut self,
@@ -168,7 +168,7 @@ impl InputBuilder {
         self
     }
 
-    /// Any other fact about the call.
+    /// Changes any other field of the call's context.
     ///
     /// ```
     /// # use configurator_sdk::Input;
@@ -181,13 +181,13 @@ impl InputBuilder {
         self
     }
 
-    /// The input.
+    /// Returns the input.
     pub fn build(self) -> Input {
         self.input
     }
 }
 
-/// That of a handler which has begun and neither noted nor asked for anything.
+/// The state of a handler that has started, and has no notes or results yet.
 impl Default for HandlerState {
     fn default() -> HandlerState {
         HandlerState {

@@ -1,4 +1,4 @@
-//! JSON text on its way into a request.
+//! JSON text for use in requests.
 
 use std::fmt;
 
@@ -9,8 +9,8 @@ use crate::HandlerError;
 
 /// A JSON document as text.
 ///
-/// Made from a [`serde_json::Value`], from text that is JSON already, or from anything serialisable by [`Json::of`].
-/// Text is not checked here: the host refuses an output whose documents are not JSON, and names the request.
+/// Create it from a [`serde_json::Value`], from JSON text, or from any serializable value with [`Json::of`]. This type does not validate
+/// text. The host refuses an output that contains invalid JSON, and names the request.
 ///
 /// ```
 /// use configurator_sdk::Json;
@@ -27,10 +27,10 @@ use crate::HandlerError;
 pub struct Json(String);
 
 impl Json {
-    /// Serialises a value.
+    /// Serializes a value.
     ///
     /// # Errors
-    /// Fatal, when the value has no form in JSON, such as a map whose keys are not strings.
+    /// Fails fatally if the value cannot be serialized as JSON, such as a map whose keys are not strings.
     pub fn of<T: Serialize + ?Sized>(value: &T) -> Result<Json, HandlerError> {
         serde_json::to_string(value).map(Json).map_err(|error| {
             HandlerError::fatal(format!(
@@ -40,12 +40,12 @@ impl Json {
         })
     }
 
-    /// The text.
+    /// Returns the text.
     pub fn as_str(&self) -> &str {
         &self.0
     }
 
-    /// The text, without a copy.
+    /// Returns the text without copying it.
     pub fn into_string(self) -> String {
         self.0
     }
@@ -75,7 +75,8 @@ impl From<&serde_json::Value> for Json {
     }
 }
 
-/// As it stands, where the whole is written as text. A [`serde_json::Value`] has its own form of it, and of its numbers.
+/// Writes the text unchanged when serializing to text. Serializing to a [`serde_json::Value`] converts the document and its numbers to that
+/// type's representation.
 impl Serialize for Json {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let raw: &RawValue = serde_json::from_str(&self.0).map_err(serde::ser::Error::custom)?;

@@ -1,6 +1,6 @@
 //! Requests to the Kubernetes API.
 //!
-//! A [`Resource`] says which; its methods make the request, and each verb has only the options that it knows.
+//! A [`Resource`] identifies a kind of object, and its methods create requests. Each verb offers only the options that apply to it.
 //!
 //! ```
 //! use configurator_sdk::Request;
@@ -55,9 +55,9 @@ pub const CRON_JOB: Resource = Resource::new("batch", "v1", "cronjobs", "CronJob
 /// A kind of object, and where the API serves it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Resource {
-    /// Empty for the core group.
+    /// The API group. Empty for the core group.
     pub group: &'static str,
-    /// Such as `v1`.
+    /// The API version, such as `v1`.
     pub version: &'static str,
     /// The name in the path, such as `configmaps`.
     pub plural: &'static str,
@@ -66,7 +66,7 @@ pub struct Resource {
 }
 
 impl Resource {
-    /// A resource by its four names.
+    /// Creates a resource from its group, version, plural and kind.
     pub const fn new(
         group: &'static str,
         version: &'static str,
@@ -81,7 +81,7 @@ impl Resource {
         }
     }
 
-    /// The resource of a type of `k8s-openapi`.
+    /// Returns the resource for a type of `k8s-openapi`.
     ///
     /// ```
     /// use configurator_sdk::k8s_openapi::api::apps::v1::Deployment;
@@ -94,7 +94,7 @@ impl Resource {
         Resource::new(K::GROUP, K::VERSION, K::URL_PATH_SEGMENT, K::KIND)
     }
 
-    /// `group/version`, or only the version in the core group: what an object says in `apiVersion`.
+    /// Returns the `apiVersion` of the objects: `group/version`, or only the version for the core group.
     pub fn api_version(&self) -> String {
         if self.group.is_empty() {
             self.version.to_owned()
@@ -120,7 +120,7 @@ impl Resource {
         self.request(KubernetesVerb::Get, at, None)
     }
 
-    /// Reads the objects of a namespace; of the whole cluster where the namespace is empty.
+    /// Lists the objects of a namespace, or of the whole cluster if the namespace is empty.
     pub fn list(&self, namespace: impl Into<String>) -> Kubernetes<List> {
         self.request(
             KubernetesVerb::List,
@@ -132,29 +132,29 @@ impl Resource {
         )
     }
 
-    /// Changes parts of an object, by a merge patch unless [`Kubernetes::patch_type`] says otherwise.
+    /// Patches an object. Uses a merge patch unless you set [`Kubernetes::patch_type`].
     pub fn patch(&self, at: impl Into<At>, patch: impl Into<Json>) -> Kubernetes<Patch> {
         self.request(KubernetesVerb::Patch, at, Some(patch.into()))
     }
 
-    /// Deletes an object. One that is absent is success.
+    /// Deletes an object. The request also succeeds if the object is absent.
     pub fn delete(&self, at: impl Into<At>) -> Kubernetes<Delete> {
         self.request(KubernetesVerb::Delete, at, None)
     }
 
-    /// Creates an object. One that exists is success, unless [`Kubernetes::must_not_exist`] is set.
+    /// Creates an object. The request also succeeds if the object exists, unless [`Kubernetes::must_not_exist`] is set.
     pub fn create(&self, at: impl Into<At>, object: impl Into<Json>) -> Kubernetes<Create> {
         self.request(KubernetesVerb::Create, at, Some(object.into()))
     }
 
-    /// Replaces an object as a whole. A custom resource needs its version: in the object, or by
+    /// Replaces a whole object. A custom resource requires its resource version, either in the object or through
     /// [`Kubernetes::resource_version`].
     pub fn replace(&self, at: impl Into<At>, object: impl Into<Json>) -> Kubernetes<Replace> {
         self.request(KubernetesVerb::Replace, at, Some(object.into()))
     }
 
-    /// Server-side apply: the fields of `object` become ours, and those that we had applied before and that are
-    /// missing now go.
+    /// Applies an object with server-side apply. The request takes ownership of the fields in `object`, and removes previously applied
+    /// fields that `object` omits.
     pub fn apply(&self, at: impl Into<At>, object: impl Into<Json>) -> Kubernetes<Apply> {
         self.request(KubernetesVerb::Apply, at, Some(object.into()))
     }
@@ -191,7 +191,7 @@ impl Resource {
     }
 }
 
-/// Where an object is: `"name"` for a cluster-scoped one, `("namespace", "name")` for any other.
+/// The location of an object: `"name"` if it is cluster-scoped, otherwise `("namespace", "name")`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct At {
     /// Empty for a cluster-scoped object.
@@ -227,7 +227,7 @@ impl<N: Into<String>, M: Into<String>> From<(N, M)> for At {
     }
 }
 
-/// A request under construction; give it to [`Request::new`](crate::Request::new). `V` is its verb.
+/// A request under construction. Pass it to [`Request::new`](crate::Request::new). `V` is its verb.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use]
 pub struct Kubernetes<V> {
@@ -271,7 +271,7 @@ impl Changes for Replace {}
 impl Changes for Apply {}
 
 impl<V> Kubernetes<V> {
-    /// `status`, `scale` and the like.
+    /// Targets a subresource, such as `status` or `scale`.
     pub fn subresource(mut self, subresource: impl Into<String>) -> Self {
         self.request.subresource = Some(subresource.into());
         self
@@ -279,8 +279,8 @@ impl<V> Kubernetes<V> {
 }
 
 impl<V: Reads> Kubernetes<V> {
-    /// May be answered from the host's watch cache, which can be a moment behind. Default: read at the server. A host
-    /// of this version reads at the server all the same.
+    /// Allows the host to answer from its watch cache, which can be slightly stale. By default, the host reads from the server. This version
+    /// of the host always reads from the server.
     pub fn cached(mut self) -> Self {
         self.request.cached = Some(true);
         self
@@ -288,13 +288,13 @@ impl<V: Reads> Kubernetes<V> {
 }
 
 impl<V: Changes> Kubernetes<V> {
-    /// A conflict unless the stored object has this uid.
+    /// Fails the request with a conflict unless the stored object has this uid.
     pub fn uid(mut self, uid: impl Into<String>) -> Self {
         self.precondition().uid = Some(uid.into());
         self
     }
 
-    /// A conflict unless the stored object has this resource version.
+    /// Fails the request with a conflict unless the stored object has this resource version.
     pub fn resource_version(mut self, version: impl Into<String>) -> Self {
         self.precondition().resource_version = Some(version.into());
         self
@@ -309,13 +309,13 @@ impl<V: Changes> Kubernetes<V> {
 }
 
 impl Kubernetes<List> {
-    /// Only objects whose labels match.
+    /// Lists only objects that match this label selector.
     pub fn labels(mut self, selector: impl Into<String>) -> Self {
         self.request.label_selector = Some(selector.into());
         self
     }
 
-    /// Only objects whose fields match.
+    /// Lists only objects that match this field selector.
     pub fn fields(mut self, selector: impl Into<String>) -> Self {
         self.request.field_selector = Some(selector.into());
         self
@@ -323,7 +323,7 @@ impl Kubernetes<List> {
 }
 
 impl Kubernetes<Patch> {
-    /// How the patch is written. Default: merge.
+    /// Sets the format of the patch. Default: merge.
     pub fn patch_type(mut self, patch_type: PatchType) -> Self {
         self.request.patch_type = Some(patch_type);
         self
@@ -331,7 +331,7 @@ impl Kubernetes<Patch> {
 }
 
 impl Kubernetes<Create> {
-    /// An object that exists is a conflict. Default: it is success, and is the result.
+    /// Fails the request with a conflict if the object exists. By default, the request succeeds and returns the existing object.
     pub fn must_not_exist(mut self) -> Self {
         self.request.precheck_exist = Some(false);
         self
@@ -339,7 +339,7 @@ impl Kubernetes<Create> {
 }
 
 impl Kubernetes<Apply> {
-    /// Takes fields from other managers. Default: a field of another manager is a conflict.
+    /// Takes ownership of fields from other managers. By default, a field that another manager owns causes a conflict.
     pub fn force(mut self) -> Self {
         self.request.force = Some(true);
         self
@@ -347,7 +347,7 @@ impl Kubernetes<Apply> {
 }
 
 impl Kubernetes<Delete> {
-    /// What becomes of the objects that it owns. Default: deleted in the background.
+    /// Sets what happens to the object's dependents. Default: they are deleted in the background.
     pub fn propagation(mut self, policy: PropagationPolicy) -> Self {
         self.request.propagation_policy = Some(policy);
         self

@@ -1,7 +1,7 @@
 //! Write configurator handlers in Rust.
 //!
-//! A handler is a plain function. It reads an [`Input`], decides, and returns an [`Output`]: requests that the host
-//! carries out, and arguments for the next phase. It talks to no server, reads no clock and keeps nothing.
+//! A handler is a plain function. It reads an [`Input`] and returns an [`Output`] with requests for the host to execute and arguments for
+//! the next phase. It contacts no server, reads no clock and keeps no state.
 //!
 //! ```
 //! use configurator_sdk::kubernetes::CONFIG_MAP;
@@ -35,18 +35,19 @@
 //! # }
 //! ```
 //!
-//! Built for `wasm32-unknown-unknown` as a `cdylib`, and encoded as a component, this is a complete module.
+//! This is a complete module once you build it as a `cdylib` for `wasm32-unknown-unknown` and encode it as a component.
 //!
-//! - What a handler gets: [`Input`], [`RequestResult`].
-//! - What it returns: [`Output`], [`Request`], [`HandlerError`].
-//! - What it may ask for: [`kubernetes`], [`configstore`], [`secretstore`], [`http`], [`extension`], and a [`DesiredSet`].
-//! - What a module is: [`module!`], [`Handler`], [`Registry`].
+//! - Input: [`Input`], [`RequestResult`].
+//! - Output: [`Output`], [`Request`], [`HandlerError`].
+//! - Requests: [`kubernetes`], [`configstore`], [`secretstore`], [`http`], [`extension`], and a [`DesiredSet`].
+//! - Modules: [`module!`], [`Handler`], [`Registry`].
 //!
 //! # Two modes
 //!
-//! In a chain the phases of a Configurator follow one another, and the next phase gets the results of this one. In a machine
-//! a handler is a leaf of a phase's tree and is entered until it is [`Outcome::Done`]: it asks with [`Output::again`], gets the answers
-//! by [`Input::answer`] and its own notes by [`Input::notes`] when it is entered again, and leaves memory with [`Output::wait`].
+//! In a chain, the phases of a Configurator run in order, and each phase receives the results of the previous one. In a machine, a handler
+//! is a leaf of a phase's tree, and the host enters it until it returns [`Outcome::Done`]. The handler sends requests with
+//! [`Output::again`]. In its next entry, it reads their results with [`Input::answer`] and its own notes with [`Input::notes`]. With
+//! [`Output::wait`], it waits without occupying memory in the host.
 //!
 //! ```
 //! use configurator_sdk::kubernetes::POD;
@@ -72,33 +73,33 @@
 //!
 //! # What a host refuses
 //!
-//! An output that asks for any of this does nothing at all, and its run fails with `UnsupportedResourceOperation`:
+//! If an output uses any of the following, the host executes none of it, and the run fails with `UnsupportedResourceOperation`:
 //!
 //! - in a chain: [`Output::wait`], [`Output::next_phase`], and, except in a pipeline, [`Output::again`] and [`Output::again_after`];
-//! - in a machine: [`Output::desired`] of a node with `once`, and of all but one of several nodes side by side;
+//! - in a machine: [`Output::desired`] in a node with `once`, or in more than one of several parallel nodes;
 //! - outside a pipeline: [`Output::stop`], [`Output::read`], [`Output::remove_from_plan`];
 //! - everywhere: [`Request::once`]. Mark a node of a machine as `once` instead.
 //!
 //! [`Request::depends_on`] and [`Request::ready_when`] need [`Output::graph`], and make any other output invalid.
 //!
-//! In a chain, [`Output::data`], [`Output::progress`], [`Output::output`] and [`Output::details`] are checked and then left unread,
-//! and in the input `last` and `outputs` are absent or empty. The exception is a step of a pipeline: after its reads, `last` has their
-//! results and its `data`.
+//! In a chain, the host validates [`Output::data`], [`Output::progress`], [`Output::output`] and [`Output::details`], and then ignores them.
+//! The input's `last` and `outputs` are absent or empty. The exception is a step of a pipeline: after its reads, `last` has their results
+//! and its `data`.
 //!
 //! # Numbers, time and chance
 //!
-//! A number is what it is read into. In a [`serde_json::Value`] an integer beyond `u64` and `i64` becomes an `f64`, and a number beyond
-//! that is an error; what is handed on as text, with [`Input::object_json`] or [`Output::pass_json`], loses nothing. A [`Json`] within
-//! a struct that is written stays as it stands.
+//! The precision of a number depends on the type that you parse it into. In a [`serde_json::Value`], an integer outside the range of `u64`
+//! and `i64` becomes an `f64`, and a number outside the range of `f64` is an error. Text that you pass on with [`Input::object_json`] or
+//! [`Output::pass_json`] loses no precision. A [`Json`] inside a serialized struct is written unchanged.
 //!
-//! The time is [`Context::now`], when this entry began, and chance is [`Context::seed`]: both are the same when the same call is made again. A
-//! module has no clock, on which `std::time` panics, and no other chance.
+//! Use [`Context::now`], the start of this entry, as the current time. Use [`Context::seed`] for randomness. Both stay the same when the
+//! host repeats a call. A module has no other source of randomness, and no clock: `std::time` panics.
 //!
 //! # Features
 //!
-//! - `bump-allocator` (default): on wasm32, a fast allocator that reuses memory only between calls, and only if no global holds any. Without it a
-//!   module has Rust's own.
-//! - `k8s-openapi`: `kubernetes::Resource::of`, requests for the types of `k8s-openapi`.
+//! - `bump-allocator` (default): on wasm32, a fast allocator that reuses memory only between calls, and only if no global holds any. Without
+//!   this feature, a module uses Rust's default allocator.
+//! - `k8s-openapi`: adds `kubernetes::Resource::of`, which creates requests for the types of `k8s-openapi`.
 
 pub mod bindings;
 
@@ -143,25 +144,25 @@ pub use self::module::export;
 #[cfg(feature = "k8s-openapi")]
 pub use k8s_openapi;
 
-/// What a handler gets: the object or objects, the results and arguments of the previous phase, and facts about the
-/// call. Natively, [`Input::builder`] makes one for a test. Messages of the compiler call it `HandlerInput`.
+/// The input of a handler: the object or objects, the results and arguments of the previous phase, and the context of the call. In native
+/// tests, create one with [`Input::builder`]. Compiler messages call this type `HandlerInput`.
 #[doc(inline)]
 pub use self::bindings::exports::configurator::handler::handler::HandlerInput as Input;
 
-/// What a handler returns. Start with [`Output::new`]; the fields are open for what the methods do not cover. Messages
-/// of the compiler call it `HandlerOutput`.
+/// The output of a handler. Start with [`Output::new`]. The fields are public for cases that the methods do not cover. Compiler messages
+/// call this type `HandlerOutput`.
 #[doc(inline)]
 pub use self::bindings::exports::configurator::handler::handler::HandlerOutput as Output;
 
-/// Why a handler could not decide. Made by [`HandlerError::retry`] and [`HandlerError::fatal`].
+/// The error of a handler. Create it with [`HandlerError::retry`] or [`HandlerError::fatal`].
 #[doc(inline)]
 pub use self::bindings::exports::configurator::handler::handler::HandlerError;
 
-/// One wish. Made by [`Request::new`] of a name and an operation.
+/// A change or a read for the host to execute. Create it with [`Request::new`] from a name and an operation.
 #[doc(inline)]
 pub use self::bindings::configurator::handler::requests::ResourceRequest as Request;
 
-/// What the server answered to one request.
+/// The result of one request.
 #[doc(inline)]
 pub use self::bindings::configurator::handler::requests::RequestResult;
 

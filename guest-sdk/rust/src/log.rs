@@ -1,39 +1,39 @@
 //! Log lines of a handler.
 //!
-//! The host adds the Configurator, the phase and the run's id to each line, and drops lines past its limit: 1,000 lines
-//! and 64 KiB a call, 4 KiB a line. Natively, lines go to standard error.
+//! The host adds the Configurator, the phase and the run's ID to each line. It drops lines beyond its limits: 1,000 lines and 64 KiB per
+//! call, and 4 KiB per line. In native builds, lines go to standard error.
 
 use crate::bindings::configurator::handler::log as host;
 
 #[doc(inline)]
 pub use host::Level;
 
-/// For a person who follows every step.
+/// Logs a message at the trace level, for following every step.
 pub fn trace(message: &str) {
     line(Level::Trace, message, &[]);
 }
 
-/// For a person who looks for a fault.
+/// Logs a message at the debug level, for troubleshooting.
 pub fn debug(message: &str) {
     line(Level::Debug, message, &[]);
 }
 
-/// What is worth knowing when all is well.
+/// Logs a message at the info level, for normal operation.
 pub fn info(message: &str) {
     line(Level::Info, message, &[]);
 }
 
-/// What is odd and does no harm yet.
+/// Logs a message at the warn level, for unexpected conditions that are harmless so far.
 pub fn warn(message: &str) {
     line(Level::Warn, message, &[]);
 }
 
-/// What went wrong.
+/// Logs a message at the error level, for failures.
 pub fn error(message: &str) {
     line(Level::Error, message, &[]);
 }
 
-/// A line with fields, which stay apart from the message in structured logs.
+/// Logs a message with fields, which structured logs keep separate from the message.
 ///
 /// ```
 /// use configurator_sdk::log::{self, Level};
@@ -53,7 +53,7 @@ pub fn line(level: Level, message: &str, fields: &[(&str, &str)]) {
     eprintln!("{}", text(level, message, fields));
 }
 
-/// How a line looks on standard error.
+/// Formats a line for standard error.
 #[cfg(any(test, not(target_arch = "wasm32")))]
 fn text(level: Level, message: &str, fields: &[(&str, &str)]) -> String {
     let level = match level {

@@ -1,12 +1,12 @@
-//! What makes a crate a module.
+//! The macro that turns a crate into a module.
 
-/// Makes the crate a module of these handlers.
+/// Turns the crate into a module with these handlers.
 ///
-/// Each is an expression of type [`Handler`](crate::Handler). The macro defines `HANDLERS`, a
-/// [`Registry`](crate::Registry) that tests can call by name, and on wasm32 exports `describe` and `handle`.
-/// Invoke it once, at the root of a crate with `crate-type = ["cdylib", "rlib"]`.
+/// Each handler is an expression of type [`Handler`](crate::Handler). The macro defines `HANDLERS`, a [`Registry`](crate::Registry) through
+/// which tests can call handlers by name. On wasm32, it also exports `describe` and `handle`. Invoke it once, at the root of a crate with
+/// `crate-type = ["cdylib", "rlib"]`.
 ///
-/// No handlers, or two of one name, is a compile error:
+/// An empty list, or two handlers with the same name, is a compile error:
 ///
 /// ```compile_fail
 /// # use configurator_sdk::{Handler, HandlerError, Input, Output};
@@ -17,7 +17,8 @@
 /// # fn main() {}
 /// ```
 ///
-/// So is a function of another shape; the compiler shows the one it wants, `fn(&Input) -> Result<Output, HandlerError>`:
+/// A function with the wrong signature is also a compile error. The compiler shows the expected signature,
+/// `fn(&Input) -> Result<Output, HandlerError>`:
 ///
 /// ```compile_fail
 /// # use configurator_sdk::{Handler, HandlerError, Input, Output};
@@ -56,18 +57,18 @@ macro_rules! module {
     };
 }
 
-/// What the expansion of [`module!`](crate::module) calls; not for use by hand.
+/// Internal functions that the expansion of [`module!`](crate::module) calls. Do not call them directly.
 pub mod export {
     pub use crate::bindings::exports::configurator::handler::handler::{Guest, ModuleDescription};
     use crate::{HandlerError, Input, Output, Registry};
 
-    /// The export `describe`.
+    /// Implements the export `describe`.
     pub fn describe(registry: &Registry) -> ModuleDescription {
         enter();
         registry.describe()
     }
 
-    /// The export `handle`.
+    /// Implements the export `handle`.
     pub fn handle(
         registry: &Registry,
         handler: &str,

@@ -1,4 +1,4 @@
-//! Building what a handler returns.
+//! Builder methods for the output of a handler.
 
 use std::fmt;
 use std::time::Duration;
@@ -13,7 +13,7 @@ use crate::{
 };
 
 impl Output {
-    /// No requests, nothing passed on, done.
+    /// Creates an output with no requests, no arguments, and the outcome `Done`.
     pub fn new() -> Output {
         Output {
             requests: Requests {
@@ -36,7 +36,8 @@ impl Output {
         }
     }
 
-    /// Adds a request. Names are used once in an output, and no name equals a `groupBy`: the host refuses it otherwise.
+    /// Adds a request. Its name must be unique within the output and must differ from every `groupBy`. Otherwise the host refuses the
+    /// output.
     #[must_use]
     pub fn request(mut self, request: Request) -> Output {
         self.push(request);
@@ -50,43 +51,43 @@ impl Output {
         self
     }
 
-    /// Adds a request, inside a loop.
+    /// Adds a request in place, which is convenient in loops.
     pub fn push(&mut self, request: Request) {
         self.requests.resource_requests.push(request);
     }
 
-    /// Requests are sent in order, and the first failure that nothing catches stops the rest.
+    /// Sends the requests in order. The first uncaught failure stops the rest.
     #[must_use]
     pub fn serial(mut self) -> Output {
         self.requests.execute_strategy = Some(ExecuteStrategy::Serial);
         self
     }
 
-    /// Requests are sent side by side. This is the default.
+    /// Sends the requests in parallel. This is the default.
     #[must_use]
     pub fn parallel(mut self) -> Output {
         self.requests.execute_strategy = Some(ExecuteStrategy::Parallel);
         self
     }
 
-    /// Each request is sent when what it names in [`Request::depends_on`] is ready.
+    /// Sends each request when its dependencies in [`Request::depends_on`] are ready.
     #[must_use]
     pub fn graph(mut self) -> Output {
         self.requests.execute_strategy = Some(ExecuteStrategy::Graph);
         self
     }
 
-    /// What becomes of failed requests that have a `groupBy` and no `onError`. Default: they are caught.
+    /// Sets how the host handles failed requests that have a `groupBy` and no `onError`. Default: the failures are caught.
     #[must_use]
     pub fn batch_error_strategy(mut self, strategy: BatchErrorStrategy) -> Output {
         self.requests.batch_error_strategy = Some(strategy);
         self
     }
 
-    /// Hands `value` to the next phase, which reads it with [`Input::arg`](crate::Input::arg).
+    /// Passes `value` to the next phase, which reads it with [`Input::arg`](crate::Input::arg).
     ///
     /// # Errors
-    /// Fatal, when the value has no form in JSON.
+    /// Fails fatally if the value cannot be serialized as JSON.
     pub fn pass<T: Serialize + ?Sized>(
         mut self,
         key: impl Into<String>,
@@ -97,7 +98,7 @@ impl Output {
         Ok(self)
     }
 
-    /// Hands a document to the next phase.
+    /// Passes a JSON document to the next phase.
     #[must_use]
     pub fn pass_json(mut self, key: impl Into<String>, value: impl Into<Json>) -> Output {
         self.pass_through_args
@@ -105,8 +106,8 @@ impl Output {
         self
     }
 
-    /// Merges `status` into the object's status by server-side apply, at the end of the run. It counts once the
-    /// requests of this phase have gone through.
+    /// Merges `status` into the object's status with server-side apply, at the end of the run. The update counts only once the requests of
+    /// this phase have succeeded.
     #[must_use]
     pub fn status(mut self, status: impl Into<Json>) -> Output {
         self.statuses.push(StatusUpdate {
@@ -116,7 +117,7 @@ impl Output {
         self
     }
 
-    /// Merges `status` into the status of one object of the batch. There, each status must name its object.
+    /// Merges `status` into the status of one object of the batch. In a batch, each status must name its object.
     #[must_use]
     pub fn status_of(mut self, of: ObjectRef, status: impl Into<Json>) -> Output {
         self.statuses.push(StatusUpdate {
@@ -126,8 +127,8 @@ impl Output {
         self
     }
 
-    /// A Kubernetes Event about the object, published once the requests of this phase have gone through. In a batch,
-    /// each Event must name its object: see [`Output::event_of`].
+    /// Adds a Kubernetes Event about the object. The host publishes it once the requests of this phase have succeeded. In a batch, each
+    /// Event must name its object: see [`Output::event_of`].
     #[must_use]
     pub fn event(
         mut self,
@@ -144,7 +145,7 @@ impl Output {
         self
     }
 
-    /// A Kubernetes Event about one object of the batch.
+    /// Adds a Kubernetes Event about one object of the batch.
     #[must_use]
     pub fn event_of(
         mut self,
@@ -162,28 +163,28 @@ impl Output {
         self
     }
 
-    /// The handler's own notes, which come back in `last` when it is entered again. Unread in a chain.
+    /// Stores the handler's own notes, which its next entry receives in `last`. Ignored in a chain.
     #[must_use]
     pub fn data(mut self, data: impl Into<Json>) -> Output {
         self.data = Some(data.into().into_string());
         self
     }
 
-    /// For later steps of the same flow. Unread in a chain.
+    /// Stores a value for later steps of the same flow. Ignored in a chain.
     #[must_use]
     pub fn output(mut self, output: impl Into<Json>) -> Output {
         self.output = Some(output.into().into_string());
         self
     }
 
-    /// What a person sees under the view `ObjectDetail`. Unread in a chain.
+    /// Sets the details that the view `ObjectDetail` displays. Ignored in a chain.
     #[must_use]
     pub fn details(mut self, details: impl Into<Json>) -> Output {
         self.details = Some(details.into().into_string());
         self
     }
 
-    /// How far the handler is. More than 100 percent is 100. Unread in a chain.
+    /// Reports the handler's progress. The percentage is capped at 100. Ignored in a chain.
     #[must_use]
     pub fn progress(mut self, percent: u8, message: impl Into<String>) -> Output {
         self.progress = Some(Progress {
@@ -193,23 +194,23 @@ impl Output {
         self
     }
 
-    /// Enter this handler again with the requests' results: at once. Refused in a chain, where the next phase gets
-    /// the results.
+    /// Enters this handler again immediately, with the results of the requests. Refused in a chain, where the next phase receives the
+    /// results.
     #[must_use]
     pub fn again(mut self) -> Output {
         self.outcome = Outcome::Again(None);
         self
     }
 
-    /// Enter this handler again with the requests' results, after this long. Refused in a chain, where
-    /// [`HandlerError::retry`] with [`after`](HandlerError::after) begins the run again.
+    /// Enters this handler again after a delay, with the results of the requests. Refused in a chain: use [`HandlerError::retry`] with
+    /// [`after`](HandlerError::after) to restart the run instead.
     #[must_use]
     pub fn again_after(mut self, delay: Duration) -> Output {
         self.outcome = Outcome::Again(Some(milliseconds(delay)));
         self
     }
 
-    /// Leave memory; enter this handler again at the first of these. Refused in a chain.
+    /// Waits without occupying memory in the host. The host enters this handler again at the first event in `wake`. Refused in a chain.
     ///
     /// ```
     /// use configurator_sdk::{Output, Wake};
@@ -224,8 +225,8 @@ impl Output {
         self
     }
 
-    /// Fail, but keep statuses, events, data and progress. Requests and reads are dropped: the contract allows none here. In mode
-    /// Chain this is an error of the handler whose statuses and events are published all the same.
+    /// Fails, but keeps statuses, events, data and progress. Requests and reads are dropped, because the contract allows none in a failed
+    /// output. In a chain, this is a handler error whose statuses and events the host still publishes.
     #[must_use]
     pub fn failed(mut self, error: HandlerError) -> Output {
         self.requests.resource_requests.clear();
@@ -234,35 +235,37 @@ impl Output {
         self
     }
 
-    /// In a pipeline: the handlers after this one are not called. The host executes the plan, and prunes nothing.
+    /// Stops a pipeline: the host skips the remaining handlers, executes the plan, and prunes nothing.
     #[must_use]
     pub fn stop(mut self) -> Output {
         self.outcome = Outcome::Stop;
         self
     }
 
-    /// Go to this phase, whatever the transitions say. Refused in a chain, where the phases follow one another.
+    /// Moves to this phase, regardless of the transitions. Refused in a chain, whose phases run in order.
     #[must_use]
     pub fn next_phase(mut self, phase: impl Into<String>) -> Output {
         self.next = Some(phase.into());
         self
     }
 
-    /// All that the owner is to have; the host deletes what is missing here. In a pipeline, its entries join the plan.
+    /// Sets the complete desired set of the owner. The host deletes members that the set omits. In a pipeline, the entries are added to the
+    /// plan.
     #[must_use]
     pub fn desired(mut self, desired: DesiredSet) -> Output {
         self.desired = Some(desired);
         self
     }
 
-    /// In a pipeline: the plan loses the request or entry of this name.
+    /// Removes the request or entry with this name from the plan of a pipeline.
     #[must_use]
     pub fn remove_from_plan(mut self, name: impl Into<String>) -> Output {
         self.remove_from_plan.push(name.into());
         self
     }
 
-    /// In a pipeline: adds a request that only reads, and enters this handler again with its result, by [`Input::answer`](crate::Input::answer).
+    /// Adds a read-only request, in a pipeline. The host enters this handler again with the result, which
+    /// [`Input::answer`](crate::Input::answer) returns.
     #[must_use]
     pub fn read(mut self, request: Request) -> Output {
         self.reads.push(request);
@@ -276,7 +279,7 @@ impl Default for Output {
     }
 }
 
-/// One line a request, then the set, then one line for each argument: made for golden tests. Not a stable format.
+/// Writes one line per request, then the set, then one line per argument. Intended for golden tests. The format is not stable.
 impl fmt::Display for Output {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for request in &self.requests.resource_requests {
@@ -299,7 +302,7 @@ impl fmt::Display for Output {
 }
 
 impl Wake {
-    /// At nothing, until something is added.
+    /// Creates a wake condition without any events.
     pub fn new() -> Wake {
         Wake {
             after: None,
@@ -308,21 +311,21 @@ impl Wake {
         }
     }
 
-    /// After this long; at once for none.
+    /// Wakes after this delay, or immediately if it is zero.
     #[must_use]
     pub fn after(mut self, delay: Duration) -> Wake {
         self.after = Some(milliseconds(delay));
         self
     }
 
-    /// At a signal of this name.
+    /// Wakes on a signal with this name.
     #[must_use]
     pub fn signal(mut self, name: impl Into<String>) -> Wake {
         self.signals.push(name.into());
         self
     }
 
-    /// When this object changes.
+    /// Wakes when this object changes.
     #[must_use]
     pub fn object(mut self, key: ObjectKey) -> Wake {
         self.objects.push(key);
@@ -337,7 +340,7 @@ impl Default for Wake {
 }
 
 impl ObjectRef {
-    /// The object of this name; the namespace is empty for one without.
+    /// Creates a reference to the object with this name. The namespace is empty for a cluster-scoped object.
     pub fn new(namespace: impl Into<String>, name: impl Into<String>) -> ObjectRef {
         ObjectRef {
             namespace: namespace.into(),

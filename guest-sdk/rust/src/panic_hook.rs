@@ -1,8 +1,8 @@
-//! The last words of a handler that panics.
+//! Logs the panics of handlers.
 
 use crate::log;
 
-/// Logs message and place of a panic, which then traps: the host's fault carries the line.
+/// Installs a hook that logs the message and location of a panic. The module then traps, and the host's fault includes that line.
 pub(crate) fn install() {
     std::panic::set_hook(Box::new(|info| {
         let message = info.payload_as_str().unwrap_or("a panic without a message");

@@ -6,7 +6,7 @@ use crate::error::milliseconds;
 use crate::{ObjectRef, OnError, Operation, Readiness, Request};
 
 impl Request {
-    /// A request of this name, with the contract's defaults for everything else.
+    /// Creates a request with this name and the contract's defaults.
     ///
     /// ```
     /// use configurator_sdk::Request;
@@ -32,66 +32,68 @@ impl Request {
         }
     }
 
-    /// The phase does not wait for it, and the host retries it by itself until a later one for the same target takes
-    /// its place. Only for requests that change something.
+    /// Marks the request as declarative. The phase does not wait for it, and the host retries it until a later request for the same target
+    /// replaces it. Only for requests that change something.
     #[must_use]
     pub fn declarative(mut self) -> Request {
         self.is_declarative = true;
         self
     }
 
-    /// The results of all requests with this key arrive together.
+    /// Adds the request to a group. The results of all requests with this key arrive together.
     #[must_use]
     pub fn group_by(mut self, key: impl Into<String>) -> Request {
         self.group_by = Some(key.into());
         self
     }
 
-    /// The host is not ready until it has succeeded for every object that existed at start.
+    /// Keeps the host unready until this request has succeeded for every object that existed at startup.
     #[must_use]
     pub fn bootstrap_dep(mut self) -> Request {
         self.bootstrap_dep = true;
         self
     }
 
-    /// In a batch, the object that it is for: a failure is charged to it alone.
+    /// Sets the object of the batch that the request is for. A failure then affects only that object.
     #[must_use]
     pub fn of(mut self, object: ObjectRef) -> Request {
         self.of = Some(object);
         self
     }
 
-    /// What becomes of its failure. Default: the phase fails; with `groupBy`, what the output says.
+    /// Sets how the host handles a failure of the request. By default, the phase fails. With `groupBy`, the output's strategy applies by
+    /// default.
     #[must_use]
     pub fn on_error(mut self, on_error: OnError) -> Request {
         self.on_error = Some(on_error);
         self
     }
 
-    /// The next handler gets a failure as a result with `error` set. In the last phase a caught failure fails the run.
+    /// Passes a failure to the next handler as a result with `error` set. In the last phase, a caught failure fails the run.
     ///
-    /// An outage of the Kubernetes API or of a store is not caught: nothing was answered, and the run waits.
+    /// An outage of the Kubernetes API or of a store is not caught, because the server sent no response. The run waits instead.
     #[must_use]
     pub fn catch_error(self) -> Request {
         self.on_error(OnError::CatchError)
     }
 
-    /// The next handler gets no result of a failure. An outage of the Kubernetes API or of a store is not dropped: the
-    /// run waits.
+    /// Ignores a failure, so the next handler gets no result for the request. An outage of the Kubernetes API or of a store is not ignored.
+    /// The run waits instead.
     #[must_use]
     pub fn drop_error(self) -> Request {
         self.on_error(OnError::DropError)
     }
 
-    /// The request of this name must be ready first. Only with [`Output::graph`](crate::Output::graph), and before a deletion.
+    /// Adds a dependency: the request with this name must be ready first. Allowed only with [`Output::graph`](crate::Output::graph), and in
+    /// pre-terminate requests.
     #[must_use]
     pub fn depends_on(mut self, request_name: impl Into<String>) -> Request {
         self.depends_on.push(request_name.into());
         self
     }
 
-    /// When those that depend on it may go on. Default: observed. Only where [`depends_on`](Self::depends_on) is allowed, for a request that
-    /// reads or writes one Kubernetes object and does not delete it. The Configurator needs a rule for `get`, except with
+    /// Sets when dependent requests may proceed. Default: observed. Allowed only where [`depends_on`](Self::depends_on) is, for a request
+    /// that reads or writes one Kubernetes object and does not delete it. The Configurator needs a rule for `get`, except with
     /// [`Readiness::Exists`].
     #[must_use]
     pub fn ready_when(mut self, readiness: Readiness) -> Request {
@@ -99,23 +101,23 @@ impl Request {
         self
     }
 
-    /// Never sent a second time, even where the answer was lost. Refused in a chain: make the request one that may
-    /// be sent again.
+    /// Prevents the request from being sent twice, even if the response was lost. Refused in a chain, where requests must be safe to repeat.
     #[must_use]
     pub fn once(mut self) -> Request {
         self.once = true;
         self
     }
 
-    /// How long one attempt may take. Whole milliseconds, and more than zero. Default: the sink's, which is 30 s.
+    /// Sets the timeout of one attempt. It is truncated to milliseconds, and must be greater than zero. Default: the sink's timeout, which
+    /// is 30 s.
     #[must_use]
     pub fn timeout(mut self, timeout: Duration) -> Request {
         self.timeout = Some(milliseconds(timeout));
         self
     }
 
-    /// In the partition of this namespace. Only for the config store and the secret store. A Configurator may name its own namespace only, a
-    /// ClusterConfigurator those that a rule names. Default: the Configurator's own partition.
+    /// Uses the partition of this namespace. Only for the config store and the secret store. A Configurator may name only its own namespace.
+    /// A ClusterConfigurator may name the namespaces that a rule lists. Default: the Configurator's own partition.
     #[must_use]
     pub fn partition(mut self, namespace: impl Into<String>) -> Request {
         self.partition = Some(namespace.into());

@@ -1,4 +1,4 @@
-//! A request in one line, for golden tests and logs.
+//! Formats a request as one line, for golden tests and logs.
 
 use std::fmt::{self, Display, Formatter};
 
@@ -9,7 +9,7 @@ use crate::bindings::configurator::handler::requests::{
 };
 use crate::{OnError, Operation, Readiness, Request};
 
-/// Name, operation, target, body, and the options that differ from the defaults. Not a stable format.
+/// Writes the name, operation, target, body, and the options that differ from the defaults. The format is not stable.
 impl Display for Request {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         write!(f, "{}: ", self.request_name)?;

@@ -1,4 +1,4 @@
-//! Reading what a server answered.
+//! Accessors for the result of a request.
 
 use serde::Deserialize;
 
@@ -7,11 +7,11 @@ use crate::{
 };
 
 impl RequestResult {
-    /// The first document of the answer as `T`.
+    /// Parses the first document of the response as `T`.
     ///
     /// # Errors
-    /// When the request failed, its error, fatal unless a retry may help; fatal when the answer has no document or
-    /// the document is not a `T`. Where absence is an ordinary answer, use [`RequestResult::found`].
+    /// Returns the request's error if it failed. That error is fatal unless a retry may help. Fails fatally if the response has no document,
+    /// or the document is not a `T`. If absence is expected, use [`RequestResult::found`].
     pub fn object<'a, T: Deserialize<'a>>(&'a self) -> Result<T, HandlerError> {
         json::read(
             self.object_json()?,
@@ -19,7 +19,7 @@ impl RequestResult {
         )
     }
 
-    /// The first document of the answer.
+    /// Returns the first document of the response.
     ///
     /// # Errors
     /// As [`RequestResult::object`].
@@ -33,10 +33,10 @@ impl RequestResult {
             })
     }
 
-    /// Every document of the answer as `T`: one for each item of a list.
+    /// Parses every document of the response as `T`. A list has one document per item.
     ///
     /// # Errors
-    /// As [`RequestResult::object`], but no documents are an empty list.
+    /// As [`RequestResult::object`], except that a response without documents yields an empty list.
     pub fn objects<'a, T: Deserialize<'a>>(&'a self) -> Result<Vec<T>, HandlerError> {
         self.succeeded()?;
         let what = format!("the result `{}`", self.request_name);
@@ -46,12 +46,12 @@ impl RequestResult {
             .collect()
     }
 
-    /// The first document of a `get`, or nothing where the server has no such object.
+    /// Returns the first document of a `get`, or `None` if the object does not exist.
     ///
-    /// For requests with `onError: catchError`, whose target may be absent.
+    /// Use it for requests with `onError: catchError` whose target may be absent.
     ///
     /// # Errors
-    /// When the request failed for another reason than absence; fatal unless a retry may help.
+    /// Fails if the request failed for a reason other than "not found". The error is fatal unless a retry may help.
     pub fn found(&self) -> Result<Option<&str>, HandlerError> {
         match &self.error {
             Some(error) if error.kind == ErrorKind::ResourceNotFound => Ok(None),
@@ -60,10 +60,10 @@ impl RequestResult {
         }
     }
 
-    /// What an HTTP endpoint answered, whatever its status.
+    /// Returns the HTTP response, regardless of its status.
     ///
     /// # Errors
-    /// As [`RequestResult::object`]; fatal when the request was none to an HTTP endpoint.
+    /// As [`RequestResult::object`]. Fails fatally if the request was not an HTTP request.
     pub fn response(&self) -> Result<&HttpResponse, HandlerError> {
         self.succeeded()?;
         self.http_response.as_ref().ok_or_else(|| {
@@ -74,10 +74,10 @@ impl RequestResult {
         })
     }
 
-    /// Nothing, when the request succeeded.
+    /// Checks that the request succeeded.
     ///
     /// # Errors
-    /// The request's error, with its name; fatal unless a retry may help.
+    /// Returns the request's error, with the name of the request. The error is fatal unless a retry may help.
     pub fn succeeded(&self) -> Result<(), HandlerError> {
         match &self.error {
             Some(error) => Err(failure(&self.request_name, error)),
@@ -85,7 +85,7 @@ impl RequestResult {
         }
     }
 
-    /// A result as the host gives it for a request that succeeded. For tests.
+    /// Creates the result of a successful request, as the host would. For tests.
     pub fn answered<J: Into<Json>>(
         request_name: impl Into<String>,
         sink: RequestSink,
@@ -106,7 +106,7 @@ impl RequestResult {
         }
     }
 
-    /// A result as the host gives it for an HTTP request, with a body of JSON. For tests.
+    /// Creates the result of an HTTP request with a JSON body, as the host would. For tests.
     pub fn responded(
         request_name: impl Into<String>,
         status: u16,
@@ -123,7 +123,7 @@ impl RequestResult {
         }
     }
 
-    /// A result as the host gives it for a request that failed and was caught. For tests.
+    /// Creates the result of a request whose failure was caught, as the host would. For tests.
     pub fn failed(
         request_name: impl Into<String>,
         sink: RequestSink,
@@ -152,7 +152,7 @@ fn failure(request_name: &str, error: &RequestError) -> HandlerError {
     }
 }
 
-/// The contract's table.
+/// Returns whether the contract defines this kind of error as retryable.
 fn retryable(kind: ErrorKind) -> bool {
     match kind {
         ErrorKind::ResourceNotFound

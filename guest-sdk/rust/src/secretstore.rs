@@ -12,7 +12,7 @@ use crate::Json;
 use crate::bindings::configurator::handler::desired::SecretContent;
 use crate::bindings::configurator::handler::requests::{Operation, SecretRequest, SecretVerb};
 
-/// A secret by its name.
+/// A secret, identified by its name.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use]
 pub struct Secret {
@@ -20,29 +20,29 @@ pub struct Secret {
 }
 
 impl Secret {
-    /// This secret.
+    /// Refers to the secret with this name.
     pub fn new(name: impl Into<String>) -> Secret {
         Secret { name: name.into() }
     }
 
-    /// Reads the secret: `{"name", "version", "value"}`. Keep the value out of log lines, Events and statuses; the host
-    /// redacts it there, and in messages of faults, as a second line of defence.
+    /// Reads the secret: `{"name", "version", "value"}`. Keep the value out of log lines, Events and statuses. As a second line of defense,
+    /// the host redacts it there and in fault messages.
     pub fn get(self) -> SecretRequest {
         self.request(SecretVerb::Get, None)
     }
 
-    /// Creates the secret with a value that the host generates; one that exists is success.
+    /// Creates the secret with a value that the host generates. The request also succeeds if the secret exists.
     pub fn create(self) -> SecretRequest {
         self.request(SecretVerb::Create, None)
     }
 
-    /// Creates the secret with this value; one that exists is success and keeps its value.
+    /// Creates the secret with this value. If the secret exists, the request succeeds and the secret keeps its value.
     pub fn create_with(self, value: impl Into<Json>) -> SecretRequest {
         self.request(SecretVerb::Create, Some(value.into()))
     }
 
-    /// Writes a value that the host generates in the place of this version; 0 stands for a secret that is absent. Another version is a
-    /// conflict.
+    /// Replaces this version of the secret with a value that the host generates. Version 0 means that the secret is absent. Any other stored
+    /// version causes a conflict.
     pub fn update(self, version: u64) -> SecretRequest {
         SecretRequest {
             version: Some(version),
@@ -50,8 +50,8 @@ impl Secret {
         }
     }
 
-    /// Writes this value in the place of this version; 0 stands for a secret that is absent. Another version is a conflict, unless it has the
-    /// value already.
+    /// Replaces this version of the secret with this value. Version 0 means that the secret is absent. Any other stored version causes a
+    /// conflict, unless it already has this value.
     pub fn update_with(self, version: u64, value: impl Into<Json>) -> SecretRequest {
         SecretRequest {
             version: Some(version),
@@ -59,7 +59,7 @@ impl Secret {
         }
     }
 
-    /// As an entry of a set, with a value that the host generates once.
+    /// Returns the content for an entry of a desired set, with a value that the host generates once.
     pub fn content(self) -> SecretContent {
         SecretContent {
             secret_name: self.name,
@@ -68,7 +68,7 @@ impl Secret {
         }
     }
 
-    /// As an entry of a set, with this value.
+    /// Returns the content for an entry of a desired set, with this value.
     pub fn content_with(self, value: impl Into<Json>) -> SecretContent {
         SecretContent {
             value: Some(value.into().into_string()),
@@ -76,7 +76,7 @@ impl Secret {
         }
     }
 
-    /// Deletes the secret. One that is absent is success.
+    /// Deletes the secret. The request also succeeds if the secret is absent.
     pub fn delete(self) -> SecretRequest {
         self.request(SecretVerb::Delete, None)
     }

@@ -9,8 +9,8 @@ use serde::{Serialize, Serializer};
 
 /// A string that is borrowed from the input unless JSON wrote it with escapes.
 ///
-/// A `&str` field refuses an escaped string, a `String` copies every one: this is for fields that may hold anything,
-/// in structs that read much and keep little.
+/// A `&str` field rejects escaped strings, and a `String` field copies every string. Use this type for fields that may hold any text, in
+/// structs that read much and keep little.
 ///
 /// ```
 /// use configurator_sdk::{Input, Text};
@@ -25,17 +25,17 @@ use serde::{Serialize, Serializer};
 pub struct Text<'a>(Cow<'a, str>);
 
 impl<'a> Text<'a> {
-    /// The string, which lives as long as `self`.
+    /// Returns the string, which lives as long as `self`.
     pub fn as_str(&self) -> &str {
         &self.0
     }
 
-    /// Whether no copy was made.
+    /// Returns whether the string is borrowed from the input.
     pub fn is_borrowed(&self) -> bool {
         matches!(self.0, Cow::Borrowed(_))
     }
 
-    /// The rest of the string after `prefix`, still borrowed where it was.
+    /// Returns the rest of the string after `prefix`. A borrowed string stays borrowed.
     pub fn strip_prefix(self, prefix: &str) -> Option<Text<'a>> {
         match self.0 {
             Cow::Borrowed(text) => text
