@@ -6,7 +6,7 @@ use regex_lite::Regex;
 use crate::api::definition::Definition;
 use crate::refusal::invalid;
 
-/// Returns the object with exactly this name. If there is none, returns all objects that match the pattern.
+/// Returns the object with exactly this name if it exists. Otherwise returns all objects that match the pattern.
 pub fn select<'a, S>(
     pattern: &str,
     objects: &'a [Definition<S>],

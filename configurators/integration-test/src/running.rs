@@ -21,7 +21,7 @@ pub struct Running {
     next_round: Millis,
     history: VecDeque<Value>,
     stats: Stats,
-    /// The first of the worst failures.
+    /// The most severe failure so far. Among equally severe failures, the first one is kept.
     failure: Option<Conclusion>,
 }
 

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use testplane::{Conclusion, Context, Expectations, Order, Phase, Step, TeardownSpec, Verdict};
 
-/// The most combinations of a matrix.
+/// The maximum number of combinations of a matrix.
 const MAX_COMBINATIONS: usize = 256;
 
 #[derive(Default, Deserialize)]

@@ -8,7 +8,7 @@ use testplane::{
 
 /// The seconds between two checks.
 const DEFAULT_INTERVAL: u32 = 10;
-/// The failed checks in a row that fail the test.
+/// The default number of consecutive failed checks that fail the test.
 const DEFAULT_THRESHOLD: u32 = 3;
 
 #[derive(Default, Deserialize)]
@@ -40,7 +40,7 @@ struct Status {
 }
 
 impl Checks {
-    /// Makes a check if one is due.
+    /// Runs a check if one is due.
     ///
     /// # Errors
     /// [`Stall::Pending`] during a check, [`Stall::Refused`] without a permission, and [`Stall::Final`] when the test has failed.
@@ -89,7 +89,7 @@ impl Checks {
     fn record(&mut self, failure: Option<&Conclusion>, context: &mut Context<'_>) {
         self.last_failure = failure.cloned();
         let status = &mut self.status;
-        // A long test publishes an Event for a passed check only when that is news.
+        // To limit the Events of a long test, a passed check publishes one only if it is the first check or follows a failure.
         if failure.is_some() || status.check_count == 0 || status.consecutive_failures > 0 {
             context.report_expectations(failure);
         }

@@ -23,7 +23,7 @@ const REVISION: &str = "testplane.io/revision";
 const MIN_TICK: Millis = 20;
 /// The longest wait between two measurements.
 const MAX_TICK: Millis = 1_000;
-/// The most writes of one batch.
+/// The maximum number of writes in one batch.
 const MAX_BATCH: usize = 200;
 
 #[derive(Default, Serialize, Deserialize)]
@@ -33,7 +33,7 @@ pub struct Generator {
     /// The position of the next write in the schedule, and its number.
     position: f64,
     number: u64,
-    /// The batch under way.
+    /// The batch in progress.
     batch: Option<Batch>,
     next_batch: Millis,
     next_measurement: Millis,
@@ -43,7 +43,7 @@ pub struct Generator {
     ready: VecDeque<u64>,
     /// The acknowledged writes whose objects are not ready, by object.
     pending: BTreeMap<u64, Pending>,
-    /// The writes for which no object was ready.
+    /// The number of writes that were skipped because no object was ready.
     skipped: u64,
     session: Option<String>,
     /// The number of events of the host that are counted.

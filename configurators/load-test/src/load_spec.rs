@@ -17,7 +17,7 @@ const NUMBERS: [&str; 5] = [
     "memoryBytes",
 ];
 
-/// The schema of the CustomResourceDefinition has the defaults.
+/// The spec of a load. The schema of the CustomResourceDefinition provides the defaults.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct LoadSpec {
@@ -29,7 +29,7 @@ pub struct LoadSpec {
     pub configurators: Vec<String>,
     #[serde(flatten)]
     pub schedule: Schedule,
-    /// The most objects at one time. Further writes update or replace them.
+    /// The maximum number of objects at one time. Further writes update or replace them.
     pub objects: usize,
     pub churn_percent: u64,
     pub settle_seconds: u32,

@@ -6,7 +6,7 @@ use testplane::{Clock, Millis, Stall, backoff};
 /// The time for the permission to be granted.
 const PATIENCE: Millis = 300_000;
 
-/// The refusals in a row.
+/// The current series of consecutive refusals.
 #[derive(Default, Serialize, Deserialize)]
 pub struct Refusals {
     count: u32,
@@ -20,7 +20,7 @@ impl Refusals {
         clock.has_reached(self.next_attempt)
     }
 
-    /// Counts the outcome of an attempt. A refusal becomes [`Stall::Pending`], unless they have lasted for five minutes.
+    /// Records the outcome of an attempt. A refusal becomes [`Stall::Pending`], unless the refusals have lasted for five minutes.
     pub fn record(&mut self, outcome: Result<(), Stall>, clock: &mut Clock) -> Result<(), Stall> {
         let now = clock.now();
         match outcome {

@@ -107,7 +107,7 @@ impl Running {
         )
     }
 
-    /// Keeps the target and the workload applied, and makes a check if one is due.
+    /// Keeps the target and the workload applied, and runs a check if one is due.
     fn check(&mut self, spec: &Spec, context: &mut Context<'_>) -> Result<(), Stall> {
         let target = self
             .target
@@ -167,7 +167,7 @@ fn with_values(resource: &Resource, values: &Values) -> Resource {
     injected
 }
 
-/// Turns a step that is under way, or has failed, into a stall.
+/// Converts a running or failed step into a stall.
 fn completed(outcome: Poll<Option<Conclusion>>) -> Result<(), Stall> {
     match outcome {
         Poll::Pending => Err(Stall::Pending),

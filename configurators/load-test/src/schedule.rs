@@ -3,7 +3,7 @@
 use serde::Deserialize;
 use testplane::{Millis, digest, seconds};
 
-/// A stretch with a constant rate, or a ramp.
+/// A period with a constant rate, or a ramp.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Stage {

@@ -11,9 +11,9 @@ use crate::histogram::Histogram;
 
 /// The length of a window of throughput.
 pub const WINDOW: Millis = 5_000;
-/// The most points of the series. Beyond it, neighbours are merged.
+/// The maximum number of points in the series. Beyond it, adjacent points are merged.
 const MAX_POINTS: usize = 64;
-/// The most classes of requests in the status.
+/// The maximum number of request classes in the status.
 const MAX_CLASSES: usize = 40;
 
 #[derive(Default, Serialize, Deserialize)]

@@ -50,7 +50,7 @@ impl Target {
         }
     }
 
-    /// Applies the target, again if it has changed. Returns its failure, or `None`, once that is over.
+    /// Applies the target, and applies it again if it has changed. Returns its failure, or `None`, once the step has finished.
     pub fn advance(
         &mut self,
         spec: &TargetSpec,

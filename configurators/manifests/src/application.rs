@@ -4,7 +4,7 @@ use serde::Deserialize;
 
 use crate::object::Object;
 
-/// An Application, the fields of which `crd.yaml` describes.
+/// An Application. `crd.yaml` describes its fields.
 #[derive(Debug, Deserialize)]
 pub struct Application {
     /// The identity.
@@ -52,7 +52,7 @@ pub struct Treatment {
 pub struct Addresses {
     /// Patterns of their names.
     pub variables: Vec<String>,
-    /// Hosts that the manifests do not have.
+    /// External hosts, which the manifests do not define.
     #[serde(default)]
     pub external: Vec<String>,
 }
@@ -61,22 +61,22 @@ pub struct Addresses {
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Rule {
-    /// The objects.
+    /// The objects that the rule applies to.
     #[serde(rename = "match")]
     pub objects: Selector,
-    /// `Exists`, `Observed`, `Healthy`, or an expression.
+    /// The readiness condition: `Exists`, `Observed`, `Healthy`, or an expression.
     pub ready_when: Option<String>,
-    /// An expression.
+    /// An expression that is true when the object has failed.
     pub failed_when: Option<String>,
-    /// The time to be ready.
+    /// The time within which an object must become ready.
     pub timeout_seconds: Option<u64>,
-    /// For objects that exist already.
+    /// The policy for objects that already exist.
     pub on_existing: Option<OnExisting>,
-    /// For fields that others have.
+    /// The policy for fields that another manager owns.
     pub on_conflict: Option<OnConflict>,
-    /// For fields that cannot be changed.
+    /// The policy for changes to immutable fields.
     pub on_immutable: Option<OnImmutable>,
-    /// For objects that are no longer wanted.
+    /// The policy for objects that are no longer desired.
     pub on_delete: Option<OnDelete>,
     /// Fields that are left alone.
     #[serde(default)]

@@ -65,7 +65,7 @@ impl Dependencies {
 struct Index<'a> {
     /// By kind, namespace and name. The kinds that are looked up exist in one group only.
     by_name: HashMap<(&'a str, &'a str, &'a str), usize>,
-    /// By namespace.
+    /// The workloads, by namespace.
     workloads: HashMap<&'a str, Vec<(usize, Workload<'a>)>>,
     objects: &'a [Object],
 }
@@ -191,7 +191,7 @@ impl<'a> Index<'a> {
     }
 }
 
-/// The namespace; empty for the kinds here that have none.
+/// Returns the namespace of an object, or an empty string for a ClusterRole.
 fn namespace_of(object: &Object) -> &str {
     match &*object.kind {
         "ClusterRole" => "",

@@ -6,13 +6,13 @@ use configurator_sdk::HandlerError;
 use flate2::read::MultiGzDecoder;
 use serde_json::Value;
 
-/// The largest text after unpacking, in bytes.
+/// The maximum size of a text after decompression, in bytes.
 pub const MAX_TEXT: usize = 64 << 20;
 
-/// The most documents of a file.
+/// The maximum number of documents in a file.
 const MAX_DOCUMENTS: usize = 20_000;
 
-/// The most values of a file: scalars, lists and maps. Other limits of the parser are its defaults.
+/// The maximum number of values in a file: scalars, lists and maps. The parser's other limits keep their defaults.
 const MAX_NODES: usize = 5_000_000;
 
 /// The first bytes of a gzip file.
@@ -21,7 +21,8 @@ const GZIP: [u8; 2] = [0x1f, 0x8b];
 /// Reads the documents of a file, which may be compressed by gzip.
 ///
 /// # Errors
-/// Fatal, if it cannot be unpacked, has more than [`MAX_TEXT`] bytes, or is neither YAML nor JSON in UTF-8. The message begins with the location.
+/// Fails fatally if the file cannot be decompressed, has more than [`MAX_TEXT`] bytes, or is neither YAML nor JSON in UTF-8. The message
+/// starts with the location.
 pub fn read(bytes: Vec<u8>, location: &str) -> Result<Vec<Value>, HandlerError> {
     let bytes = match bytes.starts_with(&GZIP) {
         true => unpacked(&bytes, location)?,
@@ -35,13 +36,13 @@ pub fn read(bytes: Vec<u8>, location: &str) -> Result<Vec<Value>, HandlerError> 
 /// Reads the documents of a text.
 ///
 /// # Errors
-/// Fatal, if it is neither YAML nor JSON. The message begins with the location.
+/// Fails fatally if the text is neither YAML nor JSON. The message starts with the location.
 pub fn parse(text: &str, location: &str) -> Result<Vec<Value>, HandlerError> {
     let options = serde_saphyr::options! {
         budget: serde_saphyr::budget! {
             max_documents: MAX_DOCUMENTS,
             max_nodes: MAX_NODES,
-            // A node has two events at most, and so has a document.
+            // Each node and each document produces at most two events.
             max_events: 2 * (MAX_NODES + MAX_DOCUMENTS),
         },
     };
@@ -51,7 +52,7 @@ pub fn parse(text: &str, location: &str) -> Result<Vec<Value>, HandlerError> {
 
 fn unpacked(bytes: &[u8], location: &str) -> Result<Vec<u8>, HandlerError> {
     let mut text = Vec::new();
-    // One byte more than is allowed tells that there is more.
+    // Read one byte past the limit to detect oversized input.
     let mut decoder = MultiGzDecoder::new(bytes).take(MAX_TEXT as u64 + 1);
     decoder
         .read_to_end(&mut text)

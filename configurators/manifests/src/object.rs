@@ -3,7 +3,7 @@
 use configurator_sdk::HandlerError;
 use serde_json::Value;
 
-/// An object, with what identifies it.
+/// An object with its identifying fields.
 #[derive(Debug, Clone)]
 pub struct Object {
     /// The API group; empty for the core group.
@@ -12,7 +12,7 @@ pub struct Object {
     pub kind: String,
     /// The namespace in its metadata. Default: the owner's.
     pub namespace: String,
-    /// Whether its metadata has the namespace.
+    /// True if the object's metadata specifies the namespace.
     pub names_namespace: bool,
     /// The name.
     pub name: String,

@@ -19,10 +19,10 @@ pub const MANIFESTS: &str = "manifests";
 /// The wait for ConfigMaps that are missing.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// Asks for the ConfigMaps of an Application.
+/// Requests the ConfigMaps of an Application.
 ///
 /// # Errors
-/// Fatal, if the object is no Application.
+/// Fails fatally if the object is not an Application.
 pub fn root(input: &Input) -> Result<Output, HandlerError> {
     let application: Application = input.object()?;
     let Metadata { name, namespace } = &application.metadata;
@@ -37,7 +37,8 @@ pub fn root(input: &Input) -> Result<Output, HandlerError> {
 /// Returns the objects of an Application as one set.
 ///
 /// # Errors
-/// While a ConfigMap is missing; the host tries again after ten seconds. Fatal, if the manifests cannot be read or contradict the spec.
+/// Fails while a ConfigMap is missing, and the host retries after ten seconds. Fails fatally if the manifests cannot be read or contradict
+/// the spec.
 pub fn apply(input: &Input) -> Result<Output, HandlerError> {
     let application: Application = input.object()?;
     let mut found: Vec<ConfigMap> = input.result(MANIFESTS)?.objects()?;

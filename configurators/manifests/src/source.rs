@@ -36,7 +36,7 @@ impl ConfigMap {
     /// Reads the objects in it, in the order of its keys.
     ///
     /// # Errors
-    /// Fatal, for the first file that cannot be read. The message says where it is.
+    /// Fails fatally at the first file that cannot be read. The message includes its location.
     pub fn objects(self) -> Result<Vec<Object>, HandlerError> {
         let Metadata { name, namespace } = &self.metadata;
         let mut files = BTreeMap::new();

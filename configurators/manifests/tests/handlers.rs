@@ -326,7 +326,7 @@ fn parameters_have_objects_for_any_owner() {
     );
 }
 
-/// Real manifests, which lie beside the checkout. `None`: they do not.
+/// Returns the path of real manifests stored next to the checkout, or `None` if they are missing.
 fn shared(name: &str) -> Option<PathBuf> {
     let workspace = Path::new(env!("CARGO_MANIFEST_DIR")).parent()?.parent()?;
     let found = workspace.parent()?.join("shared/data").join(name);

@@ -5,10 +5,10 @@ use configurator_sdk::{HandlerError, Input, Output};
 use crate::check::check;
 use crate::inventory::Account;
 
-/// The access key must belong to the account.
+/// Checks that the access key belongs to the account.
 ///
 /// # Errors
-/// Fatal, when it does not.
+/// Fails fatally if the key belongs to another account.
 pub fn secret_app_id(input: &Input) -> Result<Output, HandlerError> {
     check(
         input,

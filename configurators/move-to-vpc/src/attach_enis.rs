@@ -1,4 +1,4 @@
-//! The new network interfaces.
+//! Attaches the new network interfaces.
 
 use configurator_sdk::{HandlerError, Input, Output};
 use serde_json::json;
@@ -6,8 +6,8 @@ use serde_json::json;
 use crate::operations::Job;
 use crate::plan::Plan;
 
-/// Attaches them, all of an instance together. Where the cloud has attached but some, it is asked for all once more, which changes nothing
-/// for those.
+/// Attaches the new interfaces, with one operation per instance. If the cloud attached only some of them, the retry requests all of them
+/// again, which does not affect those already attached.
 ///
 /// # Errors
 /// As [`carry_out`](crate::operations::carry_out).

@@ -1,4 +1,4 @@
-//! The public addresses, to the new network interfaces.
+//! Binds the public addresses to the new network interfaces.
 
 use configurator_sdk::{Cause, HandlerError, Input, Output};
 use serde_json::json;
@@ -8,8 +8,9 @@ use crate::inventory::Instances;
 use crate::operations::{Carried, Job, Notes, carry_out};
 use crate::plan::Plan;
 
-/// Has them lead there. Their service takes each order as it comes, so this belongs in a step that is marked `once`: after a failure it
-/// is entered again only because a person says so, and then looks first which of them lead there already.
+/// Binds each public address to its new interface. The address service does not deduplicate requests, so use this handler in a step marked
+/// `once`. After a failure, the step runs again only when a person requests it. The handler then first checks which addresses are already
+/// bound.
 ///
 /// # Errors
 /// As [`carry_out`].
@@ -18,7 +19,7 @@ pub fn bind_eips(input: &Input) -> Result<Output, HandlerError> {
     let cloud = Cloud::of(input)?;
     let ids: Vec<&str> = plan.moves.iter().map(|one| one.instance.as_str()).collect();
     let question = [format!("/instances?ids={}", ids.join(","))];
-    // What was noted before anything else than an answer came is not relied on.
+    // Trust the notes only if this entry directly follows the handler's own requests.
     let is_after = input.context.cause == Cause::Again;
     let mut notes = if is_after {
         Notes::of(input)?
@@ -45,7 +46,7 @@ pub fn bind_eips(input: &Input) -> Result<Output, HandlerError> {
     }
 }
 
-/// The plan without public addresses that lead to their new interfaces.
+/// Returns the plan without the public addresses that are already bound to their new interfaces.
 fn left_of(mut plan: Plan, found: &Instances) -> Plan {
     let is_bound = |address: &str, interface: &str| {
         let mut known = found

@@ -1,14 +1,14 @@
-//! Checks: questions to the cloud and a judgement of the answers, which changes nothing.
+//! Read-only checks, which query the cloud and evaluate the responses.
 
 use configurator_sdk::{HandlerError, Input, Output};
 
 use crate::cloud::{Answer, Cloud, Consulted};
 use crate::resource::Spec;
 
-/// Asks the questions, and is done when nothing is wrong with the answers.
+/// Sends the queries, and completes if the responses show no problem.
 ///
 /// # Errors
-/// Fatal, with what is wrong. What the cloud refuses.
+/// Fails fatally with the problem that the check found. Also fails if the cloud refuses a query.
 pub fn check<const N: usize>(
     input: &Input,
     questions: impl Fn(&Spec) -> [String; N],

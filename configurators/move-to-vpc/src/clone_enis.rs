@@ -1,4 +1,4 @@
-//! The network interfaces in the target network.
+//! Creates the network interfaces in the target network.
 
 use configurator_sdk::{HandlerError, Input, Output};
 use serde::Deserialize;
@@ -10,10 +10,11 @@ use crate::operations::{Carried, Job, Notes, carry_out};
 use crate::plan::{Move, Plan, Replacement};
 use crate::subnets::matching;
 
-/// Plans the move, and makes an interface in the target network for each that an instance has beside its first. Leaves the plan.
+/// Plans the move, and creates an interface in the target network for each secondary interface of an instance. The plan is the output of the
+/// step.
 ///
 /// # Errors
-/// When the plan cannot be made; see also [`carry_out`].
+/// Fails if the plan cannot be created. See also [`carry_out`].
 pub fn clone_enis(input: &Input) -> Result<Output, HandlerError> {
     let cloud = Cloud::of(input)?;
     let mut notes = Notes::of(input)?;
@@ -65,7 +66,7 @@ pub fn clone_enis(input: &Input) -> Result<Output, HandlerError> {
         .output(serde_json::to_string(&plan)?))
 }
 
-/// The plan, or what asks for what it is made of.
+/// Returns the plan, or an output that requests the data needed for the plan.
 fn planned(cloud: &Cloud<'_>) -> Result<Result<Plan, Box<Output>>, HandlerError> {
     let spec = &cloud.spec;
     let questions = [

@@ -1,4 +1,5 @@
-//! Talking with the cloud: over several entries of a leaf, since a handler only asks, and is told when it is entered again.
+//! The client for the cloud API. An exchange spans several entries of a leaf, because a handler only returns requests and receives the
+//! responses in its next entry.
 
 use std::time::Duration;
 
@@ -9,21 +10,22 @@ use serde::{Deserialize, Serialize};
 
 use crate::resource::{MoveToVpc, Spec};
 
-/// The request for the access key. It goes with every other, since an entry gets only what the entry before has asked for.
+/// The name of the request for the access key. It accompanies every other request, because an entry receives only the results that the
+/// previous entry requested.
 const KEY: &str = "key";
-/// The wait where the cloud is too busy and does not say for how long.
+/// The default wait when the cloud is busy and sends no `Retry-After`.
 const BUSY: Duration = Duration::from_secs(1);
 
-/// What a leaf needs to talk with the cloud.
+/// A leaf's client for the cloud API.
 #[derive(Debug)]
 pub struct Cloud<'a> {
-    /// The call.
+    /// The input of the current call.
     pub input: &'a Input,
-    /// What is wanted.
+    /// The spec of the move.
     pub spec: Spec,
-    /// What the Configurator says.
+    /// The parameters from the Configurator.
     pub parameters: Parameters,
-    /// The other half of the access key, once it is here.
+    /// The secret part of the access key, once it has been read.
     key: Option<String>,
 }
 
@@ -31,30 +33,30 @@ pub struct Cloud<'a> {
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Parameters {
-    /// Where the cloud is, without a slash at the end.
+    /// The base URL of the cloud API, without a trailing slash.
     pub endpoint: String,
-    /// How often an operation is looked at.
+    /// The interval at which an operation is polled.
     pub poll_milliseconds: u64,
-    /// How many network interfaces `raiseQuota` asks for.
+    /// The number of network interfaces that `raiseQuota` requests.
     #[serde(default)]
     pub interface_quota: u32,
 }
 
-/// What came of questions.
+/// The outcome of a set of queries.
 pub enum Consulted<'a, const N: usize> {
-    /// The answers, in the order of the questions.
+    /// The responses, in the order of the queries.
     Answers([Answer<'a>; N]),
-    /// They are not here yet; this asks.
+    /// The responses are not available yet. The output requests them.
     NotYet(Box<Output>),
 }
 
-/// An answer of the cloud that is none of being busy.
+/// A response from the cloud, other than "busy".
 #[derive(Debug, Clone, Copy)]
 pub struct Answer<'a> {
     response: &'a HttpResponse,
 }
 
-/// Why the cloud does not do something.
+/// The cloud's reason for refusing a request.
 #[derive(Debug, Deserialize)]
 struct Refusal {
     #[serde(default)]
@@ -64,11 +66,11 @@ struct Refusal {
 }
 
 impl<'a> Cloud<'a> {
-    /// The cloud, for this call.
+    /// Creates the client for this call.
     ///
     /// # Errors
-    /// Fatal, when the object or the parameters lack a field, or the secret is no text. When the key could not be read, which a retry may
-    /// cure.
+    /// Fails fatally if the object or the parameters lack a field, or the secret is not text. Also fails if the key could not be read, which
+    /// a retry may fix.
     pub fn of(input: &'a Input) -> Result<Cloud<'a>, HandlerError> {
         #[derive(Deserialize)]
         struct Stored {
@@ -83,31 +85,31 @@ impl<'a> Cloud<'a> {
         })
     }
 
-    /// How often an operation is looked at.
+    /// Returns the interval at which an operation is polled.
     pub fn poll(&self) -> Duration {
         Duration::from_millis(self.parameters.poll_milliseconds)
     }
 
-    /// Asks for the key, where it is not here yet.
+    /// Returns an output that requests the key, unless the key is already available.
     pub fn fetch_key(&self) -> Option<Output> {
         let ask = || Output::new().request(self.key_request()).again();
         self.key.is_none().then(ask)
     }
 
-    /// An output that has the key ready for the entry that comes.
+    /// Returns an output that requests the key for the next entry.
     pub fn output(&self) -> Output {
         Output::new().request(self.key_request())
     }
 
-    /// Reads something.
+    /// Returns a signed GET request.
     pub fn get(&self, name: impl Into<String>, path: &str) -> Request {
         self.signed(name, Http::get(self.url(path)))
     }
 
-    /// Changes something; under a key, so that the cloud does it once however often it is asked.
+    /// Returns a signed POST request with an idempotency key, so that the cloud executes it only once even if it is repeated.
     ///
     /// # Errors
-    /// Fatal, when the body has no form in JSON.
+    /// Fails fatally if the body cannot be serialized as JSON.
     pub fn post<T: Serialize>(
         &self,
         name: impl Into<String>,
@@ -122,10 +124,10 @@ impl<'a> Cloud<'a> {
         Ok(self.signed(name, post))
     }
 
-    /// Asks questions, and returns the answers in the entry in which all are here.
+    /// Sends queries, and returns the responses in the entry that has all of them.
     ///
     /// # Errors
-    /// Fatal, when the cloud does not accept the key.
+    /// Fails fatally if the cloud rejects the key.
     pub fn consult<const N: usize>(
         &self,
         questions: &[String; N],
@@ -152,10 +154,11 @@ impl<'a> Cloud<'a> {
             .map_err(|_| HandlerError::fatal("answers are missing"))
     }
 
-    /// The answer to the request of this name, if the entry before has made it; or for how long the cloud is busy.
+    /// Returns the response to the request with this name, if the previous entry sent it. If the cloud is busy, returns the time to wait
+    /// instead.
     ///
     /// # Errors
-    /// Fatal, when the cloud does not accept the key.
+    /// Fails fatally if the cloud rejects the key.
     pub fn answer(&self, name: &str) -> Result<Option<Result<Answer<'a>, Duration>>, HandlerError> {
         let Some(result) = self.input.answer(name) else {
             return Ok(None);
@@ -202,10 +205,10 @@ fn question(number: usize) -> String {
 }
 
 impl<'a> Answer<'a> {
-    /// What was asked for.
+    /// Parses the body of a successful response.
     ///
     /// # Errors
-    /// The cloud's refusal, with its code; fatal, when a repetition would be refused as well, or the body is not a `T`.
+    /// Returns the cloud's refusal with its code. The error is fatal if a retry would also be refused, or the body is not a `T`.
     pub fn read<T: Deserialize<'a>>(&self) -> Result<T, HandlerError> {
         match self.response.status {
             200..300 => self.response.json(),
@@ -220,7 +223,7 @@ impl<'a> Answer<'a> {
         }
     }
 
-    /// What was asked for; nothing where the cloud has no such thing.
+    /// Parses the body of a successful response. Returns `None` if the resource does not exist.
     ///
     /// # Errors
     /// As [`read`](Self::read).

@@ -1,4 +1,4 @@
-//! The old network interfaces.
+//! Detaches the old network interfaces.
 
 use configurator_sdk::{HandlerError, Input, Output};
 use serde_json::json;
@@ -6,7 +6,7 @@ use serde_json::json;
 use crate::operations::Job;
 use crate::plan::Plan;
 
-/// Detaches them, so that the instances can be moved.
+/// Detaches the old interfaces, so that the instances can be moved.
 ///
 /// # Errors
 /// As [`carry_out`](crate::operations::carry_out).

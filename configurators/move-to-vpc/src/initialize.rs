@@ -1,4 +1,4 @@
-//! What is to be moved.
+//! Determines what to move.
 
 use std::collections::BTreeMap;
 
@@ -9,10 +9,10 @@ use crate::cloud::{Cloud, Consulted};
 use crate::inventory::{self, Account, Instances, Vpc};
 use crate::subnets::matching;
 
-/// Notes in the status whose account it is, which instances are to be moved, and which subnet takes the place of which.
+/// Records in the status the account's identity, the instances to move, and the mapping from source subnets to target subnets.
 ///
 /// # Errors
-/// When the networks are not there, or there is no instance to be moved.
+/// Fails if a network does not exist, or no instance is found to move.
 pub fn initialize(input: &Input) -> Result<Output, HandlerError> {
     let cloud = Cloud::of(input)?;
     let spec = &cloud.spec;

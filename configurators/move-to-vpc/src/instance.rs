@@ -6,10 +6,10 @@ use crate::check::check;
 use crate::inventory::{self, Instance, Instances};
 use crate::resource::Spec;
 
-/// All instances that are named must exist, and all that are to be moved must run.
+/// Checks that all named instances exist, and that all instances to move are running.
 ///
 /// # Errors
-/// Fatal, when one does not.
+/// Fails fatally if an instance is missing or not running.
 pub fn state_running(input: &Input) -> Result<Output, HandlerError> {
     judge(input, |spec, found| {
         let is_absent = |id: &&String| !found.iter().any(|instance| instance.id == **id);
@@ -31,10 +31,10 @@ pub fn state_running(input: &Input) -> Result<Output, HandlerError> {
     })
 }
 
-/// All instances must be in the source network.
+/// Checks that all instances are in the source network.
 ///
 /// # Errors
-/// Fatal, when one is not.
+/// Fails fatally if an instance is in another network.
 pub fn in_src_vpc(input: &Input) -> Result<Output, HandlerError> {
     judge(input, |spec, found| {
         let elsewhere = found

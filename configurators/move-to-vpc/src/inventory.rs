@@ -1,16 +1,16 @@
-//! What the cloud says there is.
+//! The resources that the cloud API reports.
 
 use serde::Deserialize;
 
 use crate::resource::Spec;
 
-/// Whose key it is.
+/// The owner of an access key.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Account {
-    /// The account.
+    /// The account ID.
     pub app_id: String,
-    /// The identity of who has the key.
+    /// The identity of the key holder.
     pub uin: String,
 }
 
@@ -22,41 +22,41 @@ pub struct Vpc {
     pub id: String,
     /// The account that it belongs to.
     pub app_id: String,
-    /// Where it is.
+    /// The region of the network.
     pub region: String,
-    /// Its parts.
+    /// The subnets of the network.
     pub subnets: Vec<Subnet>,
 }
 
-/// A part of a private network.
+/// A subnet of a private network.
 #[derive(Debug, Deserialize)]
 pub struct Subnet {
     /// Its id.
     pub id: String,
-    /// Its addresses.
+    /// The address range of the subnet.
     pub cidr: String,
-    /// Where it is in the region.
+    /// The zone within the region.
     pub zone: String,
 }
 
-/// The answer to a question for instances.
+/// The response to a query for instances.
 #[derive(Debug, Deserialize)]
 pub struct Instances {
-    /// Those that there are.
+    /// The instances that were found.
     pub instances: Vec<Instance>,
 }
 
-/// A machine.
+/// A virtual machine.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Instance {
     /// Its id.
     pub id: String,
-    /// `RUNNING`, or something else.
+    /// The state, such as `RUNNING`.
     pub state: String,
     /// The network that it is in.
     pub vpc_id: String,
-    /// The subnet of its first interface.
+    /// The subnet of its primary interface.
     pub subnet_id: String,
     /// Its network interfaces.
     pub interfaces: Vec<Interface>,
@@ -72,13 +72,13 @@ pub struct Interface {
     pub ip: String,
     /// The subnet that it is in.
     pub subnet_id: String,
-    /// Whether it came with the instance, and goes where that goes.
+    /// True for the primary interface, which was created with the instance and moves with it.
     pub is_first: bool,
-    /// The public address that leads to it.
+    /// The public address that is bound to the interface.
     pub public_address: Option<String>,
 }
 
-/// Addresses of a network that are taken.
+/// The addresses that are in use in a network.
 #[derive(Debug, Deserialize)]
 pub struct Addresses {
     /// The private addresses.
@@ -86,19 +86,19 @@ pub struct Addresses {
 }
 
 impl Instance {
-    /// Whether it runs.
+    /// Returns whether the instance is running.
     pub fn is_running(&self) -> bool {
         self.state == "RUNNING"
     }
 
-    /// The address of the interface that it came with.
+    /// Returns the address of the primary interface.
     pub fn first_ip(&self) -> Option<&str> {
         let first = self.interfaces.iter().find(|interface| interface.is_first);
         first.map(|interface| interface.ip.as_str())
     }
 }
 
-/// The question for the instances that are to be moved.
+/// Returns the query path for the instances to move.
 pub fn instances(spec: &Spec) -> String {
     if spec.instances.is_empty() {
         format!("/instances?vpc={}", spec.src_vpc_id)
@@ -107,7 +107,7 @@ pub fn instances(spec: &Spec) -> String {
     }
 }
 
-/// The question for a network.
+/// Returns the query path for a network.
 pub fn vpc(id: &str) -> String {
     format!("/vpcs/{id}")
 }

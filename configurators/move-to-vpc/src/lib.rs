@@ -1,5 +1,5 @@
-//! Moves instances of a cloud from one private network to another: an operation that takes minutes, is watched by people, and must not
-//! be begun twice.
+//! Moves cloud instances from one private network to another. The operation takes minutes, is supervised by people, and must not start
+//! twice.
 //!
 //! | phase | handlers |
 //! |---|---|
@@ -7,9 +7,9 @@
 //! | PreFlight | checks of the [`account`], the [`instance`]s and the [`network`]s, side by side |
 //! | InFlight | [`pause`](pause::pause), [`clone_enis`](clone_enis::clone_enis), [`detach_enis`](detach_enis::detach_enis), [`migrate_instances`](migrate_instances::migrate_instances), [`attach_enis`](attach_enis::attach_enis), [`unbind_eips`](unbind_eips::unbind_eips), [`bind_eips`](bind_eips::bind_eips), one after another |
 //!
-//! Every leaf is a conversation: it [asks](cloud::Cloud) the cloud, is entered again, and judges the answers. What a leaf changes is an
-//! [operation](operations) for each object, under an idempotency key, so it may be asked for again at any time. Only the service of public
-//! addresses knows no such keys; the step that binds them is marked `once`.
+//! Every leaf [asks](cloud::Cloud) the cloud, is entered again, and evaluates the responses. A leaf applies its changes as one
+//! [operation](operations) per object, with an idempotency key, so it can safely repeat a request at any time. Only the public address
+//! service does not support such keys, so the step that binds the addresses is marked `once`.
 
 pub mod account;
 pub mod attach_enis;

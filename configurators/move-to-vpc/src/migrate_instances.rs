@@ -1,4 +1,4 @@
-//! The instances.
+//! Migrates the instances.
 
 use configurator_sdk::{HandlerError, Input, Output};
 use serde_json::json;
@@ -7,7 +7,7 @@ use crate::cloud::Cloud;
 use crate::operations::Job;
 use crate::plan::Plan;
 
-/// Moves them into the target network.
+/// Moves the instances into the target network.
 ///
 /// # Errors
 /// As [`carry_out`](crate::operations::carry_out).

@@ -7,10 +7,10 @@ use crate::inventory::{self, Addresses, Instances, Vpc};
 use crate::resource::{MoveToVpc, Spec};
 use crate::subnets::matching;
 
-/// Both networks must exist, belong to the account, and be in the region.
+/// Checks that both networks exist, belong to the account, and are in the region.
 ///
 /// # Errors
-/// Fatal, when one does not.
+/// Fails fatally if a network does not meet these conditions.
 pub fn vpc_app_id(input: &Input) -> Result<Output, HandlerError> {
     check(input, both, |spec, answers| {
         for (answer, id) in answers
@@ -31,10 +31,10 @@ pub fn vpc_app_id(input: &Input) -> Result<Output, HandlerError> {
     })
 }
 
-/// Each subnet of the source network must have one in the target network that can take its place.
+/// Checks that each subnet of the source network has a matching subnet in the target network.
 ///
 /// # Errors
-/// Fatal, when one has not.
+/// Fails fatally if a subnet has no match.
 pub fn cidr(input: &Input) -> Result<Output, HandlerError> {
     check(input, both, |spec, [from, to]| {
         let (from, to): (Vpc, Vpc) = (from.read()?, to.read()?);
@@ -55,10 +55,10 @@ pub fn cidr(input: &Input) -> Result<Output, HandlerError> {
     })
 }
 
-/// Where addresses stay the same, none of them may be taken in the target network.
+/// Checks that the addresses to keep are free in the target network. Passes at once if addresses are not kept.
 ///
 /// # Errors
-/// Fatal, when one is.
+/// Fails fatally if an address is in use.
 pub fn ips_not_occupied(input: &Input) -> Result<Output, HandlerError> {
     if !MoveToVpc::of(input)?.spec.keep_ips {
         return Ok(Output::new());

@@ -1,8 +1,8 @@
-//! Operations of the cloud, one for each object of a step: begun, looked at until they are over, and begun anew where they have failed.
+//! Cloud operations, one for each object of a step. Each operation is started, polled until it finishes, and restarted if it fails.
 //!
-//! How far each has come is in the handler's notes, so a host that is restarted goes on where the other was. Each attempt has an
-//! idempotency key of its own, made of the run: an attempt that is repeated because its answer was lost is the same to the cloud, one
-//! after a failure is another.
+//! The handler's notes record the progress of each operation, so a restarted host continues where the previous one stopped. Each attempt has
+//! its own idempotency key, derived from the run. An attempt that is repeated because its response was lost reuses the key. An attempt after
+//! a failure gets a new key.
 
 use std::collections::BTreeMap;
 
@@ -13,37 +13,37 @@ use serde_json::{Value, json};
 use crate::cloud::Cloud;
 use crate::plan::Plan;
 
-/// What is to be done for one object.
+/// The operation to execute for one object.
 #[derive(Debug)]
 pub struct Job {
-    /// The object. It names the request.
+    /// The ID of the object. It is also the name of the request.
     pub object: String,
-    /// What is asked for.
+    /// The path of the POST request.
     pub path: String,
-    /// With what.
+    /// The body of the POST request.
     pub body: Value,
 }
 
-/// What a step notes.
+/// The state that a step keeps between entries.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct Notes {
-    /// Of the step that makes the plan.
+    /// The plan, for a step that keeps one in its notes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub plan: Option<Plan>,
-    /// How far each object has come.
+    /// The progress of each object.
     #[serde(default)]
     objects: BTreeMap<String, Stage>,
 }
 
-/// How far an object has come.
+/// The progress of the operation for one object.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 enum Stage {
-    /// It is to be asked for, after so many failures.
+    /// The operation must be requested. Holds the number of failures so far.
     Asked(u32),
-    /// The cloud is at it.
+    /// The cloud is executing the operation.
     Running(Running),
-    /// It has come to this.
+    /// The operation has finished with this result.
     Done(Value),
 }
 
@@ -54,13 +54,13 @@ struct Running {
     percent: u8,
 }
 
-/// What the cloud answers to what is not over at once.
+/// The cloud's response to a request that may start an asynchronous operation.
 #[derive(Deserialize)]
 struct Begun {
     operation: Option<String>,
 }
 
-/// What the cloud says of an operation.
+/// The status of an operation, as the cloud reports it.
 #[derive(Deserialize)]
 struct Looked {
     state: String,
@@ -74,33 +74,33 @@ struct Looked {
     message: String,
 }
 
-/// What became of a step.
+/// The outcome of one entry of a step.
 pub enum Carried {
-    /// It is not over, or has failed; this goes on.
+    /// The step is still in progress, or has failed. The handler returns this output.
     NotYet(Box<Output>),
-    /// It is over. The output says so to people.
+    /// The step has finished. The output reports that to users.
     Done {
-        /// What each object has come to.
+        /// The result for each object.
         results: BTreeMap<String, Value>,
-        /// That of the step.
+        /// The output of the step.
         output: Box<Output>,
     },
 }
 
 impl Notes {
-    /// Those of the entry before; empty on the first.
+    /// Returns the notes of the previous entry, or empty notes in the first entry.
     ///
     /// # Errors
-    /// Fatal, when they are of another form.
+    /// Fails fatally if the notes have an unexpected format.
     pub fn of(input: &Input) -> Result<Notes, HandlerError> {
         Ok(input.notes()?.unwrap_or_default())
     }
 }
 
-/// Has these jobs done.
+/// Starts or polls the operations for these jobs.
 ///
 /// # Errors
-/// Fatal, when the cloud does not accept the key, or answers what it never should.
+/// Fails fatally if the cloud rejects the key, or sends an invalid response.
 pub fn carry_out(
     cloud: &Cloud<'_>,
     mut notes: Notes,
@@ -202,7 +202,7 @@ pub fn carry_out(
     Ok(Carried::NotYet(said(output)?.into()))
 }
 
-/// A step that has these jobs done, after which each instance is in this state.
+/// Runs these jobs as a step. When they have finished, sets each instance to this state in the status.
 ///
 /// # Errors
 /// As [`carry_out`].

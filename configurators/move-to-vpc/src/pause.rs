@@ -1,4 +1,4 @@
-//! Waiting for a person.
+//! Waits for manual approval.
 
 use configurator_sdk::{Cause, HandlerError, Input, Output, Wake};
 use serde_json::json;
@@ -8,7 +8,7 @@ use crate::resource::MoveToVpc;
 /// The signal that `configurator approve` sends.
 pub const APPROVED: &str = "approved";
 
-/// Is done at once, or when a person has approved the move, if one must.
+/// Waits until a person approves the move. Completes immediately if the move needs no approval.
 ///
 /// # Errors
 /// Fatal, when the object lacks a field.

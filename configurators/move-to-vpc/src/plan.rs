@@ -1,16 +1,16 @@
-//! What is to be moved where. The step that clones the interfaces makes it, and those after it follow it.
+//! The plan of the move. The step that clones the interfaces creates the plan, and later steps follow it.
 
 use configurator_sdk::{HandlerError, Input};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
-/// The step that leaves the plan.
+/// The step whose output is the plan.
 const MADE_BY: &str = "InFlight/cloneENIs";
 
-/// Everything that is to be moved.
+/// The plan for all instances to move.
 #[derive(Debug, Default, Clone, Serialize, Deserialize)]
 pub struct Plan {
-    /// Instance by instance.
+    /// One move per instance.
     pub moves: Vec<Move>,
 }
 
@@ -20,56 +20,56 @@ pub struct Plan {
 pub struct Move {
     /// The instance.
     pub instance: String,
-    /// The subnet that it goes to.
+    /// The target subnet.
     pub subnet: String,
     /// The private address that it keeps.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ip: Option<String>,
-    /// The interfaces beside its first.
+    /// The replacements for its secondary interfaces.
     pub interfaces: Vec<Replacement>,
 }
 
-/// The interface that takes the place of another.
+/// The replacement of an interface.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Replacement {
-    /// The old one.
+    /// The ID of the old interface.
     pub old: String,
-    /// The subnet that the new one is in.
+    /// The subnet of the new interface.
     pub subnet: String,
     /// The private address that it keeps.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ip: Option<String>,
-    /// The new one, once it is made.
+    /// The ID of the new interface, once it has been created.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub new: Option<String>,
-    /// The public address that leads to it.
+    /// The public address that is bound to the interface.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub public_address: Option<String>,
 }
 
 impl Plan {
-    /// The plan that is being followed.
+    /// Returns the current plan.
     ///
     /// # Errors
-    /// Fatal, when none was made.
+    /// Fails fatally if no plan has been created.
     pub fn of(input: &Input) -> Result<Plan, HandlerError> {
         input.output_of(MADE_BY)
     }
 
-    /// All interfaces that take the place of others.
+    /// Returns all interface replacements.
     pub fn replacements(&self) -> impl Iterator<Item = &Replacement> {
         self.moves.iter().flat_map(|moved| &moved.interfaces)
     }
 
-    /// The status where each instance is in this state.
+    /// Returns a status in which every instance has this state.
     pub fn reached(&self, state: &str) -> Value {
         let states = self.moves.iter();
         let states = states.map(|one| (one.instance.clone(), json!({ "state": state })));
         json!({"instances": states.collect::<Map<String, Value>>()})
     }
 
-    /// All public addresses, with the new interface that each is to lead to.
+    /// Returns all public addresses, each with the new interface to bind it to.
     pub fn public_addresses(&self) -> impl Iterator<Item = (&str, &str)> {
         self.replacements()
             .filter_map(|one| Some((one.public_address.as_deref()?, one.new.as_deref()?)))

@@ -1,4 +1,4 @@
-//! The remedy where there may be no more network interfaces.
+//! The remedy for an exhausted quota of network interfaces.
 
 use configurator_sdk::{HandlerError, Input, Output};
 use serde_json::json;
@@ -6,7 +6,7 @@ use serde_json::json;
 use crate::cloud::Cloud;
 use crate::operations::{Carried, Job, Notes, carry_out};
 
-/// Asks for a higher quota.
+/// Requests a higher quota.
 ///
 /// # Errors
 /// As [`carry_out`].

@@ -1,14 +1,14 @@
-//! Why phases have failed, in the status.
+//! Records in the status why phases failed.
 
 use configurator_sdk::{Cause, HandlerError, Input, Outcome, Output};
 use serde_json::json;
 
 use crate::resource::MoveToVpc;
 
-/// Has what a handler fails with kept in `status.reasons`, and taken away when the handler goes on.
+/// Runs a handler and stores its error message in `status.reasons`. Removes the message when a retry of the handler does not fail.
 ///
 /// # Errors
-/// Fatal, when the object lacks a field. An error of the handler becomes an output that has failed.
+/// Fails fatally if the object lacks a field. An error from the handler becomes a failed output.
 pub fn kept(
     input: &Input,
     handler: impl Fn(&Input) -> Result<Output, HandlerError>,
@@ -22,7 +22,7 @@ pub fn kept(
         Outcome::Failed(error) => Some(error.message.clone()),
         _ => None,
     };
-    // A leaf beside the one that has failed does not take its reason away: it goes on, and is not tried again.
+    // Only a retried leaf clears the reason. A parallel sibling of the failed leaf just continues, and leaves the reason in place.
     let is_tried_again = matches!(input.context.cause, Cause::Retry | Cause::Recovered);
     if reason.is_none() && !(is_tried_again && MoveToVpc::of(input)?.has_reason(phase)) {
         return Ok(output);

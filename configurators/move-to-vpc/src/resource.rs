@@ -1,4 +1,4 @@
-//! The resource, as far as handlers read it.
+//! The fields of the resource that handlers read.
 
 use std::collections::BTreeMap;
 
@@ -8,35 +8,35 @@ use serde::Deserialize;
 /// A `MoveToVpc`.
 #[derive(Debug, Deserialize)]
 pub struct MoveToVpc {
-    /// What is wanted.
+    /// The desired move.
     pub spec: Spec,
-    /// What has become of it.
+    /// The observed state.
     #[serde(default)]
     status: Status,
 }
 
-/// What is wanted.
+/// The spec of a `MoveToVpc`.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Spec {
-    /// The account.
+    /// The account ID.
     pub app_id: String,
-    /// Its access key.
+    /// The ID of the account's access key.
     pub secret_id: String,
-    /// The name of the secret that has the other half of it.
+    /// The name of the secret that holds the secret part of the access key.
     pub secret_key: String,
-    /// Where both networks are.
+    /// The region of both networks.
     pub region: String,
-    /// The network that the instances are in.
+    /// The source network.
     pub src_vpc_id: String,
-    /// The network that they go to.
+    /// The target network.
     pub dst_vpc_id: String,
-    /// The instances; empty: all of the source network.
+    /// The instances to move. If empty, all instances of the source network are moved.
     #[serde(default)]
     pub instances: Vec<String>,
-    /// Whether private addresses stay the same.
+    /// True if private addresses stay the same.
     pub keep_ips: bool,
-    /// Whether a person is to confirm before anything is changed.
+    /// True if a person must confirm the move before anything changes.
     #[serde(default)]
     pub manually_confirm: bool,
 }
@@ -48,12 +48,12 @@ struct Status {
 }
 
 impl MoveToVpc {
-    /// Whether the status says why this phase has failed.
+    /// Returns whether the status has a failure reason for this phase.
     pub fn has_reason(&self, phase: &str) -> bool {
         self.status.reasons.contains_key(phase)
     }
 
-    /// The object of the call.
+    /// Parses the object of the call.
     ///
     /// # Errors
     /// Fatal, when it lacks a field.

@@ -1,4 +1,4 @@
-//! Which subnet of the target network takes the place of which.
+//! Maps source subnets to target subnets.
 
 use std::collections::BTreeMap;
 
@@ -6,9 +6,9 @@ use ipnet::IpNet;
 
 use crate::inventory::{Subnet, Vpc};
 
-/// By the id of each subnet of the source network, the one of the target network that takes its place; nothing where there is none.
+/// Returns the matching target subnet for each source subnet, by ID. The value is `None` if no subnet matches.
 ///
-/// It is in the same zone. Where addresses stay the same, it has all addresses of the old one.
+/// A matching subnet is in the same zone. If addresses are kept, it must also contain the whole address range of the source subnet.
 pub fn matching<'a>(
     from: &'a Vpc,
     to: &'a Vpc,

@@ -1,4 +1,4 @@
-//! The public addresses, away from the old network interfaces.
+//! Unbinds the public addresses from the old network interfaces.
 
 use configurator_sdk::{HandlerError, Input, Output};
 use serde_json::json;
@@ -6,7 +6,7 @@ use serde_json::json;
 use crate::operations::Job;
 use crate::plan::Plan;
 
-/// Takes them off. To take off what is off changes nothing.
+/// Unbinds the public addresses. Unbinding an address that is already unbound has no effect.
 ///
 /// # Errors
 /// As [`carry_out`](crate::operations::carry_out).

@@ -33,7 +33,7 @@ fn key() -> RequestResult {
     RequestResult::answered("key", RequestSink::Secretstore, [secret])
 }
 
-/// A handler's entry after one that was answered like this.
+/// Calls a handler with the results for the output of its previous entry.
 fn entry(
     handler: fn(&Input) -> Result<Output, HandlerError>,
     before: &Output,
@@ -162,7 +162,7 @@ fn an_operation_is_begun_once_looked_at_and_begun_anew_when_it_has_failed() {
         {"plan":{"moves":[{"instance":"ins-1","subnet":"new-a","ip":"10.0.0.9","interfaces":[{"old":"eni-2","subnet":"new-a","ip":"10.0.0.9"}]}]},"objects":{"eni-2":{"asked":0}}}
     "#]],
     );
-    // The answer was lost with the host: the same is asked for, under the same key.
+    // The host lost the response, so the handler repeats the request with the same idempotency key.
     let again = entry(clone, &begins, vec![key()]).unwrap();
     assert_eq!(again.requests, begins.requests);
     let begun = RequestResult::responded("eni-2", 202, json!({"operation": "op-1"}));

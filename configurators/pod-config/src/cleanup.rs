@@ -1,4 +1,4 @@
-//! The phases of a Pod that is gone. They need its name, namespace and uid, and nothing else of it.
+//! The phases for a deleted Pod. They need only its name, namespace and uid.
 
 use configurator_sdk::configstore::{Entry, Transaction, TwoLayers};
 use configurator_sdk::secretstore::Secret;
@@ -8,22 +8,22 @@ use crate::pod::Pod;
 use crate::root::results;
 use crate::{names, stored};
 
-/// Asks for what is stored under the Pod's name, whichever Pod's it is.
+/// Requests the entry stored under the Pod's name, regardless of which Pod owns it.
 ///
 /// # Errors
-/// Fatal, when the object is no Pod of the API.
+/// Fails fatally if the object is not a valid Pod.
 pub fn cleanup(input: &Input) -> Result<Output, HandlerError> {
     let pod: Pod<'_> = input.object()?;
     let entry = Entry::pod(&*pod.metadata.namespace, &*pod.metadata.name).get();
     Ok(Output::new().request(Request::new(results::ENTRY, entry).catch_error()))
 }
 
-/// Deletes the Pod's entry with its app-conf, its leaf in the index, and its secret. The ConfigMap goes with the Pod.
+/// Deletes the Pod's entry with its app-conf, its leaf in the index, and its secret. The ConfigMap is deleted with the Pod.
 ///
-/// A newer Pod may have the same name, as those of a StatefulSet do. What is stored is then the newer one's, and stays.
+/// A newer Pod may have the same name, as in a StatefulSet. The stored data then belongs to the newer Pod and is kept.
 ///
 /// # Errors
-/// When the entry could not be read, which a retry may cure.
+/// Fails if the entry could not be read, which a retry may fix.
 pub fn delete_config(input: &Input) -> Result<Output, HandlerError> {
     let pod: Pod<'_> = input.object()?;
     let metadata = &pod.metadata;
@@ -47,7 +47,7 @@ pub fn delete_config(input: &Input) -> Result<Output, HandlerError> {
         }
         output.push(Request::new("config", gone));
     }
-    // Created beside the entry, not after it: a run that was cut short may have left it alone.
+    // The secret is created in parallel with the entry, so an interrupted run may have left a secret without an entry.
     output.push(Request::new(
         "secret",
         Secret::new(names::secret(metadata)).delete(),

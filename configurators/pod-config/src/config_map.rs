@@ -8,11 +8,11 @@ use crate::layers::{Effective, Values};
 use crate::names;
 use crate::pod::Metadata;
 
-/// Applies the ConfigMap `<pod>-config`: a key for each key of the effective configuration, owned by the Pod and so
-/// deleted with it.
+/// Applies the ConfigMap `<pod>-config`, which has the keys of the effective configuration. The Pod owns the ConfigMap, so both are deleted
+/// together.
 ///
 /// # Errors
-/// Fatal, when the Pod's name leaves no room for the ending.
+/// Fails fatally if the Pod's name is too long to append the suffix.
 pub fn apply(pod: &Metadata<'_>, effective: &Effective<'_>) -> Result<Operation, HandlerError> {
     let name = names::config_map(pod)?;
     let owner = OwnerReference {

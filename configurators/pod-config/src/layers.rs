@@ -1,4 +1,4 @@
-//! The layers of configuration, and what they make together.
+//! The configuration layers, and the effective configuration that results from them.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -7,13 +7,13 @@ use configurator_sdk::{HandlerError, RequestResult, Text};
 use serde::de::{Deserializer, IgnoredAny, MapAccess, Visitor};
 use serde::{Deserialize, Serialize, Serializer};
 
-/// What the key of an annotation or label begins with, to be configuration.
+/// The key prefix that marks an annotation or label as configuration.
 pub const PREFIX: &str = "config.configurator.dev/";
 
-/// The most keys that a Pod may have: they are written in one transaction.
+/// The maximum number of keys per Pod. All keys are written in one transaction.
 pub const MAX_KEYS: usize = 96;
 
-/// The configuration in one map of annotations or labels, with the prefix taken off; everything else is skipped.
+/// The configuration in one map of annotations or labels, with the prefix removed. Keys without the prefix are skipped.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Layer<'a>(Vec<(Text<'a>, Text<'a>)>);
 
@@ -46,7 +46,7 @@ impl<'de: 'a, 'a> Deserialize<'de> for Layer<'a> {
     }
 }
 
-/// Where the value of a key comes from.
+/// The layer that provides the value of a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Source {
@@ -76,10 +76,10 @@ struct LayeredMetadata<'a> {
 }
 
 impl<'a> Layered<'a> {
-    /// The object in a result; without layers where the object is absent or was not asked for.
+    /// Parses the object in a result. Returns empty layers if the object is absent or was not requested.
     ///
     /// # Errors
-    /// When the request failed for another reason than absence, or the answer is no object of the API.
+    /// Fails if the request failed for a reason other than "not found", or the response is not a Kubernetes object.
     pub fn of(result: Option<&'a RequestResult>) -> Result<Layered<'a>, HandlerError> {
         let Some(result) = result else {
             return Ok(Layered::default());
@@ -129,30 +129,30 @@ impl<'a> Effective<'a> {
         }
     }
 
-    /// The keys with their values and layers, in the order of the keys.
+    /// Returns the keys with their values and layers, sorted by key.
     pub fn iter(&self) -> impl Iterator<Item = (&'a str, &'a str, Source)> + Clone {
         self.keys
             .iter()
             .map(|(key, (value, source))| (*key, *value, *source))
     }
 
-    /// Whether there is such a key.
+    /// Returns whether the key exists.
     pub fn has(&self, key: &str) -> bool {
         self.keys.contains_key(key)
     }
 
-    /// A map of keys and values, for serialisation.
+    /// Returns a serializable map from keys to values.
     pub fn values(&self) -> Values<'_> {
         Values(self)
     }
 
-    /// A map of keys and the layers that they come from, for serialisation.
+    /// Returns a serializable map from keys to their source layers.
     pub fn sources(&self) -> Sources<'_> {
         Sources(self)
     }
 }
 
-/// What [`Effective::values`] makes.
+/// The map that [`Effective::values`] returns.
 #[derive(Clone, Copy, Debug)]
 pub struct Values<'a>(&'a Effective<'a>);
 
@@ -162,7 +162,7 @@ impl Serialize for Values<'_> {
     }
 }
 
-/// What [`Effective::sources`] makes.
+/// The map that [`Effective::sources`] returns.
 #[derive(Clone, Copy, Debug)]
 pub struct Sources<'a>(&'a Effective<'a>);
 

@@ -1,7 +1,7 @@
 //! Composes the effective configuration of each Pod.
 //!
-//! A Pod is configured by annotations `config.configurator.dev/<key>: <value>`, on four layers. Where several have a
-//! key, the later wins: its Namespace, its Node (labels, then annotations), its workload, the Pod itself.
+//! Annotations `config.configurator.dev/<key>: <value>` on four layers configure a Pod. If several layers have the same key, the later one
+//! wins. The order is: the Namespace, the Node (labels, then annotations), the workload, the Pod itself.
 //!
 //! | phase | handler | does |
 //! |---|---|---|
@@ -10,8 +10,8 @@
 //! | (deletion) | [`cleanup`](cleanup::cleanup) | asks what is stored under the Pod's name |
 //! | (deletion) | [`delete-config`](cleanup::delete_config) | deletes it, unless a newer Pod of the name has it |
 //!
-//! Every handler is idempotent: asked again with the same input it asks for the same, and a second run of a Pod whose
-//! layers have not changed writes nothing to the config store and applies an identical ConfigMap.
+//! Every handler is idempotent: the same input yields the same requests. If the layers of a Pod have not changed, a second run writes
+//! nothing to the config store and applies an identical ConfigMap.
 
 pub mod cleanup;
 pub mod root;

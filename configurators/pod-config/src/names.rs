@@ -1,4 +1,4 @@
-//! What a Pod's things are called.
+//! The names of a Pod's ConfigMap, secret and index.
 
 use configurator_sdk::HandlerError;
 
@@ -8,10 +8,10 @@ use crate::pod::Metadata;
 /// The longest name of an object in Kubernetes, in bytes.
 const MAX_NAME: usize = 253;
 
-/// The Pod's ConfigMap, in its namespace: `<pod>-config`.
+/// Returns the name of the Pod's ConfigMap in the Pod's namespace: `<pod>-config`.
 ///
 /// # Errors
-/// Fatal, when no object may have so long a name.
+/// Fails fatally if the name is too long for a Kubernetes object.
 pub fn config_map(pod: &Metadata<'_>) -> Result<String, HandlerError> {
     let name = [&pod.name, "-config"].concat();
     if name.len() > MAX_NAME {
@@ -22,13 +22,13 @@ pub fn config_map(pod: &Metadata<'_>) -> Result<String, HandlerError> {
     Ok(name)
 }
 
-/// The Pod's secret: `pod-<namespace>.<pod>`. A namespace has no dot, so no two Pods share one.
+/// Returns the name of the Pod's secret: `pod-<namespace>.<pod>`. A namespace cannot contain a dot, so the name is unique.
 pub fn secret(pod: &Metadata<'_>) -> String {
     ["pod-", &pod.namespace, ".", &pod.name].concat()
 }
 
-/// Where the Pod is listed with those of the same workload: `pods.<namespace>.<kind>.<workload>`.
-/// A Pod without a controller is its own workload.
+/// Returns the name of the index that lists the Pods of a workload: `pods.<namespace>.<kind>.<workload>`. A Pod without a controller is its
+/// own workload.
 pub fn index(pod: &Metadata<'_>, workload: Option<&Workload<'_>>) -> String {
     let (kind, name) = workload.map_or(("Pod", &*pod.name), |workload| {
         (workload.kind, workload.name)

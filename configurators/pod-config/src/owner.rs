@@ -6,22 +6,22 @@ use configurator_sdk::kubernetes::{
 
 use crate::pod::Pod;
 
-/// A workload, as far as the Pod tells.
+/// A workload, as derived from the Pod alone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Workload<'a> {
-    /// Such as `Deployment`.
+    /// The kind, such as `Deployment`.
     pub kind: &'a str,
     /// Its name, in the Pod's namespace.
     pub name: &'a str,
-    /// Where the API serves it; nothing for a kind that is not known here.
+    /// The API resource of the workload, or `None` for an unknown kind.
     pub resource: Option<Resource>,
 }
 
 impl<'a> Workload<'a> {
-    /// The Pod's controller; of a ReplicaSet that a Deployment made, the Deployment.
+    /// Returns the Pod's controller. For a ReplicaSet that a Deployment created, returns the Deployment.
     ///
-    /// The Deployment is derived, not asked for: its ReplicaSet has its name, a dash, and the hash that the Pod carries
-    /// as a label. That saves a request and a phase for the commonest kind of Pod.
+    /// The Deployment's name is derived without a request. The ReplicaSet's name consists of the Deployment's name, a dash, and the hash in
+    /// the Pod's label. This saves a request and a phase for the most common kind of Pod.
     pub fn of(pod: &'a Pod<'_>) -> Option<Workload<'a>> {
         let owners = pod.metadata.owner_references.as_deref()?;
         let owner = owners.iter().find(|owner| owner.controller == Some(true))?;

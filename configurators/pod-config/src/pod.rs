@@ -11,12 +11,12 @@ pub struct Pod<'a> {
     /// Its identity and annotations.
     #[serde(borrow)]
     pub metadata: Metadata<'a>,
-    /// Where it runs. Absent where only the Pod's identity is known.
+    /// The Pod's placement. Absent if only the Pod's identity is known.
     #[serde(borrow, default)]
     pub spec: Spec<'a>,
 }
 
-/// Of the metadata.
+/// The relevant fields of a Pod's metadata.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Metadata<'a> {
@@ -40,10 +40,10 @@ pub struct Metadata<'a> {
     pub owner_references: Option<Vec<OwnerReference<'a>>>,
 }
 
-/// Of the labels.
+/// The relevant labels of a Pod.
 #[derive(Debug, Default, Deserialize)]
 pub struct Labels<'a> {
-    /// What the Deployment controller adds to the name of a Deployment to name its ReplicaSet.
+    /// The suffix that the Deployment controller appends to a Deployment's name to name its ReplicaSet.
     #[serde(borrow, default, rename = "pod-template-hash")]
     pub pod_template_hash: Option<Text<'a>>,
 }
@@ -55,18 +55,18 @@ pub struct OwnerReference<'a> {
     /// `group/version`.
     #[serde(borrow)]
     pub api_version: Text<'a>,
-    /// Such as `ReplicaSet`.
+    /// The kind, such as `ReplicaSet`.
     #[serde(borrow)]
     pub kind: Text<'a>,
     /// The name.
     #[serde(borrow)]
     pub name: Text<'a>,
-    /// Whether it is the one that manages the Pod.
+    /// True if this owner manages the Pod.
     #[serde(default)]
     pub controller: Option<bool>,
 }
 
-/// Of the spec.
+/// The relevant fields of a Pod's spec.
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Spec<'a> {
@@ -76,7 +76,7 @@ pub struct Spec<'a> {
 }
 
 impl Pod<'_> {
-    /// The Node that it runs on, once it is scheduled.
+    /// Returns the name of the Pod's Node, once the Pod is scheduled.
     pub fn node_name(&self) -> Option<&str> {
         self.spec
             .node_name

@@ -7,25 +7,25 @@ use configurator_sdk::{HandlerError, Input, Output, Request};
 use crate::owner::Workload;
 use crate::pod::Pod;
 
-/// Names of the requests, which are those of the results.
+/// The names of the requests. Their results have the same names.
 pub mod results {
     /// The Pod's Node. Absent until the Pod is scheduled.
     pub const NODE: &str = "node";
     /// The Pod's Namespace.
     pub const NAMESPACE: &str = "namespace";
-    /// The Pod's workload. Absent where it has none, or one of an unknown kind.
+    /// The Pod's workload. Absent if the Pod has no workload, or the workload's kind is unknown.
     pub const WORKLOAD: &str = "workload";
-    /// The entry under the Pod's name in the config store. It may be that of an older Pod.
+    /// The entry under the Pod's name in the config store. It may belong to an older Pod.
     pub const ENTRY: &str = "entry";
 }
 
-/// Asks for the Pod's Node, Namespace, workload and stored configuration.
+/// Requests the Pod's Node, Namespace, workload and stored configuration.
 ///
-/// Any of them may be absent: failures are caught, and the next phase tells absence from other failures. What is read
-/// of the cluster may come from the host's watch cache; of the config store, it is what is stored.
+/// Any of them may be absent. Failures are caught, and the next phase distinguishes absence from other failures. Kubernetes reads may come
+/// from the host's watch cache. Config store reads always return the stored value.
 ///
 /// # Errors
-/// Fatal, when the object is no Pod of the API.
+/// Fails fatally if the object is not a valid Pod.
 pub fn root(input: &Input) -> Result<Output, HandlerError> {
     let pod: Pod<'_> = input.object()?;
     let metadata = &pod.metadata;

@@ -1,4 +1,4 @@
-//! What is stored of a Pod between its runs.
+//! The data stored for a Pod between its runs.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use crate::layers::{Sources, Values};
 /// The value of a Pod's entry in the config store, as it is written.
 #[derive(Debug, Serialize)]
 pub struct Value<'a> {
-    /// The effective configuration; each key is app-conf of the Pod as well.
+    /// The effective configuration. Each key is also stored as app-conf of the Pod.
     pub config: Values<'a>,
     /// The layer that each key comes from.
     pub from: Sources<'a>,
@@ -18,10 +18,10 @@ pub struct Value<'a> {
     pub index: &'a str,
 }
 
-/// An entry as the config store answers it.
+/// An entry as the config store returns it.
 #[derive(Debug, Deserialize)]
 pub struct Entry<'a> {
-    /// The Pod whose entry it is.
+    /// The uid of the Pod that owns the entry.
     #[serde(borrow, default)]
     pub uid: Option<Text<'a>>,
     /// JSON in a string: [`Value`].
@@ -30,21 +30,21 @@ pub struct Entry<'a> {
 }
 
 impl<'a> Entry<'a> {
-    /// The entry in a result, or nothing where there is none.
+    /// Parses the entry in a result. Returns `None` if the entry does not exist.
     ///
     /// # Errors
-    /// When the request failed for another reason than absence.
+    /// Fails if the request failed for a reason other than "not found".
     pub fn of(result: &'a RequestResult) -> Result<Option<Entry<'a>>, HandlerError> {
         result.found()?.map(|_| result.object()).transpose()
     }
 
-    /// Whether it is the entry of the Pod with this uid.
+    /// Returns whether the entry belongs to the Pod with this uid.
     pub fn is_of(&self, uid: &str) -> bool {
         self.uid.as_deref() == Some(uid)
     }
 
-    /// What the entry says to the Pod with this uid. The keys of an older Pod go when its entry is replaced, so that only
-    /// its index matters. An entry that someone else has written says nothing, and is replaced.
+    /// Returns the previous state for the Pod with this uid. For an entry of an older Pod, only the index is returned, because replacing the
+    /// entry deletes its keys. An entry from another writer yields an empty state, and is replaced.
     pub fn previous(&self, uid: &str) -> Previous<'_> {
         let mut previous: Previous<'_> = serde_json::from_str(&self.value).unwrap_or_default();
         if !self.is_of(uid) {

@@ -11,18 +11,18 @@ use crate::root::results;
 use crate::stored::{self, Previous, Value};
 use crate::{config_map, names};
 
-/// The most operations of one transaction that the config store takes.
+/// The maximum number of operations that the config store accepts in one transaction.
 const MAX_OPERATIONS: usize = 100;
 
 /// Writes the Pod's effective configuration.
 ///
-/// - One transaction in the config store: the Pod's entry, its app-conf (keys that are new or changed are written, keys
-///   that are gone are deleted), and its leaf in the index of its workload. None when the entry says that nothing changed.
-/// - The Pod's secret; one that exists is kept.
+/// - One transaction in the config store with the Pod's entry, its app-conf, and its leaf in the index of its workload. New and changed keys
+///   are written, and removed keys are deleted. The transaction is omitted if the entry shows that nothing changed.
+/// - The Pod's secret. An existing secret is kept.
 /// - The ConfigMap `<pod>-config`, owned by the Pod.
 ///
 /// # Errors
-/// When a layer could not be read, which a retry may cure; fatal when the Pod has more keys than fit a transaction.
+/// Fails if a layer could not be read, which a retry may fix. Fails fatally if the Pod has more keys than fit into a transaction.
 pub fn write_config(input: &Input) -> Result<Output, HandlerError> {
     let pod: Pod<'_> = input.object()?;
     let metadata = &pod.metadata;
@@ -82,7 +82,7 @@ fn transaction(
         transaction.push(TwoLayers::new(&*previous.index, name).delete());
     }
     if gone.clone().count() + changed.clone().count() + 3 > MAX_OPERATIONS {
-        // Too much to do key by key: with the entry all keys go, and those that stay are written anew.
+        // Too many changes to apply key by key. Deleting the entry deletes all keys, and the remaining keys are then written again.
         transaction.push(entry().delete());
         transaction.push(entry().update(value));
         effective
@@ -94,7 +94,7 @@ fn transaction(
         changed.for_each(|(key, value, _)| transaction.push(app_conf(key).update(value)));
     }
     if moved || previous.index.is_empty() {
-        // The leaf holds nothing that changes: its name is what is looked for.
+        // The leaf has a constant value, because lookups use only its name.
         transaction.push(TwoLayers::new(index, name).update("{}"));
     }
     transaction

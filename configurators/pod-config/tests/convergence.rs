@@ -17,7 +17,7 @@ use pod_config::HANDLERS;
 use proptest::prelude::*;
 use serde_json::{Value, json};
 
-/// As much of a config store as one Pod needs.
+/// A minimal fake config store for one Pod.
 #[derive(Debug, Default, PartialEq)]
 struct Store {
     entry: Option<(String, String)>,
@@ -104,7 +104,7 @@ impl Store {
     }
 }
 
-/// What a Pod is at one time.
+/// The state of a Pod at one point in time.
 #[derive(Clone, Debug)]
 struct Version {
     uid: u8,

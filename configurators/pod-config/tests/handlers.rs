@@ -26,7 +26,7 @@ fn check(handler: &str, input: InputBuilder, expected: Expect) {
     expected.assert_eq(&output);
 }
 
-/// A Pod of a Deployment, with these annotations under the prefix.
+/// Returns a Pod of a Deployment, with these annotations under the prefix.
 fn pod(config: Value) -> Value {
     let annotations: serde_json::Map<String, Value> = config
         .as_object()
@@ -60,7 +60,7 @@ fn entry(uid: &str, value: impl ToString) -> RequestResult {
     RequestResult::answered("entry", RequestSink::Configstore, [entry])
 }
 
-/// The write phase of a Pod whose Namespace, Node and workload are absent.
+/// Returns the input of the write phase for a Pod whose Namespace, Node and workload are absent.
 fn write(pod: Value, entry: RequestResult) -> InputBuilder {
     Input::builder()
         .object(pod)
@@ -70,7 +70,7 @@ fn write(pod: Value, entry: RequestResult) -> InputBuilder {
         .result(entry)
 }
 
-/// The value that a write phase stores.
+/// Returns the value that a write phase stores.
 fn stored_by(output: &Output) -> String {
     let line = output.to_string();
     let start = line

@@ -1,4 +1,4 @@
-//! What the manager knows, and how the cluster is reached.
+//! Publishes the topology for the cluster manager, and the Services for clients.
 
 use configurator_sdk::kubernetes::{CONFIG_MAP, SERVICE};
 use configurator_sdk::{HandlerError, Input, Output, Request};
@@ -7,10 +7,10 @@ use serde_json::json;
 use crate::cluster::{CLUSTER, Cluster, ROLE};
 use crate::plan::Plan;
 
-/// Tells the manager which Pods there are, and makes a Service for those that write and one for those that read.
+/// Publishes the list of Pods for the manager. Creates one Service for the read-write Pod and one for the read-only Pods.
 ///
 /// # Errors
-/// Fatal, when no step has left a plan.
+/// Fails fatally if no earlier step has output a plan.
 pub fn add_to_cluster_manager(input: &Input) -> Result<Output, HandlerError> {
     let cluster = Cluster::of(input)?;
     let plan = Plan::of(input)?;

@@ -1,10 +1,10 @@
-//! Whether the cluster is to be made.
+//! Checks whether the cluster must be created.
 
 use configurator_sdk::{HandlerError, Input, Output};
 
 use crate::cluster::Cluster;
 
-/// Is done when the cluster was never made.
+/// Completes if the cluster has not been created yet.
 ///
 /// # Errors
 /// Fatal, when the object lacks a field.

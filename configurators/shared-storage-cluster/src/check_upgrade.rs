@@ -1,10 +1,10 @@
-//! Whether another version is wanted.
+//! Checks whether the spec requests another version.
 
 use configurator_sdk::{HandlerError, Input, Output};
 
 use crate::cluster::Cluster;
 
-/// Is done when the version that is wanted is none that the cluster has.
+/// Completes if the cluster has a version that differs from the desired one.
 ///
 /// # Errors
 /// Fatal, when the object lacks a field.

@@ -1,13 +1,13 @@
-//! Whether a version can be upgraded to.
+//! Checks whether the cluster can be upgraded to a version.
 
 use configurator_sdk::{HandlerError, Input, Output};
 
 use crate::cluster::Cluster;
 
-/// A newer version can, an older one cannot: it may not read what the newer has stored.
+/// Accepts a newer version. Rejects an older version, because it may be unable to read data that the newer one stored.
 ///
 /// # Errors
-/// Fatal, with the code `DOWNGRADE`, when it is older, or is no version.
+/// Fails fatally with the code `DOWNGRADE` if the version is older or invalid.
 pub fn check_version(input: &Input) -> Result<Output, HandlerError> {
     let Cluster { spec, status, .. } = Cluster::of(input)?;
     let has = status.version.unwrap_or_default();

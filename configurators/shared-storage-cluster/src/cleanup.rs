@@ -1,4 +1,4 @@
-//! What does not go with the object by itself.
+//! Deletes the data that garbage collection does not remove with the object.
 
 use configurator_sdk::secretstore::Secret;
 use configurator_sdk::{HandlerError, Input, Output, Request};
@@ -6,10 +6,10 @@ use serde::Deserialize;
 
 use crate::cluster::password;
 
-/// Deletes the password. It needs the object's name and namespace, and nothing else of it.
+/// Deletes the password. Needs only the object's name and namespace.
 ///
 /// # Errors
-/// Fatal, when the object is none of the API.
+/// Fails fatally if the object is not a valid Kubernetes object.
 pub fn cleanup(input: &Input) -> Result<Output, HandlerError> {
     #[derive(Deserialize)]
     struct Gone {

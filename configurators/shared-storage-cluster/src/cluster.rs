@@ -1,4 +1,4 @@
-//! The resource, and what belongs to it.
+//! The `SharedStorageCluster` resource, and helpers for the objects that it owns.
 
 use std::collections::BTreeMap;
 
@@ -10,77 +10,77 @@ use serde_json::{Value, json};
 /// `v1` PersistentVolumeClaims.
 pub const CLAIM: Resource =
     Resource::new("", "v1", "persistentvolumeclaims", "PersistentVolumeClaim");
-/// The label that says which cluster an object belongs to.
+/// The label with the name of the cluster that an object belongs to.
 pub const CLUSTER: &str = "db.example.org/cluster";
-/// The label that says what a Pod is for: `rw`, `ro` or `manager`.
+/// The label with the role of a Pod: `rw`, `ro` or `manager`.
 pub const ROLE: &str = "db.example.org/role";
 
 /// A `SharedStorageCluster`.
 #[derive(Debug, Deserialize)]
 pub struct Cluster {
-    /// Who it is.
+    /// The identity of the cluster.
     pub metadata: Metadata,
-    /// What is wanted.
+    /// The desired state.
     pub spec: Spec,
-    /// What it is.
+    /// The observed state.
     #[serde(default)]
     pub status: Status,
 }
 
-/// Of the metadata.
+/// The relevant fields of the metadata.
 #[derive(Debug, Deserialize)]
 pub struct Metadata {
     /// Its name.
     pub name: String,
     /// Its namespace.
     pub namespace: String,
-    /// Its identity.
+    /// Its uid.
     pub uid: String,
 }
 
-/// What is wanted.
+/// The desired state of a cluster.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Spec {
-    /// How large its Pods are.
+    /// The size class of its Pods.
     pub class_info: ClassInfo,
     /// The version of the database.
     pub version: String,
-    /// How many Pods read.
+    /// The number of read-only Pods.
     pub ro_replicas: u32,
-    /// How much it stores.
+    /// The size of its storage.
     pub storage: Storage,
 }
 
-/// How large Pods are.
+/// The size class of Pods.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ClassInfo {
-    /// A class that the Configurator knows.
+    /// The name of a class in the Configurator's parameters.
     pub class_name: String,
 }
 
-/// How much is stored.
+/// The size of the shared storage.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct Storage {
-    /// As `10Gi`.
+    /// A quantity, such as `10Gi`.
     pub size: String,
 }
 
-/// What the cluster is. Empty before it is made.
+/// The observed state of a cluster. Empty until the cluster is created.
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Status {
     /// The phase.
     #[serde(default)]
     pub cluster_status: String,
-    /// How large its Pods are.
+    /// The size class of its Pods.
     pub class_info: Option<ClassInfo>,
     /// The version of the database.
     pub version: Option<String>,
-    /// How many Pods read.
+    /// The number of read-only Pods.
     pub ro_replicas: Option<u32>,
-    /// How much it stores.
+    /// The size of its storage.
     pub storage: Option<Storage>,
 }
 
@@ -88,7 +88,7 @@ pub struct Status {
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Parameters {
-    /// Where storage comes from. It must be shared, and be able to grow.
+    /// The StorageClass. It must support shared access and expansion.
     pub storage_class: String,
     /// The image of the database, without a version.
     pub image: String,
@@ -96,13 +96,13 @@ pub struct Parameters {
     pub manager: String,
     /// The resources of a Pod, by class.
     pub classes: BTreeMap<String, Value>,
-    /// Which fields of the object a flow is about.
+    /// The fields of the spec whose changes a flow applies.
     #[serde(default)]
     pub changes: Vec<String>,
 }
 
 impl Cluster {
-    /// The object of the call.
+    /// Parses the object of the call.
     ///
     /// # Errors
     /// Fatal, when it lacks a field.
@@ -110,24 +110,24 @@ impl Cluster {
         input.object()
     }
 
-    /// The name of something that belongs to it.
+    /// Returns the name of an object that belongs to the cluster.
     pub fn name_of(&self, what: &str) -> String {
         [&self.metadata.name, "-", what].concat()
     }
 
-    /// The names of the first so many Pods that read.
+    /// Returns the names of the first `count` read-only Pods.
     pub fn ro_pods(&self, count: u32) -> Vec<String> {
         (0..count)
             .map(|number| self.name_of(&format!("ro-{number}")))
             .collect()
     }
 
-    /// The name of its password in the secret store.
+    /// Returns the name of the cluster's password in the secret store.
     pub fn password(&self) -> String {
         password(&self.metadata.namespace, &self.metadata.name)
     }
 
-    /// Asks for its Pods, in a request of the name `pods`; `role` is one of those of [`ROLE`], or empty for all.
+    /// Returns a request named `pods` that lists the cluster's Pods. `role` is a value of [`ROLE`], or empty for all Pods.
     pub fn list_pods(&self, role: &str) -> Request {
         let mut labels = [CLUSTER, "=", &self.metadata.name].concat();
         if !role.is_empty() {
@@ -137,12 +137,12 @@ impl Cluster {
         Request::new("pods", list)
     }
 
-    /// Where the object of this name is, as requests say it.
+    /// Returns the namespace and name that identify an object in a request.
     pub fn at<'a>(&'a self, name: &'a str) -> (&'a str, &'a str) {
         (&self.metadata.namespace, name)
     }
 
-    /// The metadata of something that belongs to it and goes with it.
+    /// Returns the metadata for an object that the cluster owns, and that is deleted with the cluster.
     pub fn metadata_of(&self, name: &str, labels: Value) -> Value {
         let mut all = json!({ CLUSTER: self.metadata.name });
         if let (Value::Object(all), Value::Object(labels)) = (&mut all, labels) {
@@ -163,7 +163,7 @@ impl Cluster {
     }
 }
 
-/// The name of the password of the cluster of this name.
+/// Returns the name of the password for the cluster with this name.
 pub fn password(namespace: &str, name: &str) -> String {
     ["db-", namespace, ".", name].concat()
 }

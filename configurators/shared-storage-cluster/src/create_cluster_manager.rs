@@ -8,7 +8,7 @@ use crate::cluster::{Cluster, Parameters, ROLE};
 use crate::ensure::{Wanted, pod_is_ready, step};
 use crate::field::text;
 
-/// Makes the manager's Pod with its settings, and waits until it is ready.
+/// Creates the manager's Pod with its settings, and waits until the Pod is ready.
 ///
 /// # Errors
 /// As [`pod_is_ready`].

@@ -5,7 +5,7 @@ use configurator_sdk::{HandlerError, Input, Output};
 use crate::ensure::{Wanted, pod_is_ready, step};
 use crate::pod::Pods;
 
-/// Makes the Pod that writes, and waits until it is ready.
+/// Creates the read-write Pod, and waits until it is ready.
 ///
 /// # Errors
 /// As [`pod_is_ready`].
@@ -13,7 +13,7 @@ pub fn create_rw_pod(input: &Input) -> Result<Output, HandlerError> {
     create(input, Pods::rw)
 }
 
-/// Makes the Pods that read, and waits until they are ready.
+/// Creates the read-only Pods, and waits until they are ready.
 ///
 /// # Errors
 /// As [`pod_is_ready`].

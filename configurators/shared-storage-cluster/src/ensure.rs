@@ -1,5 +1,5 @@
-//! Having objects that are ready, over several entries of a leaf: they are applied; those that are not ready are waited for, out of
-//! memory; when one has changed, all are applied again, which changes nothing and shows what they are now.
+//! Applies objects and waits until they are ready, across several entries of a leaf. The wait keeps no state in memory. When an awaited
+//! object changes, all objects are applied again. That changes nothing, but returns their current state.
 
 use configurator_sdk::kubernetes::Resource;
 use configurator_sdk::{HandlerError, Input, Output, Request, Wake};
@@ -7,22 +7,22 @@ use serde_json::Value;
 
 use crate::field::{list, text};
 
-/// An object that is to be there.
+/// An object that must exist.
 pub struct Wanted {
     /// Its kind.
     pub resource: Resource,
-    /// The whole of it, with its name and namespace.
+    /// The complete manifest, including name and namespace.
     pub object: Value,
 }
 
-/// Whether an object is ready, or why it never will be.
+/// A function that returns whether an object is ready, or an error if it never will be.
 pub type IsReady = fn(&Value) -> Result<bool, HandlerError>;
 
-/// What has become of objects.
+/// The outcome of applying objects and checking their readiness.
 pub enum Ensured {
-    /// They are not ready; this goes on.
+    /// Some objects are not ready. The handler returns this output to continue.
     NotYet(Box<Output>),
-    /// All are there and ready; this says so to people.
+    /// All objects exist and are ready. The output reports that to users.
     Ready(Box<Output>),
 }
 
@@ -39,22 +39,22 @@ impl Wanted {
         )
     }
 
-    /// The request that applies it.
+    /// Returns the request that applies the object.
     pub fn request(&self) -> Request {
         let apply = self.resource.apply(self.at(), self.object.clone()).force();
         Request::new(self.request_name(), apply)
     }
 
-    /// The name of that request.
+    /// Returns the name of the request that applies the object.
     pub fn request_name(&self) -> String {
         [self.resource.plural, "/", self.at().1].concat()
     }
 }
 
-/// Has these objects, and waits until they are ready.
+/// Applies these objects, and waits until they are ready.
 ///
 /// # Errors
-/// What the API has refused them for, and why one will never be ready.
+/// Fails if the API refuses an object, or an object will never be ready.
 pub fn ensure(
     input: &Input,
     wanted: &[Wanted],
@@ -87,7 +87,7 @@ pub fn ensure(
     Ok(Ensured::NotYet(output.wait(wake).into()))
 }
 
-/// Has these objects, and is done when they are ready.
+/// Applies these objects as a step, which completes when they are ready.
 ///
 /// # Errors
 /// As [`ensure`].
@@ -97,11 +97,11 @@ pub fn step(input: &Input, wanted: &[Wanted], is_ready: IsReady) -> Result<Outpu
     }
 }
 
-/// Whether a Pod is ready.
+/// Returns whether a Pod is ready.
 ///
 /// # Errors
-/// With the code `POD_FAILED`, when it has ended: the remedy removes it, and it is made again. With `IMAGE_PULL_FAILED`, when its image is
-/// not to be had.
+/// Fails with the code `POD_FAILED` if the Pod has failed. The remedy then deletes the Pod, and the step creates it again. Fails with
+/// `IMAGE_PULL_FAILED` if the image cannot be pulled.
 pub fn pod_is_ready(pod: &Value) -> Result<bool, HandlerError> {
     let name = text(pod, "/metadata/name");
     if text(pod, "/status/phase") == "Failed" {

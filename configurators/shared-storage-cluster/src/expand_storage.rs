@@ -1,4 +1,4 @@
-//! More storage.
+//! Expands the storage.
 
 use configurator_sdk::{HandlerError, Input, Output};
 use serde_json::Value;
@@ -9,10 +9,10 @@ use crate::field::text;
 use crate::plan::Plan;
 use crate::prepare_storage::{claim, is_bound};
 
-/// Asks for as much as is wanted, and waits until it is there.
+/// Requests the planned storage size, and waits until the volume has that capacity.
 ///
 /// # Errors
-/// When the storage was lost, with the code `STORAGE_LOST`; what the API refuses, as less storage than before.
+/// Fails with the code `STORAGE_LOST` if the storage was lost. Also fails if the API refuses the change, such as a smaller size.
 pub fn expand_storage(input: &Input) -> Result<Output, HandlerError> {
     let plan = Plan::of(input)?;
     let claim = claim(&Cluster::of(input)?, &input.parameters()?, &plan);

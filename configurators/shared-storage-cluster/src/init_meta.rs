@@ -1,4 +1,4 @@
-//! What all other steps begin with.
+//! The first step of creating a cluster.
 
 use configurator_sdk::kubernetes::CONFIG_MAP;
 use configurator_sdk::secretstore::Secret;
@@ -8,7 +8,7 @@ use serde_json::json;
 use crate::cluster::{Cluster, Parameters};
 use crate::plan::Plan;
 
-/// Settles what is to be made, and makes the password and the settings that the Pods read. Leaves the plan.
+/// Plans the new cluster, and creates the password and the settings that the Pods read. The plan is the output of the step.
 ///
 /// # Errors
 /// Fatal, when the class is unknown.

@@ -1,7 +1,7 @@
-//! Runs database clusters on shared storage: one Pod that writes, several that read, a manager that knows them all.
+//! Runs database clusters on shared storage. A cluster has one read-write Pod, several read-only Pods, and a manager that tracks them all.
 //!
-//! A cluster *Init*ializes, is *Running*, or is *Interrupt*ed; in these stable phases nothing is done. What is wanted and is not so leads
-//! to an unstable one, whose flow brings the cluster back to *Running*:
+//! The stable phases are *Init*, *Running* and *Interrupt*, in which no flow runs. A difference between the desired and the observed state
+//! leads to an unstable phase, whose flow brings the cluster back to *Running*:
 //!
 //! | phase | when | flow |
 //! |---|---|---|
@@ -11,8 +11,8 @@
 //! | Expanding | more storage or other readers are wanted | [`plan`](plan::plan), [`expand_storage`](expand_storage::expand_storage), `create_ro_pods`, [`remove_ro_pods`](remove_ro_pods::remove_ro_pods), `add_to_cluster_manager`, `update_running_status` |
 //!
 //! RebuildPods is `plan`, [`rebuild_ro_pods`](rebuild_pods::rebuild_ro_pods), [`rebuild_rw_pod`](rebuild_pods::rebuild_rw_pod),
-//! `add_to_cluster_manager`. What a flow is to bring about is settled by its first step; who changes the object meanwhile is served by the
-//! flow after it.
+//! `add_to_cluster_manager`. The first step of a flow fixes its target state. If the object changes while a flow runs, the next flow applies
+//! that change.
 
 pub mod add_to_cluster_manager;
 pub mod check_install;

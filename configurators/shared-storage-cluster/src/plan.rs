@@ -1,26 +1,26 @@
-//! What a flow is to bring about.
+//! The target state of a flow.
 
 use configurator_sdk::{HandlerError, Input, Output};
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::{Cluster, Parameters};
 
-/// What the cluster is to be when the flow is done. The flow's first step settles it, so that all steps work for the same.
+/// The state that the cluster must have when the flow is done. The flow's first step fixes it, so that all steps work toward the same state.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Plan {
-    /// How large its Pods are.
+    /// The size class of the Pods.
     pub class_name: String,
     /// The version of the database.
     pub version: String,
-    /// How many Pods read.
+    /// The number of read-only Pods.
     pub ro_replicas: u32,
-    /// How much it stores.
+    /// The size of the storage.
     pub storage: String,
 }
 
 impl Plan {
-    /// That of a cluster that is to be made: all that is wanted.
+    /// Returns the plan for a new cluster, which takes every value from the spec.
     pub fn whole(cluster: &Cluster) -> Plan {
         Plan {
             class_name: cluster.spec.class_info.class_name.clone(),
@@ -30,10 +30,10 @@ impl Plan {
         }
     }
 
-    /// The plan that the flow follows: what its first step has left.
+    /// Returns the current flow's plan, which is the output of its first step.
     ///
     /// # Errors
-    /// Fatal, when none has.
+    /// Fails fatally if no step has output a plan.
     pub fn of(input: &Input) -> Result<Plan, HandlerError> {
         let makes = |path: &str| matches!(path.rsplit('/').next(), Some("InitMeta" | "Plan"));
         let made = input.outputs.iter().rev().find(|(path, _)| makes(path));
@@ -43,10 +43,10 @@ impl Plan {
         }
     }
 
-    /// The resources of a Pod.
+    /// Returns the resources of a Pod of the planned class.
     ///
     /// # Errors
-    /// Fatal, with the code `UNKNOWN_CLASS`, when the Configurator knows no such class.
+    /// Fails fatally with the code `UNKNOWN_CLASS` if the Configurator does not define the class.
     pub fn resources<'a>(
         &self,
         parameters: &'a Parameters,
@@ -63,10 +63,11 @@ impl Plan {
     }
 }
 
-/// Settles what is to be changed: of what the node's parameter `changes` names, what is wanted; of all else, what there is.
+/// Plans a change. The fields listed in the node's parameter `changes` take their values from the spec. All other fields keep their values
+/// from the status.
 ///
 /// # Errors
-/// Fatal, when the cluster was never made, or the wanted class is unknown.
+/// Fails fatally if the cluster was never created, or the desired class is unknown.
 pub fn plan(input: &Input) -> Result<Output, HandlerError> {
     let cluster = Cluster::of(input)?;
     let parameters: Parameters = input.parameters()?;

@@ -8,23 +8,23 @@ use crate::cluster::{Cluster, Parameters, ROLE};
 use crate::ensure::Wanted;
 use crate::plan::Plan;
 
-/// The annotation that says what a Pod was made for. One that was made for something else is made anew.
+/// The annotation with the class and version that a Pod was created for. A Pod with another value is recreated.
 pub const MADE_FOR: &str = "db.example.org/made-for";
 
-/// What the Pods of a cluster are made of.
+/// The inputs for building the Pods of a cluster.
 pub struct Pods {
-    /// Whose they are.
+    /// The cluster that owns the Pods.
     pub cluster: Cluster,
-    /// What they are to be.
+    /// The target state of the Pods.
     pub plan: Plan,
     parameters: Parameters,
 }
 
 impl Pods {
-    /// Those that the flow works for.
+    /// Reads the inputs for the current flow.
     ///
     /// # Errors
-    /// Fatal, when the object or the parameters lack a field, or no step has left a plan.
+    /// Fails fatally if the object or the parameters lack a field, or no step has output a plan.
     pub fn of(input: &Input) -> Result<Pods, HandlerError> {
         Ok(Pods {
             cluster: Cluster::of(input)?,
@@ -33,17 +33,17 @@ impl Pods {
         })
     }
 
-    /// The name of the one that writes.
+    /// Returns the name of the read-write Pod.
     pub fn rw(&self) -> Vec<String> {
         vec![self.cluster.name_of("rw")]
     }
 
-    /// The names of those that read.
+    /// Returns the names of the read-only Pods.
     pub fn ro(&self) -> Vec<String> {
         self.cluster.ro_pods(self.plan.ro_replicas)
     }
 
-    /// The Pod of this name.
+    /// Returns the manifest of the Pod with this name.
     ///
     /// # Errors
     /// Fatal, when the class is unknown.
@@ -92,12 +92,12 @@ impl Pods {
     }
 }
 
-/// What Pods of this plan are made for.
+/// Returns the `MADE_FOR` value for Pods of this plan: the class and the version.
 pub fn made_for(plan: &Plan) -> String {
     [&plan.class_name, " ", &plan.version].concat()
 }
 
-/// What this Pod was made for.
+/// Returns the `MADE_FOR` annotation of a Pod.
 pub fn was_made_for(pod: &Value) -> &str {
     let annotations = pod.pointer("/metadata/annotations");
     let made_for = annotations.and_then(|annotations| annotations.get(MADE_FOR));

@@ -8,7 +8,7 @@ use crate::ensure::{Wanted, step};
 use crate::field::text;
 use crate::plan::Plan;
 
-/// The claim of the storage.
+/// Returns the PersistentVolumeClaim for the shared storage.
 pub fn claim(cluster: &Cluster, parameters: &Parameters, plan: &Plan) -> Wanted {
     let name = cluster.name_of("data");
     Wanted {
@@ -29,17 +29,17 @@ pub fn claim(cluster: &Cluster, parameters: &Parameters, plan: &Plan) -> Wanted 
 /// Claims the storage, and waits until it is bound.
 ///
 /// # Errors
-/// When it was lost, with the code `STORAGE_LOST`.
+/// Fails with the code `STORAGE_LOST` if the storage was lost.
 pub fn prepare_storage(input: &Input) -> Result<Output, HandlerError> {
     let plan = Plan::of(input)?;
     let claim = claim(&Cluster::of(input)?, &input.parameters()?, &plan);
     step(input, &[claim], is_bound)
 }
 
-/// Whether a claim has its storage.
+/// Returns whether a claim is bound.
 ///
 /// # Errors
-/// When it was lost, with the code `STORAGE_LOST`.
+/// Fails with the code `STORAGE_LOST` if the storage was lost.
 pub fn is_bound(claim: &Value) -> Result<bool, HandlerError> {
     match text(claim, "/status/phase") {
         "Lost" => Err(HandlerError::fatal("the storage was lost").code("STORAGE_LOST")),

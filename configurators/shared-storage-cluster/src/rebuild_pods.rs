@@ -1,4 +1,4 @@
-//! Pods that are made anew, since what they are made of cannot be changed.
+//! Recreates Pods to apply changes that cannot be made in place.
 
 use configurator_sdk::kubernetes::POD;
 use configurator_sdk::{HandlerError, Input, Output, Request};
@@ -8,7 +8,7 @@ use crate::ensure::{Ensured, ensure, pod_is_ready};
 use crate::field::text;
 use crate::pod::{Pods, made_for, was_made_for};
 
-/// Makes the Pods that read anew, one after another, each ready before the next goes.
+/// Recreates the read-only Pods one at a time. Each must be ready before the next is deleted.
 ///
 /// # Errors
 /// As [`pod_is_ready`].
@@ -16,7 +16,7 @@ pub fn rebuild_ro_pods(input: &Input) -> Result<Output, HandlerError> {
     rebuild(input, Pods::ro)
 }
 
-/// Makes the Pod that writes anew.
+/// Recreates the read-write Pod.
 ///
 /// # Errors
 /// As [`pod_is_ready`].
@@ -40,7 +40,7 @@ fn rebuild(input: &Input, names: fn(&Pods) -> Vec<String>) -> Result<Output, Han
             .data(serde_json::json!(done))
     };
     let wanted = pods.pod(name)?;
-    // It was applied in the entry before, so it is the new one.
+    // The previous entry applied the Pod, so this is the new Pod.
     if input.answer(&wanted.request_name()).is_some() {
         return match ensure(input, &[wanted], pod_is_ready)? {
             Ensured::NotYet(output) => Ok(under_way(*output)),
@@ -63,7 +63,7 @@ fn rebuild(input: &Input, names: fn(&Pods) -> Vec<String>) -> Result<Output, Han
             let delete = Request::new("gone", POD.delete(cluster.at(name)).uid(uid));
             let is_going = !text(&old, "/metadata/deletionTimestamp").is_empty();
             Ok(under_way(match is_going {
-                // It takes its time.
+                // The old Pod is still terminating.
                 true => Output::new()
                     .request(look())
                     .again_after(std::time::Duration::from_secs(1)),

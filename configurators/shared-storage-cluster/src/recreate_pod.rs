@@ -1,4 +1,4 @@
-//! The remedy where a Pod has failed.
+//! The remedy for a failed Pod.
 
 use configurator_sdk::kubernetes::POD;
 use configurator_sdk::{HandlerError, Input, Output, Request};
@@ -7,7 +7,7 @@ use serde_json::Value;
 use crate::cluster::Cluster;
 use crate::field::text;
 
-/// Removes the cluster's Pods that have failed; the step that needs them makes them again.
+/// Deletes the cluster's failed Pods. The step that needs them creates them again.
 ///
 /// # Errors
 /// When the Pods cannot be listed.

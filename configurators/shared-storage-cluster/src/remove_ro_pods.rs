@@ -1,4 +1,4 @@
-//! Pods that are too many.
+//! Deletes surplus Pods.
 
 use configurator_sdk::kubernetes::POD;
 use configurator_sdk::{HandlerError, Input, Output, Request};
@@ -7,7 +7,7 @@ use serde::Deserialize;
 use crate::cluster::Cluster;
 use crate::plan::Plan;
 
-/// Removes the Pods that read and that the plan does not have.
+/// Deletes the read-only Pods that are not in the plan.
 ///
 /// # Errors
 /// When the Pods cannot be listed.

@@ -1,4 +1,4 @@
-//! What the cluster is now.
+//! Reports the current state of the cluster.
 
 use configurator_sdk::{HandlerError, Input, Output};
 use serde_json::json;
@@ -6,10 +6,10 @@ use serde_json::json;
 use crate::cluster::Cluster;
 use crate::plan::Plan;
 
-/// Says it in the status. What differs from what is wanted by now leads to the next flow.
+/// Writes the completed plan to the status. Any remaining difference from the spec starts the next flow.
 ///
 /// # Errors
-/// Fatal, when no step has left a plan.
+/// Fails fatally if no step has output a plan.
 pub fn update_running_status(input: &Input) -> Result<Output, HandlerError> {
     let cluster = Cluster::of(input)?;
     let plan = Plan::of(input)?;

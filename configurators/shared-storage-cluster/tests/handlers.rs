@@ -161,7 +161,7 @@ fn pods_are_made_anew_one_after_another() {
     );
     let made = rebuild(&makes, vec![pod("db-ro-0", "large 1.0.0", ready())]).unwrap();
     check(&made, expect!["Outcome::Again(None) 1"]);
-    // One that is new already, since the host went before it was noted, stays.
+    // The host stopped before it recorded the replacement. The Pod is already new, so it is kept.
     let kept = rebuild(&looks, vec![pod("db-ro-0", "large 1.0.0", Value::Null)]).unwrap();
     assert_eq!(kept.requests, makes.requests);
     let last = Output::new().data(json!(2));

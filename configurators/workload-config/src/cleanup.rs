@@ -1,13 +1,13 @@
-//! The phase of Deployments that are gone. It needs their names, namespaces and uids, and nothing else of them.
+//! The phase for deleted Deployments. It needs only their names, namespaces and uids.
 
 use configurator_sdk::{HandlerError, Input, Output, Request};
 
 use crate::deployment::Identified;
 
-/// Deletes the entry of each Deployment of the batch. That of a newer Deployment of the same name has another uid, and stays.
+/// Deletes the entry of each Deployment in the batch. The entry of a newer Deployment with the same name has another uid, and is kept.
 ///
 /// # Errors
-/// Fatal, when an object of the batch is not one of the API.
+/// Fails fatally if an object in the batch is not a valid Kubernetes object.
 pub fn cleanup(input: &Input) -> Result<Output, HandlerError> {
     let mut output = Output::new();
     for object in input.objects() {

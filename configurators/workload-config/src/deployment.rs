@@ -6,7 +6,7 @@ use configurator_sdk::configstore::Entry;
 use configurator_sdk::{ObjectRef, Text};
 use serde::Deserialize;
 
-/// What every object has, also one of which only the identity is known.
+/// The metadata of an object, which is available even if only its identity is known.
 #[derive(Debug, Deserialize)]
 pub struct Identified<'a> {
     /// Its identity and annotations.
@@ -20,12 +20,12 @@ pub struct Deployment<'a> {
     /// Its identity and annotations.
     #[serde(borrow)]
     pub metadata: Metadata<'a>,
-    /// What it runs.
+    /// The desired workload.
     #[serde(borrow)]
     pub spec: Spec<'a>,
 }
 
-/// Of the metadata.
+/// The relevant fields of the metadata.
 #[derive(Debug, Deserialize)]
 pub struct Metadata<'a> {
     /// The name.
@@ -42,30 +42,30 @@ pub struct Metadata<'a> {
     pub annotations: Option<BTreeMap<Text<'a>, Text<'a>>>,
 }
 
-/// Of the spec.
+/// The relevant fields of a Deployment's spec.
 #[derive(Debug, Deserialize)]
 pub struct Spec<'a> {
-    /// How many Pods; the API's default is 1.
+    /// The number of Pods. The API's default is 1.
     #[serde(default)]
     pub replicas: Option<u32>,
-    /// The Pods.
+    /// The Pod template.
     #[serde(borrow)]
     pub template: Template<'a>,
 }
 
-/// Of the Pod template.
+/// The relevant fields of the Pod template.
 #[derive(Debug, Deserialize)]
 pub struct Template<'a> {
-    /// What each Pod runs.
+    /// The spec of each Pod.
     #[serde(borrow)]
     pub spec: PodSpec<'a>,
 }
 
-/// Of the Pod's spec.
+/// The relevant fields of a Pod's spec.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct PodSpec<'a> {
-    /// The account that the Pods act as.
+    /// The ServiceAccount of the Pods.
     #[serde(borrow, default)]
     pub service_account_name: Option<Text<'a>>,
     /// The containers.
@@ -73,7 +73,7 @@ pub struct PodSpec<'a> {
     pub containers: Vec<Container<'a>>,
 }
 
-/// Of a container.
+/// The relevant fields of a container.
 #[derive(Debug, Deserialize)]
 pub struct Container<'a> {
     /// The name.
@@ -90,7 +90,7 @@ pub struct Container<'a> {
     pub env: Option<Vec<Variable<'a>>>,
 }
 
-/// Of a port.
+/// The relevant fields of a container port.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Port {
@@ -98,7 +98,7 @@ pub struct Port {
     pub container_port: u16,
 }
 
-/// Of an environment variable.
+/// The relevant fields of an environment variable.
 #[derive(Debug, Deserialize)]
 pub struct Variable<'a> {
     /// The name.
@@ -107,17 +107,17 @@ pub struct Variable<'a> {
 }
 
 impl Metadata<'_> {
-    /// The object, as requests name it.
+    /// Returns the reference by which requests identify the object.
     pub fn object_ref(&self) -> ObjectRef {
         ObjectRef::new(&*self.namespace, &*self.name)
     }
 
-    /// Its entry in the config store.
+    /// Returns the object's entry in the config store.
     pub fn entry(&self) -> Entry {
         Entry::workload(&*self.namespace, "Deployment", &*self.name).uid(&*self.uid)
     }
 
-    /// The name of a request about it: no two of a batch share one, because no two objects share namespace and name.
+    /// Returns the name for a request about the object. It is unique within a batch, because it contains the namespace and the name.
     pub fn request_name(&self, what: &str) -> String {
         [what, "/", &self.namespace, "/", &self.name].concat()
     }

@@ -1,8 +1,8 @@
 //! Configures Deployments in batches.
 //!
-//! Each Deployment gets an entry in the config store: what it runs (replicas, service account, and of each container the
-//! image, ports and names of environment variables), and its configuration from annotations
-//! `config.configurator.dev/<key>: <value>`, its own over those of its Namespace.
+//! Each Deployment gets an entry in the config store. The entry has the replicas, the service account, and each container's image, ports and
+//! environment variable names. It also has the configuration from the annotations `config.configurator.dev/<key>: <value>`. The Deployment's
+//! annotations override those of its Namespace.
 //!
 //! | phase | handler | does, for a whole batch |
 //! |---|---|---|
@@ -10,8 +10,8 @@
 //! | write | [`write`](write::write) | writes the entries that have changed |
 //! | (deletion) | [`cleanup`](cleanup::cleanup) | deletes the entries |
 //!
-//! Every request about one Deployment says so (`of`), so a failure is charged to it alone and the others of the batch are
-//! done. Every handler is idempotent, and a Deployment whose entry is as it should be costs one read and no write.
+//! Every request about a single Deployment names it with `of`, so a failure affects only that Deployment and the rest of the batch
+//! completes. Every handler is idempotent. A Deployment whose entry is up to date costs one read and no write.
 
 pub mod cleanup;
 pub mod root;

@@ -20,12 +20,12 @@ pub fn namespace_request(name: &str) -> String {
     ["namespace/", name].concat()
 }
 
-/// Asks for each Namespace of the batch once, and for the entry of each Deployment.
+/// Requests each Namespace of the batch once, and the entry of each Deployment.
 ///
-/// Failures join their groups. An entry that is absent is the ordinary case of a new Deployment.
+/// Failed results arrive in their groups like any other. An absent entry is normal for a new Deployment.
 ///
 /// # Errors
-/// Fatal, when an object of the batch is not one of the API. The host then halves the batch until it is alone.
+/// Fails fatally if an object in the batch is not a valid Kubernetes object. The host then halves the batch until that object is isolated.
 pub fn root(input: &Input) -> Result<Output, HandlerError> {
     let mut namespaces = BTreeSet::new();
     let mut entries = Vec::with_capacity(input.objects().len());

@@ -1,4 +1,4 @@
-//! What is stored of a Deployment.
+//! The data stored for a Deployment.
 
 use std::collections::BTreeMap;
 
@@ -7,24 +7,24 @@ use serde::Serialize;
 
 use crate::deployment::{Container, Deployment};
 
-/// What the key of an annotation begins with, to be configuration.
+/// The key prefix that marks an annotation as configuration.
 pub const PREFIX: &str = "config.configurator.dev/";
 
 /// The value of a Deployment's entry. The same Deployment and Namespace give the same text.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Summary<'a> {
-    /// How many Pods.
+    /// The number of Pods.
     pub replicas: u32,
-    /// The account that the Pods act as.
+    /// The ServiceAccount of the Pods.
     pub service_account: &'a str,
-    /// What each Pod runs, in the order of the template.
+    /// The containers of each Pod, in the order of the template.
     pub containers: Vec<ContainerSummary<'a>>,
     /// The effective configuration.
     pub config: BTreeMap<&'a str, &'a str>,
 }
 
-/// Of a container.
+/// The summary of a container.
 #[derive(Debug, Serialize)]
 pub struct ContainerSummary<'a> {
     /// The name.
@@ -38,7 +38,7 @@ pub struct ContainerSummary<'a> {
 }
 
 impl<'a> Summary<'a> {
-    /// Of a Deployment and the annotations of its Namespace.
+    /// Summarizes a Deployment, including the configuration from the annotations of its Namespace.
     pub fn of(
         deployment: &'a Deployment<'_>,
         namespace: Option<&'a BTreeMap<Text<'_>, Text<'_>>>,

@@ -9,11 +9,11 @@ use crate::deployment::Deployment;
 use crate::root::{groups, namespace_request};
 use crate::summary::Summary;
 
-/// Writes the entry of each Deployment of the batch whose summary is not what is stored.
+/// Writes the entry of each Deployment in the batch whose summary differs from the stored one.
 ///
 /// # Errors
-/// When a Namespace could not be read, which a retry may cure: without it a Deployment would lose a layer.
-/// Fatal, when an object of the batch is no Deployment of the API.
+/// Fails if a Namespace could not be read, because a Deployment would otherwise lose a layer. A retry may fix that. Fails fatally if an
+/// object in the batch is not a valid Deployment.
 pub fn write(input: &Input) -> Result<Output, HandlerError> {
     let namespaces = by_name(input.group_opt(groups::NAMESPACES));
     let entries = by_name(input.group_opt(groups::ENTRIES));
@@ -50,7 +50,7 @@ fn by_name(results: &[RequestResult]) -> BTreeMap<&str, &RequestResult> {
         .collect()
 }
 
-/// A Namespace, as far as it matters.
+/// The relevant fields of a Namespace.
 #[derive(Deserialize)]
 struct Namespace<'a> {
     #[serde(borrow)]
@@ -72,7 +72,7 @@ fn namespace_annotations(
     Ok(result.object::<Namespace<'_>>()?.metadata.annotations)
 }
 
-/// The stored summary. Where it cannot be read it is written anew.
+/// Returns the stored summary. Returns `None` if it cannot be read, so that it is written again.
 fn stored(result: &RequestResult) -> Option<Text<'_>> {
     #[derive(Deserialize)]
     struct Entry<'a> {

@@ -209,10 +209,10 @@ fn a_single_object_is_refused_with_what_to_change() {
     .assert_eq(&error.message);
 }
 
-/// Every Deployment of the manifest of a real application, where it is present beside the checkout.
+/// Summarizes every Deployment of a real application, if its manifest exists next to the checkout.
 #[test]
 fn a_real_application_is_summarised() {
-    // Below the package, where cargo runs tests.
+    // The path is relative to the package directory, where cargo runs tests.
     let path = "../../../shared/data/online-boutique.yaml";
     let Ok(text) = std::fs::read_to_string(path) else {
         // Unlike `eprintln!`, a direct write is shown for a test that passes.

@@ -18,7 +18,7 @@ const BUDGET: Resource = Resource::new(
     "poddisruptionbudgets",
     "PodDisruptionBudget",
 );
-/// The kinds whose `replicas` say how many Pods to expect.
+/// The kinds whose `replicas` determine the expected number of Pods.
 const SCALED: [Resource; 3] = [DEPLOYMENT, REPLICA_SET, STATEFUL_SET];
 /// The seconds after which an evicted Pod that still exists counts as healthy again.
 const EVICTION_TIMEOUT: i64 = 120;

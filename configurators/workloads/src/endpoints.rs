@@ -12,7 +12,7 @@ use crate::reconcile::{Reconcile, items, list, list_where, read};
 
 const ENDPOINTS: Resource = Resource::new("", "v1", "endpoints", "Endpoints");
 const SLICE: Resource = Resource::new("discovery.k8s.io", "v1", "endpointslices", "EndpointSlice");
-/// The most endpoints of one EndpointSlice.
+/// The maximum number of endpoints in one EndpointSlice.
 const SLICE_SIZE: usize = 100;
 
 type Service = Object<Spec>;

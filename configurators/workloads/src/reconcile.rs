@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use crate::api::{Metadata, OwnerReference, Pod, Selector, Template, after, count, hash};
 
-/// The most Pods that one reconcile creates or deletes. Their events start the next reconcile.
+/// The maximum number of Pods that one reconcile creates or deletes. Their events start the next reconcile.
 pub const BURST: i64 = 500;
 /// The longest prefix of a generated name, which leaves room for a suffix within 63 characters.
 const MAX_PREFIX: usize = 57;
@@ -35,7 +35,7 @@ pub fn list_where(resource: Resource, namespace: &str, field: &str, value: &str)
     )
 }
 
-/// Asks for reads. Returns `None` once the host has answered them.
+/// Returns an output that requests the reads, or `None` once the host has answered them.
 pub fn read(input: &Input, reads: impl IntoIterator<Item = Request>) -> Option<Output> {
     input
         .last
@@ -107,7 +107,7 @@ impl<'a> Reconcile<'a> {
         }
     }
 
-    /// Returns whether a time has come. If not, schedules a reconcile for that time.
+    /// Returns whether a time has been reached. If not, schedules a reconcile for that time.
     pub fn has_reached(&mut self, time: Timestamp) -> bool {
         if time > self.now {
             self.requeue_at = Some(self.requeue_at.map_or(time, |other| other.min(time)));

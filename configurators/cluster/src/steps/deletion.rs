@@ -55,7 +55,7 @@ fn deletion_of(backup: &Backup) -> Option<Request> {
     (backup.spec.deletion_policy == "Delete").then(|| Request::new(&metadata.name, delete))
 }
 
-/// Returns whether an operator has told the host to leave the members alone. The Backups then stay too.
+/// Returns whether an operator has suspended or abandoned the set. The host then leaves the members alone, and the Backups stay too.
 fn is_held(cluster: &Cluster) -> bool {
     let annotation = |name: &str| cluster.metadata.annotations.get(name);
     annotation("configurator.dev/abandon-set").is_some()

@@ -11,7 +11,7 @@ use crate::refusal::{invalid, reported};
 
 /// The longest name of a Component. A StatefulSet with a longer name cannot create Pods.
 const MAX_NAME: usize = 52;
-/// The most shards that the schema of a Cluster allows.
+/// The maximum number of shards that the schema of a Cluster allows.
 const MAX_SHARDS: u32 = 256;
 
 /// Passes on one group for each component and sharding.

@@ -4,7 +4,7 @@ use configurator_sdk::{ErrorKind, RequestError, RequestResult};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-/// The most bytes of the body of an HTTP answer. The notes hold it until it is judged.
+/// The maximum size of an HTTP response body, in bytes. The notes hold the body until it is evaluated.
 const MAX_BODY: usize = 64 << 10;
 
 /// The answer to a write, an HTTP request or a request to an extension.
@@ -21,7 +21,7 @@ pub(crate) struct Answer {
 /// The times of a request, in milliseconds since 1970.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
 pub struct Timing {
-    /// The time at which the host began to send it.
+    /// The time at which the host started to send the request.
     pub sent: i64,
     /// The time of its answer.
     pub answered: i64,

@@ -10,10 +10,10 @@ use crate::field_path::text;
 use crate::resource::without_secret;
 use crate::selector::Selector;
 
-/// The most bytes of objects. By default, the host allows 64 KiB for the whole status.
+/// The maximum total size of the objects, in bytes. By default, the host allows 64 KiB for the whole status.
 const MAX_OBJECTS_SIZE: usize = 10 << 10;
 const MAX_EVENTS_SIZE: usize = 4 << 10;
-/// The most selectors whose objects are read.
+/// The maximum number of selectors whose objects are read.
 const MAX_SUBJECTS: usize = 20;
 
 impl Context<'_> {

@@ -20,15 +20,15 @@ use crate::kind::Kind;
 use crate::selector::Selector;
 use crate::store_entry;
 
-/// The most rounds of reads that the host allows in one entry.
+/// The maximum number of read rounds that the host allows in one entry.
 const MAX_ROUNDS: u32 = 16;
-/// In seconds.
+/// The timeout of an HTTP request, in seconds.
 const HTTP_TIMEOUT: u32 = 10;
 
 /// The state of a [`Client`] between two calls.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct ClientState {
-    /// By `apiVersion` and kind.
+    /// The discovered kinds, by `apiVersion` and kind.
     kinds: BTreeMap<String, Kind>,
     /// The names of the requests of the last entry. True for a request to an extension.
     awaited: BTreeMap<String, bool>,
@@ -48,7 +48,7 @@ pub(crate) struct Client<'a> {
     reads: BTreeMap<String, Request>,
     lacks_read: bool,
     requests: Vec<Request>,
-    /// True if the requests of this call may be sent side by side.
+    /// True if the requests of this call may be sent in parallel.
     pub(crate) is_parallel: bool,
 }
 
@@ -226,14 +226,14 @@ impl<'a> Client<'a> {
         })
     }
 
-    /// Drops the answers whose names begin with `scope/`, so that their requests can be sent again.
+    /// Drops the answers whose names start with `scope/`, so that their requests can be sent again.
     pub(crate) fn forget(&mut self, scope: &str) {
         let prefix = format!("{scope}/");
         let answers = &mut self.state.answers;
         answers.retain(|name, _| !name.starts_with(&prefix));
     }
 
-    /// Drops the baselines of a step that is over.
+    /// Drops the baselines of a finished step.
     pub(crate) fn forget_baselines(&mut self, scope: &str) {
         let prefix = format!("{scope}/");
         let baselines = &mut self.state.baselines;
@@ -245,7 +245,8 @@ impl<'a> Client<'a> {
         self.lacks_read && self.state.rounds < MAX_ROUNDS
     }
 
-    /// Returns an output with the missing reads or, if there are none, with the other requests. `None`: the test needs nothing.
+    /// Returns an output with the missing reads. If no read is missing, the output has the other requests. Returns `None` if the test needs
+    /// nothing.
     pub(crate) fn take_output(&mut self) -> Option<Output> {
         if self.reads_again() {
             self.state.rounds += 1;

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 /// Milliseconds. As an instant, they count from the start of the test.
 pub type Millis = i64;
 
-/// A call that comes later than this after its due time follows an outage.
+/// The maximum lateness of a call. A later call indicates an outage.
 const TOLERANCE: Millis = 15_000;
 /// The time that an outage counts for. Even a test whose calls are all late reaches its deadlines.
 const OUTAGE: Millis = 1_000;
@@ -52,7 +52,7 @@ impl Clock {
         self.elapsed
     }
 
-    /// Returns whether an instant has come. If not, schedules a call for it.
+    /// Returns whether an instant has been reached. If not, schedules a call for that instant.
     pub fn has_reached(&mut self, instant: Millis) -> bool {
         if instant > self.elapsed {
             self.wake_at = Some(self.wake_at.map_or(instant, |other| other.min(instant)));

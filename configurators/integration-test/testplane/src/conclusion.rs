@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// The most characters of a message in a status or an Event.
+/// The maximum number of characters of a message in a status or an Event.
 const MAX_MESSAGE: usize = 256;
 
 /// The judgment of a test. Later variants are worse.
@@ -10,11 +10,11 @@ const MAX_MESSAGE: usize = 256;
 pub enum Verdict {
     /// All expectations were met.
     Passed,
-    /// The spec says not to run it.
+    /// The spec skips the test.
     Skipped,
     /// There was too little data to judge, or the test was cancelled.
     Inconclusive,
-    /// The test could not be carried out.
+    /// The test could not be executed.
     Error,
     /// The system under test did not behave as expected.
     Failed,
@@ -32,7 +32,7 @@ pub struct Conclusion {
 }
 
 impl Conclusion {
-    /// Creates a conclusion, and cuts its message.
+    /// Creates a conclusion, and truncates its message.
     pub fn new(verdict: Verdict, reason: &str, message: impl AsRef<str>) -> Self {
         Self {
             verdict,
@@ -46,7 +46,7 @@ impl Conclusion {
         Self::new(Verdict::Error, "InvalidSpec", message)
     }
 
-    /// Puts the place of the problem before the message.
+    /// Prefixes the message with the location of the problem.
     #[must_use]
     pub fn at(self, place: &str) -> Self {
         let message = format!("{place}: {}", self.message);
@@ -79,15 +79,15 @@ impl Stall {
     }
 }
 
-/// Collects results. Unlike `collect`, it goes on after a stall, so that all requests are sent together.
+/// Collects results. Unlike `collect`, it continues after a stall, so that all requests are sent together.
 ///
 /// # Errors
-/// The first stall.
+/// Returns the first stall.
 pub fn all<T>(results: impl IntoIterator<Item = Result<T, Stall>>) -> Result<Vec<T>, Stall> {
     Vec::from_iter(results).into_iter().collect()
 }
 
-/// Cuts a text to the length of a message.
+/// Truncates a text to the maximum length of a message.
 pub(crate) fn cut(text: &str) -> String {
     match text.chars().nth(MAX_MESSAGE) {
         None => text.to_owned(),

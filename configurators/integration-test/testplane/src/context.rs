@@ -1,4 +1,4 @@
-//! The surroundings of a running test.
+//! The context of a running test.
 
 use configurator_sdk::EventType;
 use configurator_sdk::bindings::configurator::handler::requests::KubernetesVerb;
@@ -108,10 +108,10 @@ impl Context<'_> {
         }
     }
 
-    /// Applies or deletes an object of a load. The test owns it, but does not list it. All writes of one call are sent side by side.
+    /// Applies or deletes an object of a load. The test owns the object, but does not list it. All writes of one call are sent in parallel.
     ///
     /// # Errors
-    /// Until the answer is there, or if the write was refused.
+    /// Stalls until the answer arrives. Fails if the write was refused.
     pub fn write_load(
         &mut self,
         name: &str,
@@ -138,7 +138,7 @@ impl Context<'_> {
         Err(Stall::Pending)
     }
 
-    /// Drops the answers whose names begin with `scope/`, so that their requests can be sent again.
+    /// Drops the answers whose names start with `scope/`, so that their requests can be sent again.
     pub fn forget(&mut self, scope: &str) {
         self.client.forget(scope);
     }
@@ -248,7 +248,7 @@ impl Context<'_> {
     /// Returns the objects that the selectors match.
     ///
     /// # Errors
-    /// While they have not been read, or may not be.
+    /// Stalls while the objects have not been read yet, or if reading them is forbidden.
     pub fn objects(&mut self, selectors: &[Selector]) -> Result<Vec<Value>, Stall> {
         let objects = selectors.iter().map(|one| self.client.objects(one));
         Ok(all(objects)?.concat())

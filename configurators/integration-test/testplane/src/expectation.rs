@@ -23,7 +23,7 @@ pub struct Expectations {
     any_of: Vec<Expectation>,
     /// If one of these passes, the test fails at once.
     pub(crate) never: Vec<Expectation>,
-    /// The time that they have to pass.
+    /// The time within which the expectations must pass.
     pub timeout_seconds: Option<u32>,
     /// The time for which they must keep passing.
     pub(crate) holds_seconds: u32,
@@ -76,7 +76,7 @@ impl Expectations {
     /// Takes the measurements that `RequestsMade` counts from, unless `scope` has them.
     ///
     /// # Errors
-    /// Until the host has answered, or if it takes no measurements.
+    /// Stalls until the host responds. Fails if the host takes no measurements.
     pub fn start_counting(&self, scope: &str, context: &mut Context<'_>) -> Result<(), Stall> {
         let counting = self.iter().filter(|one| one.function == "RequestsMade");
         let functions =
@@ -100,10 +100,10 @@ impl Expectations {
         self.holds_seconds > 0 || !self.never.is_empty()
     }
 
-    /// Evaluates every expectation once, and replaces `results`. `scope` is unique among the evaluations under way.
+    /// Evaluates every expectation once, and replaces `results`. `scope` is unique among the evaluations in progress.
     ///
     /// # Errors
-    /// Unless they pass. [`Stall::Final`] if they never will.
+    /// Stalls unless the expectations pass. Returns [`Stall::Final`] if they can never pass.
     pub fn evaluate(
         &self,
         scope: &str,
@@ -123,7 +123,7 @@ impl Expectations {
         let (wanted, never) = findings.split_at_mut(self.all_of.len() + self.any_of.len());
         never.iter_mut().for_each(|(_, finding)| finding.forbid());
         let (all_of, any_of) = wanted.split_at(self.all_of.len());
-        // The worst of those that must pass decides, and the best of the alternatives.
+        // The outcome is the worst finding among the required expectations and the best alternative.
         let best = any_of.iter().min_by_key(|(_, finding)| finding.state);
         let deciding = all_of.iter().chain(best).chain(&*never).rev();
         let worst = deciding.max_by_key(|(_, finding)| finding.state);

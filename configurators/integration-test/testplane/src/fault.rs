@@ -35,7 +35,7 @@ pub(crate) struct Faults {
 }
 
 impl Faults {
-    /// Makes the renewal due. The leases run on while a test is paused.
+    /// Schedules the renewal for now. The leases keep expiring while a test is paused.
     pub(crate) const fn renew_at_once(&mut self) {
         self.next_renewal = 0;
     }
@@ -128,7 +128,7 @@ impl Context<'_> {
         }))
     }
 
-    /// Forgets the faults of the round before.
+    /// Forgets the faults of the previous round.
     pub fn reset_faults(&mut self) {
         self.shared.faults = Faults::default();
         self.set_status("faults", ());

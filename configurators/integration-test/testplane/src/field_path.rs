@@ -5,7 +5,7 @@ use std::fmt;
 use serde::Deserialize;
 use serde_json::Value;
 
-/// The path of one field. It may begin with a dot.
+/// The path of one field. It may start with a dot.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(try_from = "String")]
 pub struct FieldPath {

@@ -34,7 +34,7 @@ pub(crate) enum Function {
     Cel(CelFunction),
 }
 
-/// The variables of its expression decide which objects it needs.
+/// A CEL function. The variables in its expression determine which objects it needs.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) enum CelFunction {
@@ -63,7 +63,7 @@ pub(crate) enum SetFunction {
     },
 }
 
-/// How many of the objects a function of one object must pass for.
+/// The share of the objects for which a per-object function must pass: all, any or none.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Quantifier {
     #[default]
@@ -147,7 +147,7 @@ impl Function {
         }
     }
 
-    /// Evaluates the function. `scope` is that of its step, and `name` is for its request.
+    /// Evaluates the function. `scope` is the scope of its step, and `name` names its request.
     pub(crate) fn evaluate(
         &self,
         (scope, name): (&str, &str),

@@ -89,10 +89,10 @@ impl Measurement {
 }
 
 impl Context<'_> {
-    /// Asks the host for the numbers of a Configurator. `name` is for the request.
+    /// Requests the measurements of a Configurator from the host. `name` names the request.
     ///
     /// # Errors
-    /// Until the answer is there, or if the host takes no measurements.
+    /// Stalls until the answer arrives. Fails if the host takes no measurements.
     pub fn measure(&mut self, name: &str, configurator: &str) -> Result<Measurement, Stall> {
         let request = Extension::new(EXTENSION).request("get", configurator);
         self.client.ask(name, request)

@@ -32,7 +32,7 @@ pub trait Phase: Default + Serialize + DeserializeOwned {
     /// A field of the spec whose changes take effect while the test runs. Changes of all others are ignored.
     const LIVE_FIELD: Option<&str> = None;
 
-    /// Does all that is possible now. Returns the next phase when this one is over.
+    /// Advances the phase as far as currently possible. Returns the next phase when this one has finished.
     fn advance(&mut self, spec: &Self::Spec, context: &mut Context<'_>) -> Poll<&'static str>;
 }
 
@@ -190,7 +190,7 @@ fn follow_spec<P: Phase>(
     serde_json::value::to_raw_value(&spec)
 }
 
-/// Returns the output of a phase that goes on.
+/// Returns the output of a phase that has not finished.
 fn wait(context: &mut Context<'_>, is_paused: bool) -> Output {
     if !is_paused {
         context.renew_faults();

@@ -55,7 +55,7 @@ impl Resource {
         written.chain(self.selector.clone()).collect()
     }
 
-    /// Checks what the schema of the CustomResourceDefinition cannot.
+    /// Checks the rules that the schema of the CustomResourceDefinition cannot express.
     ///
     /// # Errors
     /// Describes the first mistake.

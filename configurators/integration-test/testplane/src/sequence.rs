@@ -11,9 +11,9 @@ use crate::context::Context;
 use crate::step::Step;
 use crate::step_run::StepRun;
 
-/// The most bytes of one list of steps in the status. By default, the host allows 64 KiB for the whole status.
+/// The maximum size of one list of steps in the status, in bytes. By default, the host allows 64 KiB for the whole status.
 const MAX_SHOWN: usize = 14 << 10;
-/// The most passed steps whose state is kept. The status has no room for more.
+/// The maximum number of passed steps whose state is kept. The status has no room for more.
 const MAX_PASSED: usize = 64;
 
 /// The order in which steps run.
@@ -49,7 +49,7 @@ impl Failure {
     }
 }
 
-/// The states of a list of steps. Each call stores it, so it leaves out the steps that passed long ago and those that have not begun.
+/// The states of a list of steps. Each call stores the sequence, so it omits steps that passed long ago and steps that have not started.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct Sequence {
     /// The number of steps before `runs`. They have passed.

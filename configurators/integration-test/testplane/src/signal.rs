@@ -9,7 +9,7 @@ use crate::resource::{Action, Resource};
 use crate::selector::Selector;
 use crate::step::Step;
 
-/// The spec of a Command, in short.
+/// An abbreviated spec of a Command.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Signal {
@@ -29,7 +29,7 @@ impl Signal {
         }
     }
 
-    /// Makes a step create the Command, and wait until it is done. The step's expectations look at the target.
+    /// Expands the signal into a step that creates the Command and waits until it is done. The step's expectations apply to the target.
     pub(crate) fn expand(self, step: &mut Step, digest: u64, context: &Context<'_>) {
         let (kind, name) = match self.configurator.split_once('/') {
             Some((_, name)) => ("Configurator", name),

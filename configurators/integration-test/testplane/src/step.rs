@@ -11,7 +11,7 @@ use crate::resource::Resource;
 use crate::selector::Selector;
 use crate::signal::Signal;
 
-/// In seconds.
+/// The default timeout of a step, in seconds.
 const DEFAULT_TIMEOUT: u32 = 600;
 
 /// One step: it acts, waits for its objects to converge, and then checks `readyCondition` and `expectations`.
@@ -26,7 +26,7 @@ pub struct Step {
     pub http: Option<HttpCall>,
     /// A Command in place of a resource.
     pub signal: Option<Signal>,
-    /// A fault that begins before the action, and lasts at most until the steps of the round are over.
+    /// A fault that starts before the action, and lasts at most until the steps of the round have finished.
     pub fault: Option<FaultSpec>,
     /// The refusal that each write must get.
     pub expect_error: Option<ExpectedError>,
@@ -80,7 +80,7 @@ impl Step {
         }
     }
 
-    /// Checks what the schema of the CustomResourceDefinition cannot.
+    /// Checks the rules that the schema of the CustomResourceDefinition cannot express.
     ///
     /// # Errors
     /// Describes the first mistake.

@@ -60,7 +60,7 @@ pub struct StepRun {
     written: usize,
     #[serde(skip_serializing_if = "is_default")]
     is_applied: bool,
-    /// The refusals in a row.
+    /// The number of consecutive refusals.
     #[serde(skip_serializing_if = "is_default")]
     refusals: u32,
     #[serde(skip_serializing_if = "is_default")]
@@ -94,14 +94,14 @@ impl StepRun {
         }
     }
 
-    /// Makes the step start over.
+    /// Resets the step to its initial state.
     pub fn reset(&mut self, id: &str, context: &mut Context<'_>) {
         context.client.forget(id);
         context.client.forget_baselines(id);
         *self = Self::default();
     }
 
-    /// Advances the step. Returns its failure, or `None`, once it has finished. `id` is unique among the steps under way.
+    /// Advances the step. Returns its failure, or `None`, once it has finished. `id` is unique among the steps in progress.
     pub fn advance(
         &mut self,
         id: &str,
@@ -149,7 +149,7 @@ impl StepRun {
         }
     }
 
-    /// Begins an attempt.
+    /// Starts an attempt.
     fn begin(&mut self, step: &Step, now: Millis) {
         self.deadline = now + seconds(step.timeout());
         (self.written, self.is_applied) = (0, false);
@@ -276,7 +276,7 @@ impl StepRun {
                 broken.reason = "DidNotHold".to_owned();
                 return Err(Stall::Final(broken));
             }
-            // An unobserved stretch does not count.
+            // Time without an observation does not count toward the hold.
             Err(Stall::Refused(message)) => {
                 self.holds_since = None;
                 return Err(Stall::Refused(message));
@@ -364,7 +364,7 @@ impl StepRun {
         }
     }
 
-    /// Returns whether the step has begun.
+    /// Returns whether the step has started.
     #[must_use]
     pub fn has_started(&self) -> bool {
         self.stage != Stage::Pending

@@ -1,4 +1,4 @@
-//! The object of a test, as a call gets it.
+//! The test object that a call receives.
 
 use serde::Deserialize;
 use serde_json::value::RawValue;

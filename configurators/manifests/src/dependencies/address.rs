@@ -5,20 +5,20 @@ use serde_json::Value;
 use super::pod_spec::{containers, items};
 use crate::pattern;
 
-/// An address that may be a Service's.
+/// An address that may refer to a Service.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Address<'a> {
     /// The host as it was written.
     pub(super) host: &'a str,
     pub(super) name: &'a str,
     pub(super) namespace: &'a str,
-    /// Whether the host can only be a Service. Otherwise it may also be outside of the cluster.
+    /// True if the host can only be a Service. Otherwise the host may also be outside the cluster.
     pub(super) is_in_cluster: bool,
 }
 
 impl<'a> Address<'a> {
-    /// Parses addresses such as `web:80` and `http://web.shop.svc.cluster.local:80/path`. `None` if there is no host, or if it is an IP address or
-    /// `localhost`.
+    /// Parses addresses such as `web:80` and `http://web.shop.svc.cluster.local:80/path`. Returns `None` if the host is missing, an IP
+    /// address, or `localhost`.
     pub(super) fn parse(text: &'a str, namespace: &'a str) -> Option<Self> {
         let text = text.split_once("://").map_or(text, |(_, text)| text);
         let text = text.split(['/', '?']).next()?;

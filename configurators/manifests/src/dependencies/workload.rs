@@ -11,7 +11,7 @@ pub(super) struct Workload<'a> {
 }
 
 impl<'a> Workload<'a> {
-    /// `None`: the object has no Pods.
+    /// Returns the workload of an object, or `None` if the object has no Pods.
     pub(super) fn of(object: &'a Object) -> Option<Self> {
         let template = match (&*object.group, &*object.kind) {
             ("", "Pod") => "",

@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::{Finding, State};
 
-/// The most bytes of an expression.
+/// The maximum length of an expression, in bytes.
 const MAX_LENGTH: usize = 16 << 10;
 
 /// A compiled expression.

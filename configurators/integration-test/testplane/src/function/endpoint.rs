@@ -1,4 +1,4 @@
-//! Functions that ask an HTTP endpoint.
+//! Functions that query an HTTP endpoint.
 
 use configurator_sdk::http::Http;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};

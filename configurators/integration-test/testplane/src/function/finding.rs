@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use crate::selector::Selector;
 
-/// Whether an expectation passes. Later variants are worse.
+/// The state of an expectation. Later variants are worse.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum State {
     Passed,
@@ -57,7 +57,7 @@ impl Finding {
         Self { message, ..self }
     }
 
-    /// Turns the finding into that of an expectation that must never pass.
+    /// Inverts the finding for an expectation that must never pass.
     pub(crate) fn forbid(&mut self) {
         match self.state {
             State::Passed => {

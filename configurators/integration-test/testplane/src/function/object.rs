@@ -184,7 +184,7 @@ fn owned(object: &Value, kind: &str, name: Option<&str>) -> Finding {
     )
 }
 
-/// Judges a resource of a cloud, which reports a change under way in `status.transitionStatus`.
+/// Checks the phase of a cloud resource, which reports a change in progress in `status.transitionStatus`.
 fn phase(object: &Value, wanted: &str, ignores_transition: bool) -> Finding {
     let actual = text(object, "/status/phase");
     let finding = match text(object, "/status/transitionStatus") {

@@ -5,7 +5,7 @@ use serde_json::Value;
 use super::Finding;
 use crate::conclusion::cut;
 
-/// The most lines of a diff.
+/// The maximum number of lines in a diff.
 const MAX_LINES: usize = 20;
 
 /// Passes if `actual` has every field of `wanted`. Null stands for an absent field.

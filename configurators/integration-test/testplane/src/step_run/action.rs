@@ -12,7 +12,7 @@ use crate::resource::Action;
 use crate::selector::Selector;
 use crate::step::{ExpectedError, HttpCall, Step};
 
-/// The most objects that a test may have created at one time. Its status lists them.
+/// The maximum number of objects created by a test that may exist at one time. The status lists them.
 const MAX_CREATED: usize = 1_000;
 
 /// Performs the action of a step. `written` counts the objects of the manifest that are done.
@@ -40,7 +40,7 @@ pub(super) fn perform(
         context.client.forget(id);
         return Ok(());
     }
-    // The objects before the first stall go out together. A definition among them may end the stall.
+    // The writes before the first stall are sent together. A definition among them may end the stall.
     let mut is_sending = false;
     for (index, object) in objects.iter().enumerate().skip(*written) {
         match write(
