@@ -1,4 +1,4 @@
-//! A host inside a program of one's own: `cargo run --example embed -- MODULES CONFIGURATOR.yaml`.
+//! Embeds a host in your own program: `cargo run --example embed -- MODULES CONFIGURATOR.yaml`.
 
 use configurator_apiserver::{ApiServer, ApiServerOptions};
 use configurator_host::host::Host;
@@ -15,7 +15,7 @@ async fn main() -> anyhow::Result<()> {
     let (Some(modules), Some(file)) = (args.next(), args.next()) else {
         anyhow::bail!("usage: embed MODULES CONFIGURATOR.yaml");
     };
-    // An API in memory. `kube::Client::try_default()` would speak to a cluster instead.
+    // An in-memory API. `kube::Client::try_default()` would connect to a cluster instead.
     let options = ApiServerOptions::new(jiff::Timestamp::now);
     let server = ApiServer::open(Store::memory(), options).await?;
     let client = Client::new(server, "default");

@@ -1,8 +1,8 @@
-//! The main job, from nothing to nothing: `cargo xtask demo`.
+//! An end-to-end demo, from creation to deletion: `cargo xtask demo`.
 //!
-//! Runs a host on embedded stores in a folder, or on a cluster, etcd and Vault, applies a small shop, shows each run as it
-//! happens and what has come of them, changes something, and deletes something. Then it shows a set of objects: it comes up in order, is
-//! corrected, changes, and goes. Last comes a database Cluster, whose changes are planned first.
+//! Runs a host on embedded stores in a folder, or on a cluster, etcd and Vault. It applies a small shop, shows each run and its results, and
+//! then makes a change and a deletion. Next it shows a desired set, which comes up in order, has its drift corrected, changes, and is
+//! deleted. Last comes a database Cluster, whose changes are planned first.
 
 mod database;
 
@@ -33,7 +33,7 @@ use serde_json::{Value, json};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-/// How long anything may take before the demo gives up.
+/// The maximum time that the demo waits for any condition.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 #[tokio::main]
@@ -83,7 +83,7 @@ async fn main() -> Result<()> {
     .await?;
 
     title("A Pod is deleted: its configuration, its secret and its ConfigMap go with it");
-    // No kubelet is there to end it.
+    // No kubelet runs to complete a graceful termination.
     pods.delete(&gone, &DeleteParams::default().grace_period(0))
         .await?;
     demo.until(&format!("nothing of {gone} is left"), || async {
@@ -106,16 +106,16 @@ async fn main() -> Result<()> {
     database::show(&workspace, &modules).await
 }
 
-/// What the host works with.
+/// The servers that the host uses.
 struct Servers {
     client: Client,
-    /// Whether Pods are made of workloads, as a cluster's own controllers do.
+    /// True if the cluster's own controllers create the Pods of workloads.
     has_controllers: bool,
     config: Arc<dyn ConfigStore>,
     secrets: Arc<dyn SecretStore>,
 }
 
-/// The embedded API and stores, in a folder.
+/// Opens the embedded API and stores in a folder.
 async fn embedded(folder: &Path) -> Result<Servers> {
     std::fs::create_dir_all(folder)?;
     let store = Store::open(&folder.join("cluster.redb"), StoreOptions::default())?;
@@ -129,7 +129,7 @@ async fn embedded(folder: &Path) -> Result<Servers> {
     })
 }
 
-/// A cluster, etcd and Vault, as `cargo xtask controlplane` describes them.
+/// Connects to the cluster, etcd and Vault that `cargo xtask controlplane` describes.
 async fn real(description: &Path) -> Result<Servers> {
     let text = std::fs::read_to_string(description)?;
     let about: Value = serde_json::from_str(&text).context("the servers are described in JSON")?;
@@ -221,7 +221,8 @@ impl Demo {
         Ok(())
     }
 
-    /// Has every workload its Pods, on Nodes. Returns the name of one that others replace.
+    /// Ensures that every workload has its Pods, scheduled on Nodes. Returns the name of a Pod that can be deleted, because its workload has
+    /// others.
     async fn pods(&self) -> Result<String> {
         let log_level = json!({"config.configurator.dev/log-level": "debug"});
         if !self.has_controllers {
@@ -265,7 +266,7 @@ impl Demo {
         names.into_iter().next_back().context("there are no Pods")
     }
 
-    /// What a scheduler says of a Pod.
+    /// Binds a Pod to a Node, as a scheduler would.
     async fn schedule(&self, name: &str, node: &str) -> Result<()> {
         let binding = json!({
             "apiVersion": "v1",
@@ -281,7 +282,7 @@ impl Demo {
         Ok(())
     }
 
-    /// What a cluster's own controller would make of the Deployment.
+    /// Creates the ReplicaSet of a Deployment, as the Deployment controller would.
     async fn replica_set(&self, deployment: &str) -> Result<Value> {
         let owner = self.owner("apps/v1", "Deployment", deployment).await?;
         self.apply(&json!({
@@ -365,7 +366,7 @@ impl Demo {
         Ok(())
     }
 
-    /// Has a set of objects come up, drift, change and go.
+    /// Shows a desired set through its creation, drift, change and deletion.
     async fn books(&self, workspace: &Path) -> Result<()> {
         let folder = workspace.join("examples/books");
         title("A set comes up in order: the database first, then what needs it");
@@ -504,7 +505,7 @@ impl Demo {
                 anstream::println!("{NAME}secret {name}{NAME:#} {FAINT}(sealed){FAINT:#}");
             }
         }
-        // A cluster has some of its own.
+        // Skip the ConfigMaps that the cluster itself created.
         let is_made = |object: &DynamicObject| {
             let mut managers = object
                 .managed_fields()

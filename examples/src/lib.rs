@@ -1,1 +1,1 @@
-//! Examples of embedding the host: `embed.rs` and `demo.rs`, beside this folder.
+//! Examples of embedding the host: `embed.rs` and `demo/`, next to this folder.
