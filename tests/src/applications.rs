@@ -23,12 +23,12 @@ use serde_json::{Value, json};
 use crate::world::{World, read, until};
 use crate::{guests, workloads};
 
-/// Virtual time in which any rollout of these applications ends.
+/// The virtual time within which any rollout of these applications completes.
 const SETTLE: Duration = Duration::from_secs(20);
 
 /// An application of the shared data.
 pub struct Application {
-    /// Its name.
+    /// The name of the application.
     pub name: &'static str,
     paths: &'static [&'static str],
     workloads: usize,
@@ -97,11 +97,11 @@ pub struct Elapsed {
 /// The numbers of workloads in each state.
 #[derive(Debug, Default, PartialEq)]
 struct Rollouts {
-    /// Their controller has seen the current generation.
+    /// Workloads whose controller has observed the current generation.
     observed: usize,
-    /// All their Pods are up to date and available.
+    /// Workloads whose Pods are all up to date and available.
     complete: usize,
-    /// At least one of their Pods is in `CrashLoopBackOff`.
+    /// Workloads with at least one Pod in `CrashLoopBackOff`.
     crashing: usize,
 }
 

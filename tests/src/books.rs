@@ -1,4 +1,4 @@
-//! A config store whose writes by the host itself a test sees, and can hold.
+//! A config store that lets a test inspect and block the host's own writes.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -10,7 +10,7 @@ use tokio::sync::watch;
 
 use crate::intercepted::{Intercepted, Interceptor};
 
-/// Notes the host's own writes to a config store, and can hold those that remove keys. Cloning shares it.
+/// Records the host's own writes to a config store, and can block writes that remove keys. Clones share state.
 #[derive(Clone)]
 pub struct Books {
     inner: Arc<dyn ConfigStore>,
@@ -19,7 +19,7 @@ pub struct Books {
 }
 
 impl Books {
-    /// Notes what is written to this store.
+    /// Wraps a store and records the writes to it.
     #[must_use]
     pub fn before(inner: Arc<dyn ConfigStore>) -> Self {
         Self {
@@ -29,18 +29,18 @@ impl Books {
         }
     }
 
-    /// Returns the config store as the host is given it.
+    /// Returns the config store to pass to the host.
     #[must_use]
     pub fn store(&self) -> Arc<dyn ConfigStore> {
         Arc::new(Intercepted::new(self.inner.clone(), self.clone()))
     }
 
-    /// Holds writes that remove keys from now on.
+    /// Starts blocking writes that remove keys.
     pub fn hold_removals(&self) {
         self.is_holding.send_replace(true);
     }
 
-    /// Lets writes that remove keys through again.
+    /// Unblocks writes that remove keys.
     pub fn release_removals(&self) {
         self.is_holding.send_replace(false);
     }
@@ -51,7 +51,7 @@ impl Books {
         self.note().clone()
     }
 
-    /// Returns the keys that begin with `prefix`, with their values.
+    /// Returns the keys that start with `prefix`, with their values.
     ///
     /// # Errors
     /// When the store cannot be read.
@@ -70,7 +70,7 @@ impl Interceptor for Books {
         let noted = writes.iter().map(|write| (write.clone(), fences.len()));
         self.note().extend(noted);
         if !writes.iter().all(|write| matches!(write, Write::Put(..))) {
-            // The sender is held here.
+            // The wait cannot fail, because `self` holds the sender.
             let mut is_holding = self.is_holding.subscribe();
             let _ = is_holding.wait_for(|is_holding| !is_holding).await;
         }

@@ -1,9 +1,9 @@
-//! A small cloud over HTTP, as `configurators/move-to-vpc` knows it: accounts, private networks, instances with network interfaces, and
-//! public addresses.
+//! A small fake cloud with the HTTP API that `configurators/move-to-vpc` expects: accounts, private networks, instances with network
+//! interfaces, and public addresses.
 //!
-//! Changes are operations that take their time and are asked for until they are over. What is asked for twice under one
-//! `Idempotency-Key` takes effect once, but for public addresses: their service is older, and takes each order as it comes. The cloud
-//! throttles, has quotas, and does things by halves, as its [`Manners`] say.
+//! Changes are asynchronous operations that clients poll until they finish. A request repeated with the same `Idempotency-Key` takes effect
+//! once. The exception is the older service for public addresses, which executes every request. The cloud throttles, enforces quotas and
+//! completes some operations only partially, as configured in [`Manners`].
 
 mod network;
 mod service;
@@ -21,23 +21,23 @@ pub use network::{Address, Instance, Interface, Network, Subnet};
 
 /// The account that everything belongs to.
 pub const APP_ID: &str = "1250000001";
-/// Its identity.
+/// The account's identity.
 pub const UIN: &str = "100000000001";
-/// Its access key.
+/// The ID of the account's access key.
 pub const SECRET_ID: &str = "AKID-of-the-test";
-/// The other half of the access key.
+/// The secret of the access key.
 pub const SECRET_KEY: &str = "the-key-that-nobody-may-see";
 
-/// How the cloud behaves.
+/// The configurable behavior of the cloud.
 #[derive(Debug, Clone)]
 pub struct Manners {
     /// How long an operation takes.
     pub latency: Duration,
-    /// Every so many requests one is refused with 429; 0: none.
+    /// Every nth request is refused with 429. 0 disables throttling.
     pub throttle_every: usize,
-    /// How many times an attachment of several interfaces stops half-way.
+    /// The number of times that attaching several interfaces stops halfway.
     pub partial_attachments: usize,
-    /// How many interfaces there may be beside the first of each instance.
+    /// The maximum number of interfaces, excluding the first of each instance.
     pub quota: usize,
 }
 
@@ -52,17 +52,17 @@ impl Default for Manners {
     }
 }
 
-/// A cloud under way. It goes on while hosts come and go.
+/// A running cloud. It outlives host restarts.
 pub struct Cloud {
-    /// Where it is, as `http://127.0.0.1:4711`.
+    /// The base URL, such as `http://127.0.0.1:4711`.
     pub url: String,
-    /// As capabilities and settings name it.
+    /// The host and port, as used in capabilities and settings.
     pub host: String,
     state: Arc<Mutex<State>>,
     serving: JoinHandle<()>,
 }
 
-/// What the cloud has.
+/// The state of the cloud.
 struct State {
     manners: Manners,
     vpcs: BTreeMap<String, Network>,
@@ -70,23 +70,23 @@ struct State {
     interfaces: BTreeMap<String, Interface>,
     addresses: BTreeMap<String, Address>,
     operations: BTreeMap<String, Operation>,
-    /// What was answered, by idempotency key.
+    /// The responses sent so far, by idempotency key.
     answered: BTreeMap<String, (u16, Value)>,
-    /// What has taken effect, in order.
+    /// The changes that took effect, in order.
     effects: Vec<String>,
     requests: usize,
     made: usize,
 }
 
-/// A change that takes its time.
+/// An asynchronous change.
 struct Operation {
     due: Instant,
     took: Duration,
-    /// What it came to, or why it failed.
+    /// The result of the operation, or the reason it failed.
     result: Result<Value, Refusal>,
 }
 
-/// Why the cloud does not do something.
+/// The reason the cloud refuses a request.
 #[derive(Debug, Clone)]
 struct Refusal {
     status: u16,
@@ -95,20 +95,20 @@ struct Refusal {
 }
 
 impl Cloud {
-    /// A cloud with the networks `vpc-old` and `vpc-new` of two subnets each, and in the old one so many instances, each with a second
-    /// interface that has a public address.
+    /// Starts a cloud with the networks `vpc-old` and `vpc-new`, each with two subnets. `vpc-old` contains `instances` instances, each with
+    /// a second interface that has a public address.
     ///
     /// # Errors
-    /// When no port can be had.
+    /// Fails if no port is free.
     pub async fn start(instances: usize, manners: Manners) -> Result<Self> {
         Self::start_behind(instances, manners, |_, _| true).await
     }
 
-    /// As [`start`](Self::start). Each request is shown to `passes` before it has taken effect (`true`) and after; where that says no, the
-    /// connection breaks off.
+    /// Like [`start`](Self::start), but calls `passes` for each request before it takes effect (with `true`) and after. If `passes` returns
+    /// false, the connection is aborted.
     ///
     /// # Errors
-    /// As [`start`](Self::start).
+    /// Same as [`start`](Self::start).
     pub async fn start_behind(
         instances: usize,
         manners: Manners,
@@ -126,7 +126,7 @@ impl Cloud {
         })
     }
 
-    /// Where each instance is and what it has, by its id: network, then interfaces with their addresses.
+    /// Returns one line per instance, ordered by ID: its network, then its interfaces with their addresses.
     #[must_use]
     pub fn instances(&self) -> Vec<String> {
         let state = self.state();
@@ -148,19 +148,19 @@ impl Cloud {
         instances.map(line).collect()
     }
 
-    /// What has taken effect, in the order in which it did.
+    /// Returns the changes that took effect, in order.
     #[must_use]
     pub fn effects(&self) -> Vec<String> {
         self.state().effects.clone()
     }
 
-    /// Requests so far.
+    /// Returns the number of requests so far.
     #[must_use]
     pub fn requests(&self) -> usize {
         self.state().requests
     }
 
-    /// Changes how it behaves.
+    /// Changes the behavior of the cloud.
     pub fn behave(&self, change: impl FnOnce(&mut Manners)) {
         change(&mut self.state().manners);
     }
@@ -168,7 +168,7 @@ impl Cloud {
     /// Changes an instance.
     ///
     /// # Panics
-    /// When there is none of this id.
+    /// Panics if the instance does not exist.
     #[expect(clippy::expect_used, reason = "a slip of the test")]
     pub fn change(&self, instance: &str, change: impl FnOnce(&mut Instance)) {
         change(
@@ -179,17 +179,17 @@ impl Cloud {
         );
     }
 
-    /// The networks belong to this account.
+    /// Assigns all networks to this account.
     pub fn give_networks_to(&self, app_id: &str) {
         for network in self.state().vpcs.values_mut() {
             app_id.clone_into(&mut network.app_id);
         }
     }
 
-    /// Somebody else takes an address of a network.
+    /// Marks an address of a network as used by a third party.
     ///
     /// # Panics
-    /// When there is no such network.
+    /// Panics if the network does not exist.
     #[expect(clippy::expect_used, reason = "a slip of the test")]
     pub fn occupy(&self, vpc: &str, ip: &str) {
         let mut state = self.state();
@@ -197,17 +197,17 @@ impl Cloud {
         network.occupied.insert(ip.to_owned());
     }
 
-    /// Who has taken an address gives it back.
+    /// Releases an address that a third party used.
     pub fn free(&self, vpc: &str, ip: &str) {
         if let Some(network) = self.state().vpcs.get_mut(vpc) {
             network.occupied.remove(ip);
         }
     }
 
-    /// The order of a public address is given, as a person does in the console.
+    /// Binds a public address manually, as a person would in the console.
     ///
     /// # Panics
-    /// When there is no such address, or no interface has this private address.
+    /// Panics if the address does not exist, or no interface has this private address.
     #[expect(clippy::expect_used, reason = "a slip of the test")]
     pub fn bind_by_hand(&self, address: &str, ip: &str) {
         let mut state = self.state();
@@ -281,7 +281,7 @@ impl State {
         self.instances.insert(instance.id.clone(), instance);
     }
 
-    /// Addresses of a network that are taken.
+    /// Returns the addresses of a network that are in use.
     fn taken(&self, vpc: &str) -> BTreeSet<String> {
         let others = self
             .vpcs
@@ -296,7 +296,7 @@ impl State {
         others.into_iter().chain(own).collect()
     }
 
-    /// Begins an operation that comes to this.
+    /// Starts an operation that finishes with `result`.
     fn operate(&mut self, result: Result<Value, Refusal>) -> Value {
         self.made += 1;
         let id = format!("op-{}", self.made);

@@ -1,8 +1,8 @@
-//! Configurators as tests declare them.
+//! Builders of Configurators for tests.
 
 use serde_json::{Value, json};
 
-/// A Configurator with one phase, `root`, of this module, for what `watch` names.
+/// Returns a Configurator that watches `watch` and runs this module in a single phase, `root`.
 #[must_use]
 pub fn configurator(name: &str, module: &str, watch: Value) -> Value {
     of(
@@ -15,8 +15,7 @@ pub fn configurator(name: &str, module: &str, watch: Value) -> Value {
     )
 }
 
-/// One that does what the script says, as far as its capabilities go. The module `tests/modules/scripted` describes
-/// scripts.
+/// Returns a Configurator that runs the script with the given capabilities. The module `tests/modules/scripted` describes scripts.
 #[must_use]
 pub fn scripted(name: &str, watch: Value, script: Value, capabilities: Value) -> Value {
     of(
@@ -31,7 +30,7 @@ pub fn scripted(name: &str, watch: Value, script: Value, capabilities: Value) ->
     )
 }
 
-/// Gives it a machine instead of its chain, with a phase `Working` that does what the script says, and then a terminal one.
+/// Replaces the Configurator's chain with a machine. Its phase `Working` runs the script and is followed by a terminal phase.
 pub fn make_machine(configurator: &mut Value, script: Value) {
     let spec = &mut configurator["spec"];
     if let Some(spec) = spec.as_object_mut() {
@@ -47,7 +46,7 @@ pub fn make_machine(configurator: &mut Value, script: Value) {
     spec["parameters"] = json!({"Working": script});
 }
 
-/// A Configurator of this specification.
+/// Returns a Configurator with this spec.
 #[must_use]
 pub fn of(name: &str, spec: Value) -> Value {
     json!({

@@ -21,10 +21,10 @@ use tokio::sync::{Mutex, OnceCell};
 
 use crate::world::Servers;
 
-/// How long a member of an etcd may take to answer.
+/// The response timeout for an etcd member.
 pub const ANSWER: Duration = Duration::from_secs(1);
 
-/// The servers of a test. They end, and their files go, when the last clone is dropped or this process is killed.
+/// The servers of a test. They stop, and their files are deleted, when the last clone is dropped or this process is killed.
 #[derive(Clone)]
 pub struct ControlPlane {
     about: Arc<About>,
@@ -39,16 +39,16 @@ struct Pipe {
     _child: Child,
 }
 
-/// Which servers there are.
+/// The servers to start.
 #[derive(Debug, Clone)]
 pub struct Plan {
-    /// Members of the etcd that is a config store: 1 or 3.
+    /// The number of members of the config store's etcd: 1 or 3.
     pub stores: u8,
-    /// Whether the secret store has a second node.
+    /// True if the secret store has a second node.
     pub standby: bool,
-    /// Whether pods become ready.
+    /// True if KWOK runs, so that Pods become ready.
     pub kwok: bool,
-    /// Whether the API keeps a record of requests.
+    /// True if the API writes an audit log.
     pub audit: bool,
 }
 
@@ -63,16 +63,16 @@ impl Default for Plan {
     }
 }
 
-/// How the servers are reached. Paths are those of files in PEM.
+/// The connection details of the servers. Certificate and key paths refer to PEM files.
 #[derive(Debug, Clone, Deserialize)]
 pub struct About {
-    /// The folder of everything; gone at the end.
+    /// The folder with all files. It is deleted at the end.
     pub dir: PathBuf,
-    /// The authority of every certificate.
+    /// The CA of all certificates.
     pub ca: PathBuf,
     /// The Kubernetes API.
     pub kubernetes: Kubernetes,
-    /// The etcd that is a config store.
+    /// The etcd that serves as the config store.
     pub store: Store,
     /// The secret store.
     pub vault: Vault,
@@ -81,60 +81,59 @@ pub struct About {
 /// The Kubernetes API.
 #[derive(Debug, Clone, Deserialize)]
 pub struct Kubernetes {
-    /// Such as `https://127.0.0.1:20001`.
+    /// The URL, such as `https://127.0.0.1:20001`.
     pub url: String,
-    /// Of a user who may do everything.
+    /// The kubeconfig of an admin user.
     pub kubeconfig: PathBuf,
-    /// That user's bearer token.
+    /// The admin user's bearer token.
     pub token: String,
-    /// The record of requests: one JSON event a line.
+    /// The audit log, with one JSON event per line.
     pub audit: PathBuf,
-    /// Its own etcd.
+    /// The API server's own etcd.
     pub etcd: String,
 }
 
-/// The etcd that is a config store.
+/// The etcd that serves as the config store.
 #[derive(Debug, Clone, Deserialize)]
 pub struct Store {
-    /// One for each member.
+    /// One endpoint per member.
     pub endpoints: Vec<String>,
-    /// The certificate of a client.
+    /// The client certificate.
     pub cert: PathBuf,
-    /// Its key.
+    /// The client's private key.
     pub key: PathBuf,
 }
 
-/// The secret store. Mounted are KV of version 2 at `secret` and of version 1 at `old`, and the logins `approle` and
-/// `kubernetes`.
+/// The secret store. It mounts KV version 2 at `secret`, KV version 1 at `old`, and the auth methods `approle` and `kubernetes`.
 #[derive(Debug, Clone, Deserialize)]
 pub struct Vault {
-    /// Such as `https://127.0.0.1:20002`.
+    /// The URL, such as `https://127.0.0.1:20002`.
     pub url: String,
     /// The second node.
     pub standby: Option<String>,
     /// The root token.
     pub token: String,
-    /// What opens it after a restart.
+    /// The key that unseals Vault after a restart.
     pub unseal: String,
-    /// The record of requests: one JSON event a line, for a request and for its answer.
+    /// The audit log, with one JSON event per line for each request and each response.
     pub audit: PathBuf,
 }
 
-/// What [`ControlPlane::command`] does to a server.
+/// An action that [`ControlPlane::command`] performs on a server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Do {
-    /// Starts it again, on the same port and data.
+    /// Restarts the server with the same port and data.
     Start,
-    /// Kills it by SIGKILL, and waits until it is gone.
+    /// Kills the server with SIGKILL and waits until it has exited.
     Kill,
-    /// Stops it by SIGSTOP: connections stay open and nothing answers.
+    /// Pauses the server with SIGSTOP. Connections stay open but get no response.
     Pause,
-    /// Lets it go on.
+    /// Resumes the server.
     Resume,
 }
 
 impl About {
-    /// A client of the API that may do everything.
+    /// Returns an admin client for the API.
     ///
     /// # Errors
     /// When the kubeconfig cannot be read.
@@ -142,7 +141,7 @@ impl About {
         Ok(self.cluster().await?.client)
     }
 
-    /// The API as hosts reach it, by whoever may do everything.
+    /// Returns an admin connection to the API, configured like a host's.
     ///
     /// # Errors
     /// When the kubeconfig cannot be read.
@@ -153,7 +152,7 @@ impl About {
         Ok(cluster::connect(&config)?)
     }
 
-    /// The API, a config store of its own and the secret store.
+    /// Returns the API, a separate config store and the secret store.
     ///
     /// # Errors
     /// When the kubeconfig or a certificate cannot be read.
@@ -166,7 +165,7 @@ impl About {
         })
     }
 
-    /// How Vault is reached, as root.
+    /// Returns the options to connect to Vault as root.
     #[must_use]
     pub fn vault_options(&self) -> VaultOptions {
         let auth = VaultAuth::token(self.vault.token.as_str());
@@ -176,7 +175,7 @@ impl About {
         }
     }
 
-    /// The same as variables of the program.
+    /// Returns the Vault options as environment variables for the program.
     #[must_use]
     pub fn vault_variables(&self) -> [(&'static str, String); 4] {
         [
@@ -187,10 +186,10 @@ impl About {
         ]
     }
 
-    /// A client of these members of an etcd. One that is stopped is left for another.
+    /// Returns a client for these etcd members. It fails over if a member is paused.
     ///
     /// # Errors
-    /// When a certificate cannot be read, or nobody answers.
+    /// Fails if a certificate cannot be read, or no member responds.
     pub async fn etcd(&self, members: &[impl AsRef<str>]) -> Result<etcd_client::Client> {
         let options = self
             .etcd_tls()?
@@ -200,7 +199,7 @@ impl About {
         Ok(etcd_client::Client::connect(members, Some(options)).await?)
     }
 
-    /// Who an etcd trusts, and whom to trust.
+    /// Returns the TLS options for etcd: the client identity and the CA.
     ///
     /// # Errors
     /// When a certificate cannot be read.
@@ -215,7 +214,7 @@ impl About {
         Ok(ConnectOptions::new().with_tls(tls))
     }
 
-    /// How etcd is reached, under this prefix.
+    /// Returns the options to connect to etcd with this key prefix.
     #[must_use]
     pub fn etcd_options(&self, prefix: &str) -> EtcdOptions {
         EtcdOptions {
@@ -227,7 +226,7 @@ impl About {
         }
     }
 
-    /// A config store on etcd, under a prefix that nobody else has.
+    /// Returns a config store on etcd with a unique prefix.
     #[must_use]
     pub fn config_store(&self) -> EtcdConfigStore {
         static NEXT: AtomicU64 = AtomicU64::new(0);
@@ -263,7 +262,7 @@ impl ControlPlane {
         let mut child = command
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
-            // An interrupt at the terminal is this process's to take.
+            // Use a separate process group, so that only this process receives Ctrl-C.
             .process_group(0)
             .spawn()?;
         let commands = child.stdin.take().context("the servers have no input")?;
@@ -284,15 +283,15 @@ impl ControlPlane {
         })
     }
 
-    /// One set of servers for all tests of a process that leave it as it is; it takes no commands.
+    /// Returns the servers shared by all tests of a process that do not disturb them. They accept no commands.
     ///
     /// # Errors
-    /// As [`start`](Self::start).
+    /// Same as [`start`](Self::start).
     pub async fn shared() -> Result<About> {
         static SHARED: OnceCell<About> = OnceCell::const_new();
         let about = SHARED.get_or_try_init(|| async {
             let (sender, receiver) = tokio::sync::oneshot::channel();
-            // A pipe belongs to the runtime that made it, and each test has its own: this one outlives them all.
+            // A pipe belongs to the runtime that created it, and each test has its own runtime. This runtime outlives all of them.
             std::thread::spawn(move || {
                 let runtime = tokio::runtime::Builder::new_current_thread()
                     .enable_all()
@@ -317,23 +316,22 @@ impl ControlPlane {
         Ok(about.await?.clone())
     }
 
-    /// How the servers are reached.
+    /// Returns the connection details of the servers.
     #[must_use]
     pub fn about(&self) -> &About {
         &self.about
     }
 
-    /// The same in JSON, as other programs read it.
+    /// Returns the connection details as JSON, for other programs.
     #[must_use]
     pub fn description(&self) -> &str {
         &self.description
     }
 
-    /// Does something to a server: `kube-apiserver`, `kube-controller-manager`, `etcd`, `store` (or `store-0` to
-    /// `store-2`), `vault`.
+    /// Performs an action on a server: `kube-apiserver`, `kube-controller-manager`, `etcd`, `store` (or `store-0` to `store-2`), `vault`.
     ///
     /// # Errors
-    /// When there is no such server, or it is not in a state for that.
+    /// Fails if the server is unknown, or its state does not allow the action.
     pub async fn command(&self, what: Do, server: &str) -> Result<()> {
         let what = match what {
             Do::Start => "start",
@@ -344,10 +342,10 @@ impl ControlPlane {
         self.ask(&json!({"do": what, "server": server})).await
     }
 
-    /// Opens Vault, after a restart or a seal; waits until it answers.
+    /// Unseals Vault after a restart or a seal, and waits until it responds.
     ///
     /// # Errors
-    /// When it does not.
+    /// Fails if Vault does not respond.
     pub async fn unseal(&self) -> Result<()> {
         self.ask(&json!({"do": "unseal"})).await
     }
@@ -369,7 +367,7 @@ impl ControlPlane {
     }
 }
 
-/// The folder with the programs.
+/// Returns the folder with the server binaries.
 fn programs() -> Result<PathBuf> {
     let folder = crate::guests::cache()?.join("controlplane");
     anyhow::ensure!(

@@ -1,5 +1,5 @@
-//! Points at which a host is killed: before a request has arrived, and after it has taken effect and before the answer is there. A host is
-//! killed once at each point, so each host gets farther than the one before.
+//! Points at which a host is killed: before a request arrives, and after it takes effect but before the response arrives. Each point kills
+//! only one host, so each host gets further than the previous one.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::Child;
@@ -18,7 +18,7 @@ use kube::client::Body;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 
-/// The points that the requests of hosts pass. Clones share them.
+/// The crash points that host requests pass. Clones share state.
 #[derive(Clone, Default)]
 pub struct CrashPoints {
     shared: Arc<Mutex<Shared>>,
@@ -28,19 +28,19 @@ pub struct CrashPoints {
 #[derive(Default)]
 struct Shared {
     host: Option<Child>,
-    /// How often the host that lives has passed a point.
+    /// The number of times the current host has passed each point.
     passed: BTreeMap<(String, Moment), usize>,
-    /// Where hosts were killed.
+    /// The points at which hosts were killed.
     killed: BTreeSet<(String, Moment, usize)>,
     effects: BTreeMap<String, usize>,
 }
 
-/// When a host is killed.
+/// The moment at which a host is killed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Moment {
     /// The request has not arrived.
     Before,
-    /// It has taken effect, and the answer is not there.
+    /// The request has taken effect, but the response has not arrived.
     After,
 }
 
@@ -55,7 +55,7 @@ pub struct ApiRequest<'a> {
 }
 
 impl CrashPoints {
-    /// Has the next host killed.
+    /// Registers the next host to kill.
     pub fn watch(&self, host: Child) {
         let mut shared = self.shared();
         shared.host = Some(host);
@@ -63,7 +63,7 @@ impl CrashPoints {
         self.lives.send_replace(true);
     }
 
-    /// Lets go of the host that lives.
+    /// Unregisters and returns the current host.
     #[must_use]
     pub fn release(&self) -> Option<Child> {
         self.shared().host.take()
@@ -75,27 +75,27 @@ impl CrashPoints {
         let _ = self.lives.subscribe().wait_for(|lives| !lives).await;
     }
 
-    /// How many hosts were killed.
+    /// Returns the number of hosts killed.
     #[must_use]
     pub fn kills(&self) -> usize {
         self.shared().killed.len()
     }
 
-    /// How often the API created and deleted an object at a point: `created PATH` and `deleted PATH`.
+    /// Returns how often the API created or deleted an object at a point, keyed by `created PATH` and `deleted PATH`.
     #[must_use]
     pub fn effects(&self) -> BTreeMap<String, usize> {
         self.shared().effects.clone()
     }
 
-    /// Passes a point. The host is killed there unless one was before.
+    /// Passes a point. Kills the host unless an earlier host was killed there.
     ///
     /// # Errors
-    /// When the host is dead: it gets no answer.
+    /// Fails if the host was killed. It must then get no response.
     pub fn pass(&self, point: &str, moment: Moment) -> Result<()> {
         let mut shared = self.shared();
         let times = shared.passed.entry((point.to_owned(), moment)).or_default();
         *times += 1;
-        // A host may read as often as it likes.
+        // Repeated reads count as a single point.
         let times = match point.starts_with("GET") {
             true => 1,
             false => *times,
@@ -115,8 +115,8 @@ impl CrashPoints {
         bail!("killed {moment:?} {point}")
     }
 
-    /// Serves an API over HTTP, and returns its address. `point` names the point of a request; a request without one passes freely, and so does
-    /// a watch.
+    /// Serves an API over HTTP and returns its address. `point` names the crash point of a request. Watches and requests without a point
+    /// pass through.
     ///
     /// # Errors
     /// When no port is free.
@@ -176,7 +176,7 @@ impl Proxy {
             }
         });
         let server = auto::Builder::new(TokioExecutor::new());
-        // A connection of a host that was killed breaks off.
+        // The connection of a killed host fails.
         let _ = server
             .serve_connection(TokioIo::new(connection), service)
             .await;

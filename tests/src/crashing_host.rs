@@ -1,4 +1,4 @@
-//! A program `configurator` that is killed and started again, on an API that stays.
+//! A `configurator` process that is killed and restarted while its API keeps running.
 
 use std::path::PathBuf;
 
@@ -14,17 +14,17 @@ use crate::guests;
 use crate::program::{Program, SECRET_KEY};
 use crate::world::{apply, until};
 
-/// Hosts, one after the other, with the same data folder. The API is theirs alone.
+/// A sequence of hosts that use the same data folder. They have exclusive use of the API.
 pub struct CrashingHost {
-    /// Where they are killed.
+    /// The points at which the hosts are killed.
     pub points: CrashPoints,
-    /// Speaks to the API past these points.
+    /// An API client that bypasses the crash points.
     pub client: Client,
     folder: TempDir,
 }
 
 impl CrashingHost {
-    /// Hosts for this API, which are killed at the points of its requests.
+    /// Sets up hosts for this API that are killed at the crash points of their requests.
     ///
     /// # Errors
     /// When no port is free, or the API refuses the definition of Configurators.
@@ -54,7 +54,7 @@ impl CrashingHost {
         Ok(host)
     }
 
-    /// Replaces the settings of the hosts: TOML.
+    /// Replaces the hosts' settings with this TOML text.
     ///
     /// # Errors
     /// When the file cannot be written.
@@ -69,7 +69,7 @@ impl CrashingHost {
         self.folder.path().join("data")
     }
 
-    /// The secret store of the hosts, while none is alive.
+    /// Opens the hosts' secret store. No host may be running.
     ///
     /// # Errors
     /// When it cannot be opened.
@@ -101,10 +101,10 @@ impl CrashingHost {
             .env("CONFIGURATOR_SECRET_KEY", SECRET_KEY))
     }
 
-    /// Starts a host whenever the one before was killed, until `is_over`. Returns how many were killed so far.
+    /// Restarts the host each time it is killed, until `is_over` returns true. Returns the number of kills so far.
     ///
     /// # Errors
-    /// When a host gets nowhere, or `is_over` fails.
+    /// Fails if a host makes no progress, or `is_over` fails.
     pub async fn until(&self, is_over: impl AsyncFn() -> Result<bool>) -> Result<usize> {
         loop {
             self.points.watch(self.program()?.spawn()?);

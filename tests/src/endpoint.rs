@@ -22,7 +22,7 @@ pub struct Endpoint {
 #[derive(Default)]
 struct State {
     held: Mutex<Held>,
-    /// How many requests have come.
+    /// The number of requests received.
     requests: watch::Sender<usize>,
 }
 
@@ -33,7 +33,7 @@ struct Held {
     answered: BTreeMap<String, String>,
     /// Bodies in the order in which they took effect.
     effects: Vec<String>,
-    /// Keys in the order in which they came.
+    /// Keys in the order in which they arrived.
     keys: Vec<String>,
 }
 
@@ -44,7 +44,7 @@ impl State {
 }
 
 impl Endpoint {
-    /// Begins to listen.
+    /// Starts listening.
     ///
     /// # Errors
     /// When the machine has no port left.
@@ -57,13 +57,13 @@ impl Endpoint {
         Ok(Self { authority, state })
     }
 
-    /// Host and port.
+    /// Returns the host and port.
     #[must_use]
     pub fn authority(&self) -> &str {
         &self.authority
     }
 
-    /// Options of a sink that reaches it.
+    /// Returns options that let an HTTP sink reach the endpoint.
     ///
     /// # Errors
     /// Never.
@@ -74,27 +74,27 @@ impl Endpoint {
         })
     }
 
-    /// From now on, with `true`, requests take effect and the connection breaks before the answer.
+    /// Sets whether responses are lost. If true, requests take effect and the connection breaks before the response.
     pub fn lose_answers(&self, loses: bool) {
         self.state.held().loses_answers = loses;
     }
 
-    /// The bodies in the order in which they took effect.
+    /// Returns the bodies in the order in which they took effect.
     #[must_use]
     pub fn effects(&self) -> Vec<String> {
         self.state.held().effects.clone()
     }
 
-    /// The key of each request, in order.
+    /// Returns the key of each request, in order.
     #[must_use]
     pub fn keys(&self) -> Vec<String> {
         self.state.held().keys.clone()
     }
 
-    /// Returns when so many requests have come.
+    /// Waits until `number` requests have arrived.
     pub async fn requests(&self, number: usize) {
         let mut requests = self.state.requests.subscribe();
-        // The sender is held here.
+        // The wait cannot fail, because `self` holds the sender.
         let _ = requests.wait_for(|requests| *requests >= number).await;
     }
 }
@@ -121,8 +121,8 @@ async fn answer(Shared(state): Shared<Arc<State>>, headers: HeaderMap, body: Byt
     Response::new(Body::from(answer))
 }
 
-/// Serves HTTP on loopback until the process ends, and returns its URL. `answer` gets the path, and returns the bytes of the whole answer.
-/// With `None` the connection stays open and silent.
+/// Serves HTTP on loopback until the process ends, and returns its URL. `answer` receives the path and returns the bytes of the whole
+/// response. If it returns `None`, the connection stays open without a response.
 ///
 /// # Panics
 /// When no port is free.

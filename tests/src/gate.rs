@@ -1,4 +1,4 @@
-//! A sink in front of another, which a test can close.
+//! A sink wrapper that a test can close.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -10,18 +10,18 @@ use configurator_core::result::Answer;
 use configurator_host::sinks::{Scope, Sink, Sinks};
 use tokio::sync::watch;
 
-/// What the gate does with operations.
+/// The gate's treatment of operations.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Pass {
-    /// They go through.
+    /// Operations pass through.
     Open,
-    /// They wait until this changes.
+    /// Operations wait until the position changes.
     Held,
-    /// They fail as if nobody answered, and so do probes.
+    /// Operations and probes fail as if the server were unavailable.
     Away,
 }
 
-/// A gate before the config store.
+/// A gate in front of the config store.
 #[derive(Clone)]
 pub struct Gate {
     pass: Arc<watch::Sender<Pass>>,
@@ -30,7 +30,7 @@ pub struct Gate {
 }
 
 impl Gate {
-    /// A gate in this position.
+    /// Creates a gate in this position.
     #[must_use]
     pub fn new(pass: Pass) -> Self {
         Self {
@@ -45,9 +45,9 @@ impl Gate {
         self.pass.send_replace(pass);
     }
 
-    /// Returns when so many operations have come to the gate.
+    /// Waits until `number` operations have reached the gate.
     pub async fn arrivals(&self, number: u64) {
-        // The sender is held here.
+        // The wait cannot fail, because `self` holds the sender.
         let _ = self
             .arrived
             .subscribe()
@@ -55,19 +55,19 @@ impl Gate {
             .await;
     }
 
-    /// How many operations have come to the gate.
+    /// Returns the number of operations that have reached the gate.
     #[must_use]
     pub fn arrived(&self) -> u64 {
         *self.arrived.borrow()
     }
 
-    /// How many operations failed because nobody answered.
+    /// Returns the number of operations that failed as unavailable.
     #[must_use]
     pub fn refused(&self) -> u64 {
         self.refused.load(Ordering::Relaxed)
     }
 
-    /// Puts the gate before the config store.
+    /// Puts the gate in front of the config store.
     #[must_use]
     pub fn before_configstore(&self, sinks: Sinks) -> Sinks {
         let gated = GatedSink {

@@ -1,4 +1,4 @@
-//! Where the modules are that `cargo xtask guests` builds.
+//! The location of the modules that `cargo xtask guests` builds.
 
 use std::env;
 use std::io::Write as _;
@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result};
 use configurator_guest::digest::Digest;
 
-/// The folder with the modules.
+/// Returns the folder with the modules.
 ///
 /// # Errors
 /// When they have not been built.
@@ -20,24 +20,24 @@ pub fn folder() -> Result<PathBuf> {
     Ok(folder)
 }
 
-/// A module that does the same and has another digest: with a section that nobody reads.
+/// Returns an equivalent module with a different digest, by appending an unused section.
 #[must_use]
 pub fn variant(module: &[u8], number: u8) -> Vec<u8> {
-    // Of the kind "custom", nine bytes long; its name is of seven.
+    // A custom section of nine bytes, with a name of seven bytes.
     let section = [b"\x00\x09\x07variant", &[number][..]].concat();
     [module, &section].concat()
 }
 
-/// The digest of a module as the host writes it.
+/// Returns the digest of a module in the host's format.
 #[must_use]
 pub fn digest(module: &[u8]) -> String {
     Digest::of(module).to_string()
 }
 
-/// Where tasks keep what they build.
+/// Returns the folder in which tasks store their build output.
 ///
 /// # Errors
-/// When there is no home folder.
+/// Fails if the home folder is unknown.
 pub fn cache() -> Result<PathBuf> {
     let cache = env::var_os("XDG_CACHE_HOME")
         .map(PathBuf::from)
@@ -47,7 +47,7 @@ pub fn cache() -> Result<PathBuf> {
     Ok(cache.join("configurator"))
 }
 
-/// The root of the workspace: of the checkout that cargo was called in, because several may share one build folder.
+/// Returns the workspace root of the checkout in which cargo was called. Several checkouts may share one build folder.
 #[must_use]
 pub fn workspace() -> PathBuf {
     let package =

@@ -1,4 +1,4 @@
-//! A config store in front of another, whose writes a test sees and can hold.
+//! A config store wrapper that lets a test observe and block writes.
 
 use std::sync::Arc;
 
@@ -9,25 +9,25 @@ use configurator_host::sinks::configstore::{
     Condition, ConfigStore, ConfigTransaction, Fence, Transacted,
 };
 
-/// Sees the writes of a config store.
+/// An observer of the writes to a config store.
 #[async_trait]
 pub trait Interceptor: Send + Sync + 'static {
-    /// Called before a write. `writes` are those of the host itself, and empty for the transaction of a request. The write is
-    /// carried out when this returns.
+    /// Called before a write. `writes` holds the host's own writes, and is empty for the transaction of a request. The write executes after
+    /// this returns.
     async fn before(&self, writes: &[Write], fences: &[Fence]);
 
     /// Called after a write.
     async fn after(&self) {}
 }
 
-/// A config store that shows its writes to an interceptor.
+/// A config store that reports its writes to an interceptor.
 pub struct Intercepted<I> {
     inner: Arc<dyn ConfigStore>,
     interceptor: I,
 }
 
 impl<I: Interceptor> Intercepted<I> {
-    /// Shows what is written to this store.
+    /// Wraps a store and reports the writes to it.
     #[must_use]
     pub fn new(inner: Arc<dyn ConfigStore>, interceptor: I) -> Self {
         Self { inner, interceptor }

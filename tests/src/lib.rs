@@ -1,4 +1,4 @@
-//! A host on embedded stores, and real servers, as tests want them.
+//! Test support: a host on embedded stores, and real servers.
 
 pub mod applications;
 pub mod books;

@@ -1,4 +1,4 @@
-//! Objects that go through the phases of a Configurator with a machine, as tests look at them.
+//! Test helpers to inspect objects as they move through the phases of a machine.
 
 use std::fmt::Write as _;
 
@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use crate::world::until;
 
-/// The definition of a kind of `example.org/v1` that machines keep their states in.
+/// Returns the CRD of an `example.org/v1` kind in which machines store their states.
 #[must_use]
 pub fn definition(kind: &str) -> Value {
     let singular = kind.to_lowercase();
@@ -50,7 +50,7 @@ pub struct Machine {
 }
 
 impl Machine {
-    /// Those that this Configurator watches.
+    /// Returns the objects that this Configurator watches.
     ///
     /// # Errors
     /// When the API has no such kind.
@@ -71,41 +71,41 @@ impl Machine {
         })
     }
 
-    /// Those whose phase is here.
+    /// Sets the JSON pointer to the objects' phase.
     #[must_use]
     pub fn with_phase_at(self, phase_at: &'static str) -> Self {
         Self { phase_at, ..self }
     }
 
-    /// The object.
+    /// Returns the object.
     ///
     /// # Errors
-    /// When it is not there.
+    /// Fails if the object does not exist.
     pub async fn get(&self, name: &str) -> Result<Value> {
         Ok(serde_json::to_value(self.api.get(name).await?)?)
     }
 
-    /// The phase that it is in.
+    /// Returns the object's phase.
     ///
     /// # Errors
-    /// When it is not there.
+    /// Fails if the object does not exist.
     pub async fn phase(&self, name: &str) -> Result<String> {
         Ok(text(&self.get(name).await?, self.phase_at))
     }
 
-    /// Returns when it is in this phase.
+    /// Waits until the object is in this phase.
     ///
     /// # Errors
-    /// When that takes too long; shows what it has come to.
+    /// Fails on timeout. The error shows the object's state.
     pub async fn until_phase(&self, name: &str, phase: &str) -> Result<()> {
         self.until(name, phase, |object| text(object, self.phase_at) == phase)
             .await
     }
 
-    /// Returns when the object is like this.
+    /// Waits until `holds` returns true for the object.
     ///
     /// # Errors
-    /// When that takes too long; shows what it has come to.
+    /// Fails on timeout. The error shows the object's state.
     pub async fn until(
         &self,
         name: &str,
@@ -118,10 +118,10 @@ impl Machine {
         }
     }
 
-    /// The phase and what the nodes have come to, a line each.
+    /// Renders the phase and the state of each node, one per line.
     ///
     /// # Errors
-    /// When it is not there.
+    /// Fails if the object does not exist.
     pub async fn drawn(&self, name: &str) -> Result<String> {
         let object = self.get(name).await?;
         let mut drawn = format!("{}\n", text(&object, self.phase_at));
@@ -129,10 +129,10 @@ impl Machine {
         Ok(drawn)
     }
 
-    /// Makes a Command for it, and returns what became of it.
+    /// Creates a Command for the object and returns its outcome.
     ///
     /// # Errors
-    /// When it cannot be made, or is not answered.
+    /// Fails if the Command cannot be created or gets no outcome.
     pub async fn command(&self, name: &str, verb: &str, more: Value) -> Result<String> {
         let order = self.order(name, verb, more).await?;
         let is_answered = || async { Ok(self.answer(&order).await?.is_some()) };
@@ -140,10 +140,10 @@ impl Machine {
         self.answer(&order).await?.context("no answer")
     }
 
-    /// What became of a Command, once it is carried out or refused.
+    /// Returns the outcome of a Command once it is executed or refused.
     ///
     /// # Errors
-    /// When it is not there.
+    /// Fails if the Command does not exist.
     pub async fn answer(&self, order: &str) -> Result<Option<String>> {
         let status = self.commands().get(order).await?.status;
         let status = status.unwrap_or_default();
@@ -154,16 +154,16 @@ impl Machine {
         })
     }
 
-    /// The Commands of the namespace.
+    /// Returns the Commands of the namespace.
     #[must_use]
     pub fn commands(&self) -> Api<Command> {
         Api::namespaced(self.client.clone(), &self.namespace)
     }
 
-    /// Makes a Command for it, and returns its name.
+    /// Creates a Command for the object and returns its name.
     ///
     /// # Errors
-    /// When it cannot be made.
+    /// Fails if the Command cannot be created.
     pub async fn order(&self, name: &str, verb: &str, more: Value) -> Result<String> {
         let uid = self.api.get(name).await?.uid().context("no uid")?;
         let mut spec = json!({
@@ -187,7 +187,7 @@ impl Machine {
     }
 }
 
-/// The text at this place; empty where there is none.
+/// Returns the string at this JSON pointer, or an empty string if it is missing.
 #[must_use]
 pub fn text(object: &Value, pointer: &str) -> String {
     let found = object.pointer(pointer).and_then(Value::as_str);

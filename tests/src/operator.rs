@@ -1,4 +1,4 @@
-//! Vault, as its operator sees it.
+//! Administrative access to Vault.
 
 use anyhow::{Context as _, Result};
 use configurator_host::sinks::secretstore::vault::VaultSecretStore;
@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use crate::controlplane::About;
 
-/// Who holds the root token of a Vault.
+/// A Vault client with the root token.
 pub struct Operator {
     http: reqwest::Client,
     url: String,
@@ -15,12 +15,12 @@ pub struct Operator {
 }
 
 impl Operator {
-    /// Of the Vault among these servers.
+    /// Creates a client for the Vault of these servers.
     ///
     /// # Errors
-    /// When the certificate of the authority cannot be read.
+    /// Fails if the CA certificate cannot be read.
     pub fn new(about: &About) -> Result<Self> {
-        // Installs a provider of TLS.
+        // Installs a TLS provider.
         VaultSecretStore::new(about.vault_options())?;
         let ca = reqwest::Certificate::from_pem(&std::fs::read(&about.ca)?)?;
         Ok(Self {
@@ -33,16 +33,16 @@ impl Operator {
         })
     }
 
-    /// Trusts the authority of the servers.
+    /// Returns an HTTP client that trusts the servers' CA.
     #[must_use]
     pub fn http(&self) -> &reqwest::Client {
         &self.http
     }
 
-    /// Asks the node at this address; returns the status and the body, `Null` where that is no JSON.
+    /// Sends a request to the node at this address. Returns the status and the body, which is `Null` if it is not JSON.
     ///
     /// # Errors
-    /// When there is no answer.
+    /// Fails if the node does not respond.
     pub async fn ask_at(
         &self,
         node: &str,
@@ -63,21 +63,21 @@ impl Operator {
     }
 
     /// # Errors
-    /// When there is no answer, or it refuses.
+    /// Fails if Vault does not respond or refuses the request.
     pub async fn write(&self, path: &str, body: Value) -> Result<Value> {
         self.ask(Method::POST, path, body).await
     }
 
     /// # Errors
-    /// When there is no answer, or it refuses.
+    /// Fails if Vault does not respond or refuses the request.
     pub async fn read(&self, path: &str) -> Result<Value> {
         self.ask(Method::GET, path, Value::Null).await
     }
 
-    /// A token as this body of `auth/token/create` describes it.
+    /// Creates a token. `description` is the body for `auth/token/create`.
     ///
     /// # Errors
-    /// When there is no answer, or it refuses.
+    /// Fails if Vault does not respond or refuses the request.
     pub async fn token(&self, description: Value) -> Result<String> {
         let answer = self.write("auth/token/create", description).await?;
         let token = answer.pointer("/auth/client_token");

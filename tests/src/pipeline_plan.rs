@@ -23,7 +23,7 @@ use serde_json::{Value, json};
 #[derive(Deserialize, Clone, Copy)]
 #[serde(rename_all = "camelCase")]
 pub enum Planned {
-    /// Requests alone.
+    /// Requests only.
     Requests,
     /// A set with every field.
     Everything,
@@ -128,7 +128,7 @@ fn requests() -> Vec<Request> {
     ]
 }
 
-/// One write of every kind.
+/// Returns one write of every kind.
 fn writes() -> Vec<ConfigOperation> {
     vec![
         ConfigOperation::Resource(ConfigResource {

@@ -1,4 +1,4 @@
-//! Objects that cost their host as much as they can, and healthy ones beside them.
+//! Poisoned objects, which load their host as much as possible, alongside healthy objects.
 
 #![allow(
     clippy::indexing_slicing,
@@ -23,47 +23,47 @@ use tokio::time::Instant;
 use crate::configurator;
 use crate::world::{Place, World};
 
-/// The namespaces that objects are in, in turn.
+/// The namespaces to which objects are assigned round-robin.
 const NAMESPACES: [&str; 3] = ["one", "two", "three"];
-/// ConfigMaps of about 1 MB each that a large answer lists.
+/// The number of ConfigMaps, about 1 MB each, in a large response.
 const LARGE: usize = 60;
-/// Requests of one handler that makes many.
+/// The number of requests from a handler that returns many.
 const REQUESTS: usize = 1000;
 /// The Configurators of the healthy objects.
 pub const OF: [&str; 2] = ["same", "other"];
 /// The time between two healthy objects of a Configurator.
 const PACE: Duration = Duration::from_millis(20);
-/// The time between two changes of each poisoned object. With each, its handler is called again.
+/// The time between two changes of each poisoned object. Each change calls its handler again.
 const CHANGES: Duration = Duration::from_millis(500);
-/// Commands for each poisoned object.
+/// The number of Commands per poisoned object.
 const COMMANDS: usize = 20;
 
-/// A way in which an object costs its host much.
+/// A way in which an object loads its host.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Poison {
     /// Its handler traps.
     Trap,
     /// Its handler computes until its deadline.
     Loop,
-    /// Its handler allocates until its limit.
+    /// Its handler allocates up to the memory limit.
     Allocation,
-    /// Its handler logs without end.
+    /// Its handler logs endlessly.
     LogFlood,
-    /// Its handler makes a thousand requests.
+    /// Its handler returns a thousand requests.
     ManyRequests,
-    /// Its request is answered with 60 MB.
+    /// Its request gets a 60 MB response.
     LargeAnswer,
-    /// Its request is refused for a second, each time.
+    /// Its request is always throttled for one second.
     Throttled,
-    /// Its request is not answered.
+    /// Its request gets no response.
     TimedOut,
     /// Its handler returns a status of a megabyte.
     LargeStatus,
-    /// Two Configurators keep changing it in answer to each other.
+    /// Two Configurators keep changing it in response to each other.
     HotLoop,
-    /// It makes every batch fail that it is in.
+    /// It fails every batch that it is in.
     FailingMember,
-    /// There are Commands for objects that nobody selects.
+    /// Commands target objects that no Configurator selects.
     CommandFlood,
 }
 
@@ -118,7 +118,7 @@ impl Poison {
     }
 }
 
-/// Writes an annotation of this name that is another one in each run.
+/// Returns a script that writes the annotation `name` with a different value in each run.
 fn answer(name: &str) -> Value {
     let mut body = pod("{name}", "{namespace}", None);
     body["metadata"]["annotations"] = json!({name: "{run}"});
@@ -150,14 +150,14 @@ fn capabilities() -> Value {
     })
 }
 
-/// Writes a key when the object is handled.
+/// Returns a script that writes a key when the object is handled.
 fn healthy() -> Value {
     let put = json!({"key": "done-{object}", "value": "{run}"});
     json!({"requests": [{"forEach": true, "name": "done-{object}", "put": put}]})
 }
 
-/// The Configurators `same` and `other`, and what the kind of poison needs beside them. The handler of `same` misbehaves for
-/// objects whose names begin with `poison`.
+/// Creates the Configurators `same` and `other`, and any other objects that the poison needs. The handler of `same` misbehaves for objects
+/// whose names start with `poison`.
 ///
 /// # Errors
 /// When the API refuses one.
@@ -208,7 +208,8 @@ async fn declare(world: &World, poison: Poison) -> Result<()> {
 /// Creates `healthy` objects of each Configurator of [`OF`] beside `poisoned` ones, on a new host with its stores at `place`. Returns the time in
 /// milliseconds that each healthy object waited until it was handled, in the order in which the objects were created.
 ///
-/// The poisoned objects are there for the time `before` the first healthy one: the host treats the first two runs of an object like those of others.
+/// The poisoned objects exist for the duration `before` ahead of the first healthy one, because the host treats an object's first two runs
+/// like any others.
 ///
 /// # Errors
 /// When the host or its API fails.
@@ -275,7 +276,7 @@ pub fn percentile(latencies: &[f64], percent: usize) -> f64 {
     sorted[(sorted.len() - 1) * percent / 100]
 }
 
-/// Makes or changes an object that is poisoned, of the Configurator `same`; and for [`Poison::CommandFlood`] the Commands for it.
+/// Creates or changes a poisoned object of the Configurator `same`. For [`Poison::CommandFlood`], also creates its Commands.
 ///
 /// # Errors
 /// When the API refuses it.
@@ -306,7 +307,7 @@ async fn poisoned_object(
     world.apply(&pod).await
 }
 
-/// Makes a healthy object of the Configurator `same` or `other`. Its key is written when it is handled.
+/// Creates a healthy object of the Configurator `same` or `other`. Its key is written when it is handled.
 ///
 /// # Errors
 /// When the API refuses it.
@@ -315,15 +316,15 @@ async fn healthy_object(world: &World, of: &str, name: &str, number: usize) -> R
     world.apply(&pod(name, namespace, Some(of))).await
 }
 
-/// Notes when healthy objects are handled, and treats the requests of poisoned ones as their names say.
+/// Records when healthy objects are handled, and disrupts the requests of poisoned objects according to their names.
 #[derive(Clone, Default)]
 struct Watcher {
-    /// When the key of an object was written, by the object's name.
+    /// The time at which each object's key was written, by object name.
     done: Arc<Mutex<BTreeMap<String, Instant>>>,
 }
 
 impl Watcher {
-    /// When each healthy object was handled, by name.
+    /// Returns the time at which each healthy object was handled, by name.
     #[must_use]
     fn done(&self) -> BTreeMap<String, Instant> {
         self.held().clone()
@@ -333,7 +334,7 @@ impl Watcher {
         self.done.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Puts it before the sinks.
+    /// Wraps the sinks with this watcher.
     #[must_use]
     fn before(&self, sinks: Sinks) -> Sinks {
         let watched = |inner| -> Arc<dyn Sink> {

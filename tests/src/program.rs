@@ -1,4 +1,4 @@
-//! The program `configurator`, and others, as tests run them.
+//! Helpers to run `configurator` and other programs in tests.
 
 use std::ffi::OsStr;
 use std::io::Read;
@@ -12,7 +12,7 @@ use anyhow::{Context as _, Result, bail, ensure};
 /// The key of secret stores in tests.
 pub const SECRET_KEY: &str = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=";
 
-/// How long anything may take before a test gives up waiting.
+/// The timeout for any wait in a test.
 pub const PATIENCE: Duration = Duration::from_secs(90);
 
 /// A command line of the program.
@@ -21,13 +21,13 @@ pub struct Program {
 }
 
 impl Program {
-    /// The program with this subcommand. `cargo xtask test` has built it beside the tests.
+    /// Creates a command line with this subcommand. `cargo xtask test` builds the program next to the tests.
     #[must_use]
     pub fn new(subcommand: &str) -> Self {
         Self::of(Command::new(path()), subcommand)
     }
 
-    /// The program as `bash` starts it after these lines: for limits that only a shell sets.
+    /// Creates a command line that `bash` starts after running `lines`. Use it for limits that only a shell can set.
     #[must_use]
     pub fn after(lines: &str, subcommand: &str) -> Self {
         let mut command = Command::new("bash");
@@ -43,7 +43,7 @@ impl Program {
             .arg(subcommand)
             .stdin(Stdio::null())
             .env("NO_COLOR", "1");
-        // Settings of whoever runs the tests are not those of a test.
+        // Do not inherit settings from the user's environment.
         for (name, _) in std::env::vars_os() {
             if name.to_string_lossy().starts_with("CONFIGURATOR_") {
                 command.env_remove(name);
@@ -52,49 +52,49 @@ impl Program {
         Self { command }
     }
 
-    /// One more argument.
+    /// Adds an argument.
     #[must_use]
     pub fn arg(mut self, argument: impl AsRef<OsStr>) -> Self {
         self.command.arg(argument);
         self
     }
 
-    /// More arguments, one for each word.
+    /// Adds one argument per word.
     #[must_use]
     pub fn args(mut self, words: &str) -> Self {
         self.command.args(words.split_whitespace());
         self
     }
 
-    /// One more variable of its environment.
+    /// Sets an environment variable.
     #[must_use]
     pub fn env(mut self, name: &str, value: impl AsRef<OsStr>) -> Self {
         self.command.env(name, value);
         self
     }
 
-    /// More variables of its environment.
+    /// Sets several environment variables.
     #[must_use]
     pub fn envs(mut self, variables: impl IntoIterator<Item = (&'static str, String)>) -> Self {
         self.command.envs(variables);
         self
     }
 
-    /// One variable less.
+    /// Removes an environment variable.
     #[must_use]
     pub fn without_env(mut self, name: &str) -> Self {
         self.command.env_remove(name);
         self
     }
 
-    /// The folder that it runs in.
+    /// Sets the working directory.
     #[must_use]
     pub fn folder(mut self, folder: &Path) -> Self {
         self.command.current_dir(folder);
         self
     }
 
-    /// Starts it, and shows nothing of what it prints.
+    /// Starts the program and discards its output.
     ///
     /// # Errors
     /// When it cannot be started.
@@ -107,7 +107,7 @@ impl Program {
             .with_context(|| program)
     }
 
-    /// Starts it, and listens to what it prints.
+    /// Starts the program and captures its output.
     ///
     /// # Errors
     /// When it cannot be started.
@@ -115,7 +115,7 @@ impl Program {
         Running::start(self.command)
     }
 
-    /// Runs it to its end.
+    /// Runs the program to completion.
     ///
     /// # Errors
     /// When it cannot be started.
@@ -126,10 +126,10 @@ impl Program {
             .with_context(|| format!("{program}; build it with `cargo build --bin configurator`"))
     }
 
-    /// Runs it to its end and returns what it printed.
+    /// Runs the program to completion, expecting success, and returns its output.
     ///
     /// # Errors
-    /// When it cannot be started, or says that it failed.
+    /// Fails if the program cannot be started or exits with a failure.
     pub fn succeeds(self) -> Result<String> {
         let output = self.output()?;
         let text = printed(&output);
@@ -137,10 +137,10 @@ impl Program {
         Ok(text)
     }
 
-    /// Runs it to its end and returns what it printed.
+    /// Runs the program to completion, expecting failure, and returns its output.
     ///
     /// # Errors
-    /// When it cannot be started, or says that it succeeded.
+    /// Fails if the program cannot be started or exits successfully.
     pub fn fails(self) -> Result<String> {
         let output = self.output()?;
         let text = printed(&output);
@@ -157,12 +157,12 @@ fn printed(output: &Output) -> String {
     )
 }
 
-/// The program lies beside the folder with the tests.
+/// Returns the path of the program, which is next to the folder with the tests.
 fn path() -> PathBuf {
     beside_tests("configurator")
 }
 
-/// A file of the folder that cargo builds into.
+/// Returns the path of a file in cargo's output folder.
 #[must_use]
 pub fn beside_tests(name: &str) -> PathBuf {
     let test = std::env::current_exe().unwrap_or_default();
@@ -172,7 +172,7 @@ pub fn beside_tests(name: &str) -> PathBuf {
         .unwrap_or_default()
 }
 
-/// The text without what differs from one run to the next: how long things took.
+/// Replaces the durations in a text, which differ between runs, with `TIME`.
 #[must_use]
 pub fn timeless(text: &str) -> String {
     let words = text.split_inclusive([' ', '\n']).map(|word| {
@@ -187,7 +187,7 @@ pub fn timeless(text: &str) -> String {
     words.collect()
 }
 
-/// A process under way. It is killed when this is dropped, so also when a test fails.
+/// A running process. It is killed on drop, including when a test fails.
 pub struct Running {
     child: Child,
     stdout: Heard,
@@ -195,7 +195,7 @@ pub struct Running {
 }
 
 impl Running {
-    /// Starts a command, and listens to what it prints.
+    /// Starts a command and captures its output.
     ///
     /// # Errors
     /// When it cannot be started.
@@ -214,49 +214,49 @@ impl Running {
         })
     }
 
-    /// The way to its standard input, where the command has one.
+    /// Takes the process's standard input, if it is piped.
     pub fn stdin(&mut self) -> Option<ChildStdin> {
         self.child.stdin.take()
     }
 
-    /// The number of the process.
+    /// Returns the process ID.
     #[must_use]
     pub fn id(&self) -> u32 {
         self.child.id()
     }
 
-    /// What it has printed so far.
+    /// Returns the standard output so far.
     #[must_use]
     pub fn stdout(&self) -> String {
         self.stdout.text()
     }
 
-    /// What it has complained of so far.
+    /// Returns the standard error so far.
     #[must_use]
     pub fn stderr(&self) -> String {
         self.stderr.text()
     }
 
-    /// Returns what was printed when this is part of it.
+    /// Waits until standard output contains `part`, and returns the output.
     ///
     /// # Errors
-    /// When it ends without it, or that takes longer than [`PATIENCE`].
+    /// Fails if the process exits first, or after [`PATIENCE`].
     pub fn until_printed(&self, part: &str) -> Result<String> {
         self.until_stdout(part, |text| text.contains(part))
     }
 
-    /// Returns what was printed when `holds` is true of it.
+    /// Waits until `holds` returns true for standard output, and returns the output.
     ///
     /// # Errors
-    /// As [`until_printed`](Self::until_printed).
+    /// Same as [`until_printed`](Self::until_printed).
     pub fn until_stdout(&self, what: &str, holds: impl Fn(&str) -> bool) -> Result<String> {
         self.until_stdout_within(what, PATIENCE, holds)
     }
 
-    /// As [`until_stdout`](Self::until_stdout), with patience of its own.
+    /// Like [`until_stdout`](Self::until_stdout), with a custom timeout.
     ///
     /// # Errors
-    /// When it takes longer.
+    /// Fails on timeout.
     pub fn until_stdout_within(
         &self,
         what: &str,
@@ -267,18 +267,18 @@ impl Running {
         found.with_context(|| format!("{what:?} was not printed; complaints: {}", self.stderr()))
     }
 
-    /// Returns the complaints when this is part of them.
+    /// Waits until standard error contains `part`, and returns standard error.
     ///
     /// # Errors
-    /// When it ends without it, or that takes longer than [`PATIENCE`].
+    /// Fails if the process exits first, or after [`PATIENCE`].
     pub fn until_complained(&self, part: &str) -> Result<String> {
         self.until_complained_within(part, PATIENCE)
     }
 
-    /// As [`until_complained`](Self::until_complained), with patience of its own.
+    /// Like [`until_complained`](Self::until_complained), with a custom timeout.
     ///
     /// # Errors
-    /// When it takes longer.
+    /// Fails on timeout.
     pub fn until_complained_within(&self, part: &str, patience: Duration) -> Result<String> {
         let found = self.stderr.until(patience, |text| text.contains(part));
         found.with_context(|| format!("{part:?} was no complaint; printed: {}", self.stdout()))
@@ -289,7 +289,7 @@ impl Running {
     /// # Errors
     /// When the process has ended.
     pub fn signal(&self, name: &str) -> Result<()> {
-        // The shell has `kill` built in, wherever there is a shell.
+        // Every shell has `kill` built in.
         let sent = Command::new("sh")
             .args(["-c", &format!("kill -{name} {}", self.id())])
             .status()?;
@@ -297,15 +297,15 @@ impl Running {
         Ok(())
     }
 
-    /// Whether it has ended.
+    /// Returns whether the process has exited.
     ///
     /// # Errors
-    /// When the operating system does not say.
+    /// Fails if the operating system cannot report the status.
     pub fn has_ended(&mut self) -> Result<bool> {
         Ok(self.child.try_wait()?.is_some())
     }
 
-    /// Returns its exit status when it has ended and everything that it printed has been heard.
+    /// Waits until the process has exited and all its output is read, and returns the exit status.
     ///
     /// # Errors
     /// When it takes longer than [`PATIENCE`].
@@ -313,10 +313,10 @@ impl Running {
         self.ended_within(PATIENCE)
     }
 
-    /// As [`ended`](Self::ended), with patience of its own.
+    /// Like [`ended`](Self::ended), with a custom timeout.
     ///
     /// # Errors
-    /// When it takes longer.
+    /// Fails on timeout.
     pub fn ended_within(&mut self, patience: Duration) -> Result<ExitStatus> {
         let status = until("the process ends", patience, || self.child.try_wait())?;
         self.stdout.until_closed(PATIENCE)?;
@@ -327,16 +327,16 @@ impl Running {
 
 impl Drop for Running {
     fn drop(&mut self) {
-        // An error says that it has ended already.
+        // An error means that the process has already exited.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
 }
 
-/// Returns what `look` finds, once it finds something.
+/// Polls `look` until it returns a value, and returns that value.
 ///
 /// # Errors
-/// When that takes longer than `patience`, or looking fails.
+/// Fails if that takes longer than `patience`, or `look` fails.
 pub fn until<T, E>(
     what: &str,
     patience: Duration,
@@ -355,7 +355,7 @@ where
     }
 }
 
-/// What comes out of a pipe.
+/// The output captured from a pipe.
 struct Heard {
     shared: Arc<(Mutex<Told>, Condvar)>,
 }
@@ -375,7 +375,7 @@ impl Heard {
             let mut chunk = [0; 4096];
             let mut pipe = pipe;
             loop {
-                // An error ends it as the end of the process does.
+                // Treat a read error as the end of the output.
                 let read = pipe
                     .as_mut()
                     .map_or(0, |pipe| pipe.read(&mut chunk).unwrap_or(0));

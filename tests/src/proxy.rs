@@ -1,4 +1,4 @@
-//! A proxy before a server, in which a test breaks, holds, slows or refuses what passes.
+//! A proxy in front of a server. Tests use it to break, block, slow down or refuse traffic.
 
 use std::convert::Infallible;
 use std::fmt;
@@ -37,12 +37,12 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 
 use crate::controlplane::About;
 
-/// How much of a connection is carried at once.
+/// The maximum number of bytes forwarded at once.
 const CHUNK: usize = 16 << 10;
-/// What was sent before an answer could be read is not held against the client.
+/// A grace period for requests that the client sent before it could read a refusal.
 const ON_ITS_WAY: Duration = Duration::from_millis(250);
 
-/// A proxy on loopback, with a certificate of the servers' authority. It ends with its last clone.
+/// A proxy on loopback, with a certificate from the servers' CA. It stops when its last clone is dropped.
 #[derive(Clone)]
 pub struct Proxy {
     address: SocketAddr,
@@ -50,47 +50,47 @@ pub struct Proxy {
     _end: Arc<DropGuard>,
 }
 
-/// What happens to connections.
+/// The proxy's treatment of connections.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Line {
-    /// They carry what comes.
+    /// Connections forward all data.
     Open,
-    /// They are accepted, and nothing is carried either way. What was held is lost when this ends.
+    /// Connections are accepted but forward nothing in either direction. The blocked data is lost when this mode ends.
     Held,
-    /// They carry so many bytes at a time, and pause in between.
+    /// Connections forward data in chunks, with pauses in between.
     Slow {
-        /// At a time.
+        /// The chunk size.
         bytes: usize,
         /// The pause.
         pause: Duration,
     },
 }
 
-/// What happens to requests, where the proxy understands them.
+/// The treatment of requests by a proxy that parses HTTP.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Rule {
-    /// They reach the server.
+    /// Requests reach the server.
     Forward,
-    /// A share of them is answered here.
+    /// The proxy refuses a percentage of the requests.
     Refuse {
-        /// Of a hundred.
+        /// The percentage to refuse.
         percent: u64,
-        /// One of these.
+        /// The statuses to choose from.
         statuses: &'static [u16],
-        /// For how long the client is to leave the server alone.
+        /// The `Retry-After` delay.
         retry_after: Option<Duration>,
     },
-    /// Answers to watches break off after a number of parts below this one.
+    /// Watch responses are aborted after a random number of frames.
     BreakWatches {
-        /// Chosen below this.
+        /// The exclusive upper bound for the number of frames.
         parts: u64,
     },
 }
 
-/// A request that came to the proxy.
+/// A request that the proxy received.
 #[derive(Debug, Clone)]
 pub struct Seen {
-    /// When it came.
+    /// The time of arrival.
     pub at: Instant,
     /// Its method.
     pub method: Method,
@@ -98,25 +98,25 @@ pub struct Seen {
     pub path: String,
     /// Its query.
     pub query: String,
-    /// The answer that was given here, with when it was given.
+    /// The proxy's own response, if it refused the request.
     pub refused: Option<Refused>,
 }
 
-/// An answer of the proxy's own.
+/// A response from the proxy itself.
 #[derive(Debug, Clone, Copy)]
 pub struct Refused {
-    /// When it was given.
+    /// The time of the response.
     pub at: Instant,
     /// Its status.
     pub status: u16,
-    /// For how long the client is to leave the server alone.
+    /// The `Retry-After` delay.
     pub retry_after: Option<Duration>,
 }
 
 struct Shared {
     line: watch::Sender<Line>,
     rule: Mutex<Rule>,
-    /// Ends the connections that there are.
+    /// Closes all open connections.
     cut: Mutex<CancellationToken>,
     seed: u64,
     drawn: AtomicU64,
@@ -128,7 +128,7 @@ type Upstream = Client<HttpsConnector<HttpConnector>, Incoming>;
 type AnswerBody = BoxBody<Bytes, BoxError>;
 type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
-/// What stands behind the proxy.
+/// The server behind the proxy.
 #[derive(Clone)]
 enum Server {
     /// Bytes go to this address.
@@ -142,20 +142,20 @@ enum Server {
 }
 
 impl Proxy {
-    /// A proxy that carries bytes. `server` is a URL.
+    /// Starts a proxy that forwards raw bytes. `server` is a URL.
     ///
     /// # Errors
-    /// When `server` is no URL.
+    /// Fails if `server` is not a URL.
     pub async fn of_bytes(server: &str, seed: u64) -> Result<Self> {
         Self::start(Server::Bytes(authority(server)?), seed).await
     }
 
-    /// A proxy that understands HTTP/1.1 and HTTP/2. `server` is a URL; `seed` decides what is refused or broken.
+    /// Starts a proxy that parses HTTP/1.1 and HTTP/2. `server` is a URL. `seed` determines which requests are refused or aborted.
     ///
     /// # Errors
-    /// When `server` is no URL, or the certificates cannot be read.
+    /// Fails if `server` is not a URL, or the certificates cannot be read.
     pub async fn of_http(about: &About, server: &str, seed: u64) -> Result<Self> {
-        // An error says that somebody else has installed theirs.
+        // An error means that a provider is already installed.
         let _ = rustls::crypto::ring::default_provider().install_default();
         let mut roots = RootCertStore::empty();
         for certificate in certificates(&about.ca)? {
@@ -206,50 +206,50 @@ impl Proxy {
         })
     }
 
-    /// Where it is, as in `https://127.0.0.1:20001`.
+    /// Returns the proxy's URL, such as `https://127.0.0.1:20001`.
     #[must_use]
     pub fn url(&self) -> String {
         format!("https://{}", self.address)
     }
 
-    /// From now on this happens to connections.
+    /// Sets how the proxy treats connections.
     pub fn set_line(&self, line: Line) {
         if self.shared.line.send_replace(line) == Line::Held {
             self.cut();
         }
     }
 
-    /// From now on this happens to requests.
+    /// Sets how the proxy treats requests.
     pub fn set_rule(&self, rule: Rule) {
         *locked(&self.shared.rule) = rule;
     }
 
-    /// Ends every connection that there is.
+    /// Closes all open connections.
     pub fn cut(&self) {
         std::mem::take(&mut *locked(&self.shared.cut)).cancel();
     }
 
-    /// The requests so far, in the order in which they came.
+    /// Returns the requests so far, in order of arrival.
     #[must_use]
     pub fn seen(&self) -> Vec<Seen> {
         locked(&self.shared.seen).clone()
     }
 
-    /// How many requests were answered here.
+    /// Returns the number of requests that the proxy refused.
     #[must_use]
     pub fn refused(&self) -> usize {
         let seen = locked(&self.shared.seen);
         seen.iter().filter(|seen| seen.refused.is_some()).count()
     }
 
-    /// How many answers were broken off.
+    /// Returns the number of aborted responses.
     #[must_use]
     pub fn broken(&self) -> u64 {
         self.shared.broken.load(Ordering::Relaxed)
     }
 
-    /// The requests that came although one of the same group had been told to leave the server alone, each with the
-    /// one that was told. `group` says which group a request is in.
+    /// Returns the requests that arrived during the `Retry-After` delay of a refused request in the same group, each with that refused
+    /// request. `group` returns the group of a request.
     #[must_use]
     pub fn impatient<G: PartialEq>(&self, group: impl Fn(&Seen) -> Option<G>) -> Vec<String> {
         let seen = self.seen();
@@ -276,7 +276,7 @@ impl Proxy {
 }
 
 impl Seen {
-    /// Whether it asks to be told of changes.
+    /// Returns whether the request is a watch.
     #[must_use]
     pub fn is_watch(&self) -> bool {
         let is_asked = |pair: &str| pair == "watch=true" || pair == "watch=1";
@@ -291,7 +291,7 @@ impl fmt::Display for Seen {
 }
 
 impl Shared {
-    /// A number below `limit`, from the seed and how many were drawn before.
+    /// Returns a number below `limit`, derived from the seed and the number of earlier draws.
     fn draw(&self, limit: u64) -> u64 {
         let number = self.drawn.fetch_add(1, Ordering::Relaxed);
         mix(self.seed ^ mix(number)) % limit.max(1)
@@ -300,7 +300,7 @@ impl Shared {
 
 async fn accept(listener: TcpListener, server: Server, shared: Arc<Shared>) {
     loop {
-        // What cannot be accepted is the client's to try again.
+        // If accepting fails, the client must retry.
         let Ok((client, _)) = listener.accept().await else {
             continue;
         };
@@ -310,10 +310,10 @@ async fn accept(listener: TcpListener, server: Server, shared: Arc<Shared>) {
     }
 }
 
-/// One connection until it ends. How it ends is seen at both of its ends.
+/// Serves one connection until it closes. Errors are ignored, because both peers see them.
 async fn serve(client: TcpStream, server: Server, shared: Arc<Shared>) {
     let line = shared.line.subscribe();
-    // Small answers go out at once.
+    // Send small responses immediately.
     let _ = client.set_nodelay(true);
     match server {
         Server::Bytes(authority) => {
@@ -449,7 +449,7 @@ async fn pass(
 }
 
 fn refusal(status: u16, retry_after: Option<Duration>) -> Result<Response<AnswerBody>, BoxError> {
-    // As both the Kubernetes API and Vault say it.
+    // The body matches the error formats of both the Kubernetes API and Vault.
     let said = serde_json::json!({
         "kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Failure",
         "message": "refused by the proxy", "code": status, "errors": ["refused by the proxy"],
@@ -466,10 +466,10 @@ fn refusal(status: u16, retry_after: Option<Duration>) -> Result<Response<Answer
     Ok(answer)
 }
 
-/// The body of an answer that is passed on.
+/// The body of a forwarded response.
 struct Passed {
     body: Incoming,
-    /// Breaks off after so many.
+    /// The number of frames left before the response is aborted.
     parts_left: Option<u64>,
     shared: Arc<Shared>,
 }

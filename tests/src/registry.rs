@@ -10,11 +10,11 @@ use tempfile::TempDir;
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::{Child, Command};
 
-/// A registry with TLS. It ends when it is dropped, and what was pushed goes.
+/// A registry with TLS. Dropping it stops the registry and deletes the pushed artifacts.
 pub struct RegistryServer {
     /// `127.0.0.1:PORT`.
     pub address: String,
-    /// The file with the certificate of its authority, in PEM.
+    /// The PEM file with the certificate of its CA.
     pub ca: PathBuf,
     login: Option<(&'static str, &'static str)>,
     folder: TempDir,
@@ -22,7 +22,7 @@ pub struct RegistryServer {
 }
 
 impl RegistryServer {
-    /// One that lets everybody do everything.
+    /// Starts a registry without authentication.
     ///
     /// # Errors
     /// When it is not built, or does not start.
@@ -30,10 +30,10 @@ impl RegistryServer {
         Self::of(None).await
     }
 
-    /// One that lets nobody do anything but this user.
+    /// Starts a registry that only this user may access.
     ///
     /// # Errors
-    /// As [`start`](Self::start).
+    /// Same as [`start`](Self::start).
     pub async fn with_login(user: &'static str, password: &'static str) -> Result<Self> {
         Self::of(Some((user, password))).await
     }
@@ -63,7 +63,7 @@ impl RegistryServer {
         Ok(server)
     }
 
-    /// Starts it again where it was, with what was pushed.
+    /// Restarts the registry at the same address, with the same artifacts.
     ///
     /// # Errors
     /// When it does not start.
@@ -103,12 +103,12 @@ impl RegistryServer {
         Ok(())
     }
 
-    /// A client that trusts it, and knows nothing of modules.
+    /// Returns a plain HTTP client that trusts the registry.
     ///
     /// # Errors
-    /// When its authority cannot be read.
+    /// Fails if the CA certificate cannot be read.
     pub fn client(&self) -> Result<reqwest::Client> {
-        // Another part of the test may have done so.
+        // Another part of the test may have installed a provider already.
         let _ = rustls::crypto::ring::default_provider().install_default();
         let ca = reqwest::Certificate::from_pem(&fs::read(&self.ca)?)?;
         Ok(reqwest::Client::builder()
@@ -116,10 +116,10 @@ impl RegistryServer {
             .build()?)
     }
 
-    /// Ends it. What was pushed stays.
+    /// Stops the registry and keeps the pushed artifacts.
     ///
     /// # Errors
-    /// When it cannot be ended.
+    /// Fails if the process cannot be killed.
     pub async fn end(&mut self) -> Result<()> {
         if let Some(mut child) = self.child.take() {
             child.kill().await?;

@@ -7,7 +7,7 @@ use async_trait::async_trait;
 use configurator_host::module_source::{Fetched, ModulePolicies, ModuleSource, SourceError};
 use configurator_host::resource::ModuleSpec;
 
-/// Has one module, whatever is asked for. Cloning shares it.
+/// A source that returns the same module for every spec. Clones share state.
 #[derive(Clone)]
 pub struct Shelf {
     held: Arc<Mutex<Held>>,
@@ -19,7 +19,7 @@ struct Held {
 }
 
 impl Shelf {
-    /// One with this module on it.
+    /// Creates a source with this module.
     #[must_use]
     pub fn with(module: Vec<u8>) -> Self {
         Self {
@@ -34,7 +34,7 @@ impl Shelf {
         self.held.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Puts something else there, or has whoever asks told this.
+    /// Replaces the module, or sets the error that fetches return.
     pub fn put(&self, module: Result<Vec<u8>, String>) {
         let mut held = self.held();
         held.changes += 1;

@@ -1,4 +1,4 @@
-//! Operations at a sink, without a handler: every rule allows them.
+//! Executes operations directly on a sink, without a handler and with all capabilities.
 
 use configurator_core::authorization::{Caller, Denied, authorize};
 use configurator_core::capability::Capabilities;
@@ -15,7 +15,7 @@ pub const NAMESPACE: &str = "shop";
 /// Executes an operation on behalf of the Configurator that `scope` names.
 ///
 /// # Errors
-/// When it cannot be sent as it is, and as the sink has it.
+/// Fails if the operation is invalid, or the sink returns a fault.
 pub async fn execute(
     sink: &impl Sink,
     operation: &Operation,

@@ -1,4 +1,4 @@
-//! Sees which module each run is of.
+//! An observer that records which module each run uses.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,
@@ -23,7 +23,7 @@ use crate::world::{PATIENCE, until};
 /// The values written to `data.value`, in order, by the name of the object in the namespace `shop`.
 pub type Changes = BTreeMap<String, Vec<String>>;
 
-/// What was seen. Cloning shares it.
+/// The observed runs and notices. Clones share state.
 #[derive(Clone, Default)]
 pub struct Witness {
     seen: Arc<Mutex<Seen>>,
@@ -32,51 +32,51 @@ pub struct Witness {
 
 #[derive(Default)]
 struct Seen {
-    /// By object: the run under way.
+    /// The run in progress, by object.
     under_way: HashMap<String, Pass>,
-    /// By object: the module that is being called.
+    /// The module being called, by object.
     calling: HashMap<String, String>,
     ended: Vec<Pass>,
 }
 
-/// A run from its beginning to its end.
+/// A run from start to end.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Pass {
-    /// Which object it was of, as `namespace/name`.
+    /// The object of the run, as `namespace/name`.
     pub object: String,
-    /// What `data.value` of the object was.
+    /// The object's `data.value`.
     pub content: String,
-    /// Of each call: phase and module.
+    /// The phase and module of each call.
     pub calls: Vec<(String, String)>,
 }
 
 impl Witness {
-    /// One that has seen nothing.
+    /// Creates an empty witness.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// The runs that have ended, in order.
+    /// Returns the runs that have ended, in order.
     pub fn passes(&self) -> Vec<Pass> {
         self.seen.lock().unwrap().ended.clone()
     }
 
-    /// The runs of this object that have ended.
+    /// Returns the runs of this object that have ended.
     pub fn passes_of(&self, object: &str) -> Vec<Pass> {
         let mut passes = self.passes();
         passes.retain(|pass| pass.object == object);
         passes
     }
 
-    /// Whether the run under way of this object has come to this phase.
+    /// Returns whether the object's current run has reached this phase.
     pub fn has_called(&self, object: &str, phase: &str) -> bool {
         let seen = self.seen.lock().unwrap();
         let pass = seen.under_way.get(object);
         pass.is_some_and(|pass| pass.calls.iter().any(|(called, _)| called == phase))
     }
 
-    /// How many calls the run under way of this object has made.
+    /// Returns the number of calls in the object's current run.
     pub fn calls_under_way(&self, object: &str) -> usize {
         let seen = self.seen.lock().unwrap();
         seen.under_way
@@ -118,11 +118,11 @@ impl Witness {
         .await
     }
 
-    /// Panics when a run was dropped, doubled, of two modules, or stopped in between.
+    /// Panics if a run was dropped or duplicated, used two modules, or stopped midway.
     ///
-    /// `changes` says what was written to `data.value` of each object of the namespace `shop`, one after another, and `phases` what a run is made of.
-    /// What was written last has been run on the module `running`, nothing is run after what was written later, and no two runs, one after
-    /// the other, are of the same content on the same module.
+    /// `changes` lists the values written to `data.value` of each object in the namespace `shop`, in order. `phases` lists the phases of a
+    /// run. The last value must have run on the module `running`. No value may run after a later one. No two consecutive runs may have the
+    /// same content and module.
     pub fn check_whole(&self, changes: &Changes, phases: &[&str], running: &str) {
         for (object, contents) in changes {
             let passes = self.passes_of(&format!("shop/{object}"));
@@ -143,12 +143,12 @@ impl Witness {
         }
     }
 
-    /// Every notice so far.
+    /// Returns all notices so far.
     pub fn notices(&self) -> Vec<Notice> {
         self.notices.borrow().clone()
     }
 
-    /// Returns the first notice after the first `after` that is one of these.
+    /// Skips the first `after` notices and waits for the next one that matches `is_it`.
     pub async fn next(&self, after: usize, is_it: impl Fn(&Notice) -> bool) -> Notice {
         let found = |notices: &[Notice]| notices.iter().skip(after).find(|one| is_it(one)).cloned();
         let mut notices = self.notices.subscribe();

@@ -1,4 +1,4 @@
-//! Clusters that run workloads. Their hosts leave ClusterConfigurators with the label [`SCENE`] to the hosts of tests.
+//! Clusters that run workloads. Their hosts ignore ClusterConfigurators with the label [`SCENE`], which the tests' own hosts run.
 
 use std::collections::hash_map::{Entry, HashMap};
 use std::time::Duration;
@@ -59,7 +59,7 @@ pub struct VirtualServers {
 }
 
 impl VirtualServers {
-    /// Opens them in memory.
+    /// Opens the API and the stores in memory.
     ///
     /// # Errors
     /// When one cannot be opened.
@@ -83,7 +83,7 @@ impl VirtualServers {
         self.servers.cluster.client.clone()
     }
 
-    /// Starts a host on them.
+    /// Starts a host on these servers.
     ///
     /// # Errors
     /// When the host does not start.

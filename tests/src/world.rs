@@ -35,20 +35,20 @@ use crate::program::SECRET_KEY;
 /// The label of the Configurators that the host of a scene runs.
 pub const SCENE: &str = "scene";
 
-/// How long anything may take before a test gives up waiting.
+/// The timeout for any wait in a test.
 pub const PATIENCE: Duration = Duration::from_secs(60);
 
-/// A host under way.
+/// A running host.
 pub struct World {
-    /// Speaks to the API.
+    /// The API client.
     pub client: Client,
-    /// The API, where it is embedded.
+    /// The API server, if it is embedded.
     pub server: Option<ApiServer>,
     /// The config store.
     pub config: Arc<dyn ConfigStore>,
     /// The secret store.
     pub secrets: Arc<dyn SecretStore>,
-    /// Shows the changes of the host before it makes them.
+    /// Previews the host's changes before it applies them.
     pub previewer: Previewer,
     metrics: Arc<Metrics>,
     report: watch::Receiver<HostReport>,
@@ -57,19 +57,19 @@ pub struct World {
     running: JoinHandle<()>,
 }
 
-/// Where a world keeps its files.
+/// The location of a world's files.
 #[derive(Debug, Clone, Default)]
 pub struct Place {
-    /// Without it, in memory.
+    /// The folder. If `None`, all data is in memory.
     pub folder: Option<PathBuf>,
 }
 
-/// What a host works with.
+/// The servers that a host uses.
 #[derive(Clone)]
 pub struct Servers {
-    /// Speaks to the API.
+    /// The connection to the API.
     pub cluster: Cluster,
-    /// The API, where it is embedded.
+    /// The API server, if it is embedded.
     pub server: Option<ApiServer>,
     /// The config store.
     pub config: Arc<dyn ConfigStore>,
@@ -78,7 +78,7 @@ pub struct Servers {
 }
 
 impl Place {
-    /// The embedded API and stores at this place.
+    /// Opens the embedded API and stores at this location.
     ///
     /// # Errors
     /// When something cannot be opened.
@@ -141,7 +141,7 @@ impl World {
             secrets,
         } = servers;
         let client = cluster.client.clone();
-        // As the program does.
+        // The same policy as in the program.
         let unselected = match &server {
             Some(_) => Unselected::Allowed,
             None => Unselected::Denied,
@@ -178,11 +178,11 @@ impl World {
         })
     }
 
-    /// Starts a host for one scene. Scenes share a real API, so there the host runs only Configurators whose label [`SCENE`] has this name. The next
-    /// host of the scene waits for the Leases of this one as long as `lease`, unless this one stops.
+    /// Starts a host for one scene. Scenes share a real API, so on a real API the host runs only Configurators whose label [`SCENE`] is
+    /// `name`. Unless this host stops cleanly, the scene's next host waits for the duration `lease` to acquire its Leases.
     ///
     /// # Errors
-    /// As [`start_on`](Self::start_on).
+    /// Same as [`start_on`](Self::start_on).
     pub async fn start_scene(servers: Servers, name: &str, lease: Duration) -> Result<Self> {
         if servers.server.is_some() {
             return Self::start_on(servers, |builder| builder).await;
@@ -209,7 +209,7 @@ impl World {
     /// Applies every object of a YAML text.
     ///
     /// # Errors
-    /// When the text is no YAML, or the API refuses an object.
+    /// Fails if the text is not valid YAML, or the API refuses an object.
     pub async fn apply_yaml(&self, yaml: &str) -> Result<()> {
         let objects: Vec<Value> = serde_saphyr::from_multiple(yaml)?;
         for object in objects.iter().filter(|object| !object.is_null()) {
@@ -230,7 +230,7 @@ impl World {
         self.apply(&object).await
     }
 
-    /// The objects of a kind, as `Api`.
+    /// Returns the `Api` for a kind.
     ///
     /// # Errors
     /// When the API has no such kind.
@@ -251,10 +251,10 @@ impl World {
         self.settled_within(configurators, PATIENCE).await
     }
 
-    /// As [`settled`](Self::settled), with patience of its own.
+    /// Like [`settled`](Self::settled), with a custom timeout.
     ///
     /// # Errors
-    /// When it takes longer.
+    /// Fails on timeout.
     pub async fn settled_within(&self, configurators: &[&str], patience: Duration) -> Result<()> {
         let mut report = self.report.clone();
         let waiting = report.wait_for(|report| {
@@ -270,7 +270,7 @@ impl World {
         Ok(())
     }
 
-    /// Returns when `holds` does.
+    /// Waits until `holds` returns true.
     ///
     /// # Errors
     /// When that takes longer than [`PATIENCE`], or `holds` fails.
@@ -281,7 +281,7 @@ impl World {
         until(what, holds).await
     }
 
-    /// Every key of the config store with its value, without those of the host itself.
+    /// Returns all keys of the config store with their values, except the host's own keys.
     ///
     /// # Errors
     /// When the store cannot be read.
@@ -291,7 +291,7 @@ impl World {
         Ok(keys)
     }
 
-    /// Whether the secret store has this secret.
+    /// Returns whether the secret store has this secret.
     ///
     /// # Errors
     /// When the store cannot be read.
@@ -299,13 +299,13 @@ impl World {
         Ok(self.secrets.get(name).await?.is_some())
     }
 
-    /// What the host says of itself at the moment.
+    /// Returns the host's current report.
     #[must_use]
     pub fn report(&self) -> HostReport {
         self.report.borrow().clone()
     }
 
-    /// The lines of a metric.
+    /// Returns the lines of a metric.
     #[must_use]
     pub fn metric(&self, name: &str) -> String {
         let text = self.metrics.encode();
@@ -313,7 +313,7 @@ impl World {
         lines.join("\n")
     }
 
-    /// The sum of the lines of a metric that contain this text.
+    /// Returns the sum of the lines of a metric that contain `part`.
     #[must_use]
     pub fn metric_sum(&self, name: &str, part: &str) -> u64 {
         let lines = self.metric(name);
@@ -324,7 +324,7 @@ impl World {
             .sum()
     }
 
-    /// Tells the host to stop, and returns when it begins nothing any more. What is under way may still run.
+    /// Requests shutdown and waits until the host starts no new work. Work in progress may still be running.
     pub async fn begin_stop(&self) {
         self.stop.cancel();
         self.tasks.drain_token().cancelled().await;
@@ -333,7 +333,7 @@ impl World {
     /// Ends the host at once, as if its process were killed.
     ///
     /// # Errors
-    /// When the host broke.
+    /// Fails if the host's task panicked.
     pub async fn kill(self) -> Result<()> {
         self.tasks.abort();
         self.stop.cancel();
@@ -343,7 +343,7 @@ impl World {
     /// Stops the host and returns when it has ended.
     ///
     /// # Errors
-    /// When the host broke.
+    /// Fails if the host's task panicked.
     pub async fn stop(self) -> Result<()> {
         self.stop.cancel();
         Ok(self.running.await?)
@@ -359,10 +359,10 @@ pub async fn apply(client: &Client, object: &Value) -> Result<()> {
     Ok(())
 }
 
-/// A file of one document in a folder under `configurators/`.
+/// Reads a single-document file from a folder under `configurators/`.
 ///
 /// # Errors
-/// When it cannot be read, or is no YAML.
+/// Fails if the file cannot be read or is not valid YAML.
 pub fn manifest(folder: &str, file: &str) -> Result<Value> {
     let folder = crate::guests::workspace()
         .join("configurators")
@@ -370,7 +370,7 @@ pub fn manifest(folder: &str, file: &str) -> Result<Value> {
     Ok(serde_saphyr::from_str(&read(&folder.join(file))?)?)
 }
 
-/// Returns when `holds` does.
+/// Waits until `holds` returns true.
 ///
 /// # Errors
 /// When that takes longer than [`PATIENCE`], or `holds` fails.
@@ -389,7 +389,7 @@ where
         .with_context(|| format!("in vain: {what}"))?
 }
 
-/// The store in this file, once whoever had it before lets go of it: the tasks of a client end a moment after the client.
+/// Opens the store in this file once its previous user has released it. A client's tasks end shortly after the client.
 async fn freed(file: &Path) -> Result<Store> {
     let opening = async {
         loop {
@@ -405,7 +405,7 @@ async fn freed(file: &Path) -> Result<Store> {
     Ok(opened.with_context(|| format!("{} is not let go of", file.display()))??)
 }
 
-/// One runtime for all tests of a process: starting one maps a lot of memory.
+/// Returns the runtime shared by all tests of a process, because starting a runtime maps a lot of memory.
 ///
 /// # Errors
 /// When the engine does not start.
@@ -422,7 +422,7 @@ pub fn guest() -> Result<GuestRuntime> {
     Ok(runtime)
 }
 
-/// Starts an engine that shares only the cache on disk with that of [`guest`].
+/// Starts an engine that shares only the disk cache with the engine of [`guest`].
 ///
 /// # Errors
 /// When the engine does not start.
@@ -440,7 +440,7 @@ fn params() -> PatchParams {
     PatchParams::apply("test").force()
 }
 
-/// The text of a file.
+/// Reads a file as text.
 ///
 /// # Errors
 /// When it cannot be read.

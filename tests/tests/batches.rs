@@ -1,4 +1,4 @@
-//! Batches: one bad object harms nobody else.
+//! Batches: one bad object does not affect the others.
 
 #![allow(
     clippy::unwrap_used,

@@ -1,4 +1,4 @@
-//! Modules of released versions of the contract: `tests/compat`.
+//! Modules built against released versions of the contract, in `tests/compat`.
 
 #![allow(
     clippy::unwrap_used,
@@ -30,7 +30,7 @@ use serde_json::json;
 
 const NOW: &str = "2026-02-28T23:59:58.125Z";
 
-/// What a module of 0.1.0 asks for, and what it is given, is what it was when 0.1.0 was released.
+/// The input and output of a 0.1.0 module are the same as when 0.1.0 was released.
 #[test]
 fn a_module_of_0_1_goes_on_running() {
     let folder = guests::workspace().join("tests/compat/v0_1");
@@ -91,7 +91,7 @@ fn a_module_of_0_1_goes_on_running() {
     expect_file![folder.join("golden.txt")].assert_eq(&text);
 }
 
-/// A released version never changes a type. Before 0.1.0 is released it may, and its copy with it.
+/// The types of a released version never change. Until 0.1.0 is released they may, but the copy must change with them.
 #[test]
 fn the_contract_is_that_of_the_newest_version() {
     let root = guests::workspace();
@@ -141,7 +141,7 @@ fn input(parameters: &str, cause: Cause) -> HandlerInput {
     }
 }
 
-/// Every field, and every case of every type but the causes.
+/// Returns an input with every field, and every variant of every type except the causes.
 fn everything() -> HandlerInput {
     let watched = [
         WatchEvent::Added,
@@ -227,7 +227,7 @@ fn called(
         writeln!(text, "{line:?}").unwrap();
     }
     let shown = report.result.map(|output| match &output.details {
-        // As the module shows it, line by line.
+        // Use the module's own multi-line rendering.
         Some(details) if handler == "echo" => details.to_value().as_str().unwrap().to_owned(),
         _ => lines_of(&output),
     });
@@ -238,7 +238,7 @@ fn called(
     text
 }
 
-/// The requests each in a line, and the rest.
+/// Renders one request per line, followed by the rest of the output.
 fn lines_of(output: &HandlerOutput) -> String {
     let mut text = String::new();
     for request in &output.requests.resource_requests {
@@ -250,7 +250,7 @@ fn lines_of(output: &HandlerOutput) -> String {
     text
 }
 
-/// All but the compiler: see the folder's page.
+/// Everything except the compiler is pinned. See the folder's documentation.
 #[test]
 fn what_a_released_module_is_made_of_is_pinned() {
     let mut versions = 0;

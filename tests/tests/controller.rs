@@ -1,4 +1,4 @@
-//! What the controller does with objects and runs, beyond what the scenarios show in virtual time.
+//! Controller behavior for objects and runs that the scenarios in virtual time do not cover.
 
 #![allow(
     clippy::unwrap_used,
@@ -43,7 +43,7 @@ use serde_json::{Value, json};
 use tokio::sync::Semaphore;
 use tower::ServiceExt as _;
 
-/// A Configurator of the ConfigMaps with a label, that does what the script of its one phase says.
+/// Returns a Configurator for labeled ConfigMaps whose single phase runs the script.
 fn scripted(name: &str, script: Value) -> Value {
     configurator::scripted(
         name,
@@ -71,7 +71,7 @@ async fn config_maps(world: &World) -> Result<Api<DynamicObject>> {
     world.objects("v1", "ConfigMap", "default").await
 }
 
-/// Returns when a condition of the Configurator has this reason, with its message.
+/// Waits until a condition of the Configurator has this reason, and returns its message.
 async fn until_reason(
     world: &World,
     configurator: &str,
@@ -98,7 +98,7 @@ async fn has_key(world: &World, key: &str) -> Result<bool> {
     Ok(world.keys().await?.iter().any(|(found, _)| found == key))
 }
 
-/// Counts the runs that ended well.
+/// Counts successful runs.
 #[derive(Clone, Default)]
 struct Runs(Arc<AtomicU64>);
 
@@ -211,7 +211,7 @@ async fn parameters_come_from_config_maps() -> Result<()> {
         };
         world.until(&format!("{value} is read"), is_said).await?;
     }
-    // What the Configurator says itself comes first.
+    // The Configurator's own parameters take precedence.
     reader["spec"]["parameters"]["parameter"] = "three".into();
     world.apply(&reader).await?;
     let is_said = || async {
@@ -242,7 +242,7 @@ async fn two_configurators_that_answer_each_other_are_slowed_down_and_named() ->
     let message = until_reason(&world, "ping", "Degraded", "HotLoop").await?;
     expect!["default/ball keeps changing because of the runs that answer each change; these runs are spaced out"]
         .assert_eq(&message);
-    // Six turns each are free; without the guard there would be hundreds by now.
+    // Each Configurator gets six unthrottled runs. Without the guard there would be hundreds by now.
     assert!(runs.0.load(Ordering::Relaxed) < 40);
     // Another object is not slowed down.
     world
@@ -326,10 +326,10 @@ async fn an_outage_parks_runs_and_ends_in_no_failure() -> Result<()> {
     world.stop().await
 }
 
-/// A config store that refuses what some objects ask for.
+/// A config store that refuses the requests of some objects.
 struct Refusing {
     inner: Arc<dyn Sink>,
-    /// What the names of these objects begin with.
+    /// The name prefix of the refused objects.
     objects: &'static str,
     fault: Fault,
     is_over: Arc<AtomicBool>,
@@ -354,7 +354,7 @@ impl Sink for Refusing {
     }
 }
 
-/// One object is refused for as long as its neighbours have not gone through; then it goes through as well.
+/// Refuses one object until its neighbors have succeeded, and checks that it then succeeds too.
 async fn refuse_one(status: Option<u16>, retry_after: Option<Duration>) -> Result<()> {
     let fault = Fault {
         status,
@@ -423,17 +423,17 @@ async fn an_object_that_is_refused_for_now_delays_no_other() -> Result<()> {
     refuse_one(Some(503), Some(Duration::from_secs(u64::from(u32::MAX)))).await
 }
 
-/// Keeps account of the answers that runs keep while they rest.
+/// Tracks the size of the responses that paused runs hold.
 #[derive(Clone, Default)]
 struct Resting(Arc<Mutex<RestingRuns>>);
 
 #[derive(Default)]
 struct RestingRuns {
-    /// The bytes of each run that rests.
+    /// The bytes held by each paused run.
     now: BTreeMap<String, u64>,
-    /// The most that they had together.
+    /// The peak total across all paused runs.
     most: u64,
-    /// Runs that began again.
+    /// The number of runs that restarted.
     begun_again: usize,
 }
 
@@ -490,7 +490,7 @@ async fn runs_that_rest_share_a_part_of_the_memory_of_answers() -> Result<()> {
     for number in 0..5 {
         world.apply(&object(&format!("web-{number}"))).await?;
     }
-    // The second phase is called with 3 MB of answers, and its request is refused.
+    // The second phase is called with 3 MB of responses, and its request is refused.
     let mut configurator = scripted("large", json!({}));
     let spec = &mut configurator["spec"];
     spec["chain"]["phases"] =
@@ -518,7 +518,7 @@ async fn runs_that_rest_share_a_part_of_the_memory_of_answers() -> Result<()> {
     world.stop().await
 }
 
-/// Answers requests for the object `default/large` with a large answer, which arrives when the gate is open.
+/// Responds to requests for the object `default/large` with a large response, which arrives when the gate is open.
 struct LargeAnswers {
     inner: Arc<dyn Sink>,
     gated: Arc<dyn Sink>,
@@ -553,7 +553,7 @@ async fn a_machine_whose_entry_reads_a_large_answer_lends_its_place() -> Result<
     check_lending(true).await
 }
 
-/// Checks that another object is handled while one with the only place reads a large answer.
+/// Checks that another object is handled while the object in the only concurrency slot reads a large response.
 async fn check_lending(is_machine: bool) -> Result<()> {
     let gate = Gate::new(Pass::Held);
     let before = gate.clone();
@@ -634,7 +634,7 @@ async fn after_the_grace_period_what_still_runs_is_dropped() -> Result<()> {
         .await?;
     world.apply(&object("a")).await?;
     gate.arrivals(1).await;
-    // The gate is never opened: only the second stage can end this.
+    // The gate never opens, so only the second stage of the shutdown can end the run.
     world.stop().await
 }
 
@@ -759,7 +759,7 @@ async fn a_person_can_have_what_was_given_up_tried_again() -> Result<()> {
     world.stop().await
 }
 
-/// What becomes of an object whose handler misbehaves so, while its neighbour is handled all the same.
+/// Returns the failure of an object whose handler misbehaves as `how` specifies. Checks that its neighbor is still handled.
 async fn misbehave(how: &str) -> Result<String> {
     let world = World::start().await?;
     let mut configurator = scripted("bad", json!({"misbehave": how}));
@@ -796,7 +796,7 @@ async fn misbehave(how: &str) -> Result<String> {
 async fn check(how: &str, expected: Expect) -> Result<()> {
     let told = misbehave(how).await.with_context(|| how.to_owned())?;
     let told = told.lines().next().unwrap_or_default();
-    // How much was used differs from run to run.
+    // The amount used differs between runs.
     let told = told.split(": it used").next().unwrap_or_default();
     expected.assert_eq(told);
     Ok(())
@@ -900,7 +900,7 @@ async fn a_finalizer_that_is_placed_while_it_is_released_stays() -> Result<()> {
     finalizer.place(&key, &uid, &unseen).await?;
     reached.acquire().await?.forget();
     finalizer.end(&uid);
-    // What a watch shows meanwhile is older.
+    // Meanwhile, the watch reports an older version.
     let placed = api.get("x").await?;
     let version = placed
         .resource_version()
@@ -922,7 +922,7 @@ async fn a_finalizer_that_is_placed_while_it_is_released_stays() -> Result<()> {
     finalizer.end(&uid);
     finalizer.release(&key, &uid).await?;
     assert!(api.get("x").await?.finalizers().is_empty());
-    // The watch may show what is older even after that.
+    // The watch may report the older version even after the release.
     finalizer.note_placed(&uid, version);
     goes_on.add_permits(1);
     finalizer.place(&key, &uid, &unseen).await?;

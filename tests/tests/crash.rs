@@ -1,4 +1,4 @@
-//! The program is killed at random points and started again: every object ends configured, nothing is half-written.
+//! Kills and restarts the program at random points. Every object must end up configured, with no partial writes.
 
 #![allow(
     clippy::unwrap_used,
@@ -24,7 +24,7 @@ use serde_json::Value;
 const PODS: usize = 20;
 const KILLS: u64 = 50;
 
-/// A shop of Pods whose configuration carries the number of the round.
+/// Returns the manifest of a shop whose Pods' configuration contains the round number.
 fn manifest(round: u64) -> String {
     let mut text = format!(
         "apiVersion: v1\nkind: Namespace\nmetadata: {{name: shop, annotations: {{config.configurator.dev/round: \"{round}\"}}}}\n"
@@ -79,7 +79,7 @@ async fn killed_fifty_times_every_object_ends_configured() -> Result<()> {
     let folder = tempfile::tempdir()?;
     let folder = folder.path();
     std::fs::write(folder.join("shop.yaml"), manifest(0))?;
-    // How long a whole pass takes decides where the kills fall.
+    // The duration of a full pass determines when the kills happen.
     let since = Instant::now();
     program(folder)?.arg("--until-settled").succeeds()?;
     let whole = since.elapsed().max(Duration::from_millis(200));

@@ -1,4 +1,4 @@
-//! What becomes of Configurators that are wrong, late, or changed while they run.
+//! Configurators that are invalid, late, or changed while they run.
 
 #![allow(
     clippy::unwrap_used,
@@ -20,7 +20,7 @@ use expect_test::{Expect, expect};
 use kube::api::{Api, DynamicObject, Patch, PatchParams, PostParams, ValidationDirective};
 use serde_json::{Value, json};
 
-/// A Configurator of Namespaces with the smallest module.
+/// Returns a Configurator for Namespaces with the smallest module.
 fn hello() -> Value {
     let watch =
         json!({"apiVersion": "v1", "kind": "Namespace", "fieldSelector": "metadata.name=shop"});
@@ -33,7 +33,7 @@ fn shop() -> Value {
     json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "shop"}})
 }
 
-/// A world whose modules also come from `folder`.
+/// Starts a world that also loads modules from `folder`.
 async fn world_with(folder: &std::path::Path) -> Result<World> {
     let roots = vec![folder.to_owned(), guests::folder()?];
     World::start_at(&Place::default(), |builder| {
@@ -52,7 +52,7 @@ async fn condition(world: &World, name: &str) -> Result<Option<(String, String, 
     Ok(found.map(|condition| (condition.status, condition.reason, condition.message)))
 }
 
-/// Returns when a condition has this reason.
+/// Waits until a condition has this reason.
 async fn until_reason(world: &World, name: &str, reason: &str) -> Result<String> {
     world
         .until(&format!("{name} because {reason}"), || async {
@@ -377,7 +377,7 @@ async fn own_writes_start_no_run() -> Result<()> {
         .context("the greeting")?
         .metadata
         .resource_version;
-    // A change of another's annotation is a change; the same object once more is none.
+    // Changing another client's annotation counts as a change. Reapplying the same object does not.
     world.apply(&shop()).await?;
     world.settled(&["hello"]).await?;
     assert_eq!(

@@ -84,7 +84,7 @@ async fn a_pod_lives(servers: Servers) -> Result<()> {
         .assert_eq(&config_map.data["data"].to_string());
     assert!(world.has_secret("pod-shop.web").await?);
 
-    // A change flows through.
+    // A change propagates.
     let namespaces = world.objects("v1", "Pod", "shop").await?;
     let patch = json!({"metadata": {"annotations": {"config.configurator.dev/level": null}}});
     namespaces
@@ -96,7 +96,7 @@ async fn a_pod_lives(servers: Servers) -> Result<()> {
         })
         .await?;
 
-    // What is gone leaves nothing behind.
+    // A deleted object leaves nothing behind.
     namespaces.delete("web", &DeleteParams::default()).await?;
     world
         .until("nothing left", || async {
@@ -116,10 +116,10 @@ async fn a_pod_lives(servers: Servers) -> Result<()> {
     world.stop().await
 }
 
-/// More than fit two pages of a listing.
+/// More objects than fit in two pages of a list.
 const MANY: usize = 1_200;
 
-/// Each of many objects, in a namespace of their own, is listed and has its run.
+/// Checks that each of many objects in a separate namespace is listed and gets a run.
 async fn many_are_listed(servers: Servers, namespace: &str) -> Result<()> {
     let world = World::start_on(servers, |builder| builder).await?;
     world
@@ -199,7 +199,7 @@ async fn the_embedded_api_streams_as_well() -> Result<()> {
     many_are_listed(Place::default().open().await?, "streamed").await
 }
 
-/// A server from before lists could be streamed, or where that is switched off.
+/// Simulates a server that predates streaming lists or has them disabled.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn where_a_server_does_not_stream_it_is_asked_for_pages() -> Result<()> {
     let servers = Place::default().open().await?;

@@ -1,4 +1,4 @@
-//! `configurator simulate --explore`: what a module does not stand is found, and one that stands everything is left in peace.
+//! `configurator simulate --explore` finds the faults that a module does not tolerate, and reports nothing for a robust module.
 
 #![allow(
     clippy::unwrap_used,
@@ -31,7 +31,7 @@ fn simulator() -> Result<Simulator> {
     })?)
 }
 
-/// A scenario of one ConfigMap, whose Configurator has these lines in its spec.
+/// Returns a scenario with one ConfigMap, whose Configurator has these lines in its spec.
 fn scenario(folder: &TempDir, spec: &str) -> Result<Scenario> {
     let spec: String = spec.lines().map(|line| format!("    {line}\n")).collect();
     let text = format!(
@@ -308,7 +308,7 @@ parameters:
     );
 }
 
-/// A fault that is gone has made something of which an object is given up ever after.
+/// A transient fault leaves state behind that makes the object fail permanently.
 #[test]
 fn one_that_gives_up_for_good_never_converges() {
     check(
@@ -338,7 +338,7 @@ parameters:
     );
 }
 
-/// What a fault has kept a handler from making, a step of the scenario cannot delete; and the world is played nevertheless.
+/// A scenario step cannot delete an object that a fault prevented the handler from creating. The world is still simulated.
 #[test]
 fn what_was_never_made_can_be_deleted() -> Result<()> {
     let folder = TempDir::new()?;
@@ -369,7 +369,7 @@ parameters:
     Ok(())
 }
 
-/// However few there may be, no more calls are made, with those that are made again.
+/// The number of calls, including repeated ones, never exceeds the budget, however small.
 #[test]
 fn no_more_calls_are_made_than_there_may_be() -> Result<()> {
     let folder = TempDir::new()?;
@@ -389,13 +389,13 @@ parameters:
         assert!(explored.unplayable.is_empty(), "{:?}", explored.unplayable);
         made.push(explored.singles.worlds + explored.pairs.worlds);
     }
-    // The more there may be, the more is tried.
+    // A larger budget explores more worlds.
     assert!(made.is_sorted(), "{made:?}");
     assert!(made.last() > Some(&10), "{made:?}");
     Ok(())
 }
 
-/// The same seed tries the same, and finds the same.
+/// The same seed explores the same worlds and gives the same findings.
 #[test]
 fn an_exploration_can_be_repeated() -> Result<()> {
     let folder = TempDir::new()?;
@@ -418,7 +418,7 @@ parameters:
     Ok(())
 }
 
-/// What is printed can be put into the scenario, in which the same is found then.
+/// Pasting the printed output into the scenario reproduces the finding.
 #[test]
 fn the_program_explores_and_says_how_to_see_it() -> Result<()> {
     let folder = TempDir::new()?;

@@ -26,11 +26,11 @@ use configurator_tests::world::{Place, World};
 use expect_test::expect;
 use serde_json::{Value, json};
 
-/// Zones of a name server that remembers what it was asked.
+/// The zones of a name server that records its requests.
 #[derive(Clone, Default)]
 struct Zones {
     asked: Arc<Mutex<Vec<String>>>,
-    /// Faults that come before answers, the last first.
+    /// Faults to return before any response, in reverse order.
     faults: Arc<Mutex<Vec<Fault>>>,
 }
 
@@ -71,7 +71,7 @@ impl Zones {
     }
 }
 
-/// A Configurator of ConfigMaps that sends one request, and writes the names of its results under a key.
+/// Returns a Configurator for ConfigMaps that sends one request and writes the names of its results to a key.
 fn sender(request: &Value, rule: Value) -> Value {
     let mut configurator = configurator::scripted(
         "sender",
@@ -173,7 +173,7 @@ async fn an_extension_that_is_away_delays_only_what_needs_it() -> Result<()> {
     world.stop().await
 }
 
-/// A scenario says what extensions answer, and which there are.
+/// A scenario defines which extensions exist and how they respond.
 #[test]
 fn a_scenario_answers_for_extensions() -> Result<()> {
     let folder = tempfile::tempdir()?;

@@ -1,4 +1,4 @@
-//! Objects that cost their host much delay no others, in virtual time, where a call takes a declared time.
+//! Expensive objects do not delay other objects. The tests use virtual time, in which each call takes a declared duration.
 
 #![allow(
     clippy::unwrap_used,
@@ -31,17 +31,17 @@ use configurator_tests::world::{Place, World};
 use serde_json::json;
 use tokio::time::Instant;
 
-/// Healthy objects of each of the two Configurators.
+/// The number of healthy objects per Configurator. There are two Configurators.
 const HEALTHY: usize = 100;
 const POISONED: usize = 50;
-/// Calls at a time. More than Configurators, since these share the calls evenly and a hot loop takes two of them.
+/// The number of concurrent calls. It exceeds the number of Configurators, because they share the calls evenly and a hot loop takes two.
 const PARALLEL_CALLS: u32 = 4;
-/// How long poisoned objects are there before healthy ones.
+/// The head start of poisoned objects over healthy ones.
 const BEFORE: Duration = Duration::from_secs(2);
 const TICK: Duration = Duration::from_millis(10);
 /// How long a healthy call takes.
 const CALL: Duration = Duration::from_millis(2);
-/// The number of times longer that a healthy object may wait than without poison, at the 99th percentile.
+/// The maximum factor by which poison may increase the 99th percentile wait of healthy objects.
 const RATIO: f64 = 2.0;
 
 /// Returns how long a call takes. A poisoned object that computes or allocates goes on until its deadline.
@@ -61,7 +61,7 @@ fn duration(kind: Poison, call: &Call) -> Duration {
     }
 }
 
-/// Has a host live in virtual time, with calls that take as long as this says.
+/// Configures a host to run in virtual time. `duration` returns how long each call takes.
 fn in_virtual_time(
     builder: HostBuilder,
     duration: impl Fn(&Call) -> Duration + Send + Sync + 'static,
@@ -79,7 +79,7 @@ async fn waits(kind: Poison, poisoned: usize) -> Result<[f64; 2]> {
     Ok(latencies.map(|of| poison::percentile(&of, 99)))
 }
 
-/// Fails if healthy objects wait much longer beside poisoned ones than without them.
+/// Fails if healthy objects wait much longer with poisoned objects than without them.
 async fn check(kind: Poison) -> Result<()> {
     let without = waits(kind, 0).await?;
     let with = waits(kind, POISONED).await?;
@@ -91,7 +91,7 @@ async fn check(kind: Poison) -> Result<()> {
     Ok(())
 }
 
-/// A test for each kind, so that they run side by side; and one that no kind is left out.
+/// Defines one test per kind, so that they run in parallel, and one test that checks that every kind is covered.
 macro_rules! kinds {
     ($($test:ident: $kind:ident,)*) => {
         $(
@@ -123,18 +123,18 @@ kinds! {
     floods_of_commands_delay_no_others: CommandFlood,
 }
 
-/// Of the Configurator of the suspects.
+/// The concurrency of the suspects' Configurator.
 const CONCURRENCY: usize = 32;
 /// Objects that become suspects together.
 const SUSPECTS: usize = 4;
-/// Requests of each of their runs.
+/// The number of requests per run of a suspect.
 const REQUESTS: usize = 100;
-/// Requests at the start of a run that its Configurator's suspects do not share.
+/// The number of requests at the start of a run that are exempt from the limit shared by a Configurator's suspects.
 const UNLIMITED: usize = 16;
 /// How long a request takes.
 const REQUEST: Duration = Duration::from_millis(5);
 
-/// Counts the requests after the first of each run that are under way.
+/// Counts in-flight requests, excluding the initial ones of each run.
 #[derive(Clone, Default)]
 struct Requests {
     done: Arc<AtomicUsize>,
@@ -160,7 +160,7 @@ struct CountedSink {
     inner: Arc<dyn Sink>,
 }
 
-/// Returns the number of the request among those of its run.
+/// Returns the index of the request within its run.
 fn number(operation: &Operation) -> Option<usize> {
     let Operation::Config(request) = operation else {
         return None;
@@ -242,7 +242,7 @@ async fn runs_of_suspects_share_a_few_requests_and_rest_after_each() -> Result<(
         took = began.elapsed();
     }
     world.kill().await?;
-    // A run has as many requests under way as the concurrency allows. All runs of suspects together have an eighth of that.
+    // A run may have as many requests in flight as the concurrency allows. All suspect runs together get an eighth of that.
     let before = SUSPECTS * CONCURRENCY;
     let at_a_time = CONCURRENCY / 8;
     assert_eq!(most, [before, before, at_a_time]);

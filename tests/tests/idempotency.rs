@@ -25,7 +25,7 @@ use kube::api::DeleteParams;
 use serde_json::{Value, json};
 use tokio::sync::watch;
 
-/// A Configurator of the ConfigMaps with a label, whose handler sends `body` to the endpoint.
+/// Returns a Configurator for labeled ConfigMaps whose handler sends `body` to the endpoint.
 fn sender(endpoint: &Endpoint, body: &str) -> Value {
     let send = json!({
         "name": "send",
@@ -104,7 +104,7 @@ async fn another_module_takes_effect_again() -> Result<()> {
     let endpoint = Endpoint::start().await?;
     let options = endpoint.options()?;
     let module = std::fs::read(guests::folder()?.join("scripted.wasm"))?;
-    // A custom section: the same program, and another module.
+    // A custom section gives the same program a different digest.
     let another = [&module[..], &[0, 2, 1, b'x']].concat();
     let shelf = Shelf::with(module);
     let modules = shelf.clone();
@@ -174,7 +174,7 @@ async fn a_request_without_an_answer_is_sent_again_byte_for_byte_after_a_crash()
     world.apply(&object("web", "A")).await?;
     endpoint.requests(1).await;
     world.kill().await?;
-    // A new instance of the module counts its calls from 0, and the time has gone on.
+    // A new instance of the module counts its calls from 0, and time has advanced.
     let stored = servers.config.scan("effects/").await?;
     assert_eq!(stored.len(), 2, "{stored:?}");
     assert!(!format!("{stored:?}").contains("secret-at-"), "{stored:?}");
@@ -183,9 +183,9 @@ async fn a_request_without_an_answer_is_sent_again_byte_for_byte_after_a_crash()
     endpoint.requests(2).await;
     world.settled(&["sender"]).await?;
     assert_eq!(endpoint.effects().len(), 1, "{:?}", endpoint.effects());
-    // It has its answer: nothing of it is kept.
+    // The request has its response, so its record is removed.
     assert_eq!(servers.config.scan("effects/").await?.len(), 1);
-    // Nothing is left of an object that is gone.
+    // Nothing is left of a deleted object.
     let objects = world.objects("v1", "ConfigMap", "default").await?;
     objects.delete("web", &DeleteParams::default()).await?;
     world
@@ -196,11 +196,11 @@ async fn a_request_without_an_answer_is_sent_again_byte_for_byte_after_a_crash()
     world.stop().await
 }
 
-/// Stops at one of the writes of a config store, as a process does that is killed there.
+/// Hangs at one write to a config store, like a process that is killed there.
 struct Fuse {
-    /// Writes until then.
+    /// The number of writes left until then.
     left: AtomicUsize,
-    /// Whether the last one is carried out.
+    /// True if the last write is executed.
     is_late: bool,
     is_burnt: watch::Sender<bool>,
 }
@@ -276,7 +276,7 @@ async fn kill_at_each_write(is_late: bool) -> Result<usize> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_crash_at_any_write_repeats_no_effect() -> Result<()> {
-    // The cause with the request, and its removal.
+    // The writes store the cause with the request, and then remove it.
     assert_eq!(kill_at_each_write(false).await?, 3);
     assert_eq!(kill_at_each_write(true).await?, 3);
     Ok(())
@@ -335,7 +335,7 @@ async fn a_request_of_one_member_keeps_its_effect_in_another_batch() -> Result<(
     endpoint.requests(2).await;
     world.kill().await?;
     endpoint.lose_answers(false);
-    // Each by itself: content, parameters and module are the same.
+    // Each object now runs alone. Content, parameters and module are unchanged.
     declared["spec"]["chain"]["batch"]["maxSize"] = 1.into();
     configurator_tests::world::apply(&servers.cluster.client, &declared).await?;
     let sent = endpoint.keys().len();

@@ -1,4 +1,4 @@
-//! Requests of handlers to the Kubernetes API: at the embedded one, and at one that answers what a test wants.
+//! Handler requests to the Kubernetes API, sent to the embedded API and to a mock API.
 
 #![allow(
     clippy::unwrap_used,
@@ -56,7 +56,7 @@ impl Cluster {
         }
     }
 
-    /// An embedded API of its own.
+    /// Creates a sink with its own embedded API.
     async fn new() -> Self {
         Self::of(Client::new(server().await, "default"))
     }
@@ -87,7 +87,7 @@ impl Cluster {
         answer.query_objects[0].to_value()
     }
 
-    /// Sends requests one after another: what each answers.
+    /// Sends requests in order and checks their responses.
     async fn check(&self, requests: impl IntoIterator<Item = KubernetesRequest>, expected: Expect) {
         let mut text = String::new();
         for request in requests {
@@ -103,7 +103,7 @@ async fn server() -> ApiServer {
         .unwrap()
 }
 
-/// What came of a request, without what differs from run to run: a line for each object, and whether anything changed.
+/// Renders a result as one line per object, plus whether anything changed. Omits values that differ between runs.
 fn shown(answer: Result<Answer, Fault>) -> String {
     let answer = match answer {
         Ok(answer) => answer,
@@ -158,7 +158,7 @@ fn text<'a>(object: &'a Value, pointer: &str) -> &'a str {
         .unwrap_or_default()
 }
 
-/// A request for something in the namespace `default`.
+/// Returns a request for an object in the namespace `default`.
 fn request(verb: KubernetesVerb, api_version: &str, kind: &str, name: &str) -> KubernetesRequest {
     let (group, version) = api_version.split_once('/').unwrap_or(("", api_version));
     let plural = format!("{}s", kind.to_lowercase());
@@ -169,7 +169,7 @@ fn request(verb: KubernetesVerb, api_version: &str, kind: &str, name: &str) -> K
     request
 }
 
-/// A request for a ConfigMap.
+/// Returns a request for a ConfigMap.
 fn map(verb: KubernetesVerb, name: &str) -> KubernetesRequest {
     request(verb, "v1", "ConfigMap", name)
 }
@@ -178,7 +178,7 @@ fn deployment(verb: KubernetesVerb, name: &str) -> KubernetesRequest {
     request(verb, "apps/v1", "Deployment", name)
 }
 
-/// The same outside of namespaces, or in all of them.
+/// Clears the namespace of a request, to make it cluster-scoped or span all namespaces.
 fn everywhere(request: KubernetesRequest) -> KubernetesRequest {
     KubernetesRequest {
         namespace: String::new(),
@@ -190,7 +190,7 @@ fn namespace(verb: KubernetesVerb, name: &str) -> KubernetesRequest {
     everywhere(request(verb, "v1", "Namespace", name))
 }
 
-/// Parts of a request that most tests leave alone.
+/// Setters for the parts of a request that most tests leave at their defaults.
 trait With: Sized {
     fn body(self, body: Value) -> Self;
     fn of(self, patch_type: PatchType) -> Self;
@@ -230,7 +230,7 @@ impl With for KubernetesRequest {
     }
 }
 
-/// The spec of a Deployment that runs nowhere.
+/// Returns the spec of a Deployment that runs nowhere.
 fn spec(replicas: i64) -> Value {
     json!({"spec": {
         "replicas": replicas,
@@ -242,7 +242,7 @@ fn spec(replicas: i64) -> Value {
     }})
 }
 
-/// A definition of custom resources, `Widget`, with a status and a rule.
+/// Creates the CRD `Widget`, with a status and a rule.
 async fn define_widgets(cluster: &Cluster) {
     let definition = everywhere(request(
         Create,
@@ -282,7 +282,7 @@ fn widget(verb: KubernetesVerb, name: &str) -> KubernetesRequest {
     request(verb, "example.com/v1", "Widget", name)
 }
 
-/// The body of an answer that a test makes up.
+/// The body of a mock response.
 type MadeUp = UnsyncBoxBody<Bytes, std::io::Error>;
 
 fn whole(text: impl Into<Bytes>) -> MadeUp {
@@ -291,7 +291,7 @@ fn whole(text: impl Into<Bytes>) -> MadeUp {
         .boxed_unsync()
 }
 
-/// An API that answers each request as `answer` says, and keeps what it was asked.
+/// A mock API that responds with `answer` and records its requests.
 struct MadeUpApi {
     cluster: Cluster,
     asked: Arc<Mutex<Vec<String>>>,
@@ -321,7 +321,7 @@ impl MadeUpApi {
     }
 }
 
-/// The embedded API, with something that happens before a request.
+/// Returns the embedded API with a hook that runs before each request.
 fn disturbed<F>(
     server: &ApiServer,
     before: impl Fn(Request<Body>, ApiServer) -> F + Clone + Send + Sync + 'static,
@@ -471,7 +471,7 @@ async fn what_a_body_does_not_say_the_request_does() {
             "#]],
         )
         .await;
-    // What it says otherwise is the handler's mistake.
+    // A body that contradicts the request is the handler's error.
     cluster
         .check(
             [
@@ -507,7 +507,7 @@ async fn a_name_is_one_segment_of_the_path() {
         api.cluster.send(request).await.unwrap();
     }
     let list = map(List, "").selecting("a in (b,c),d!=e", "metadata.name=x&limit=1");
-    // An answer without items is no list.
+    // A response without items is not a list.
     let fault = api.cluster.send(list).await.unwrap_err();
     assert_eq!(fault.kind, FaultKind::ResourceGeneric, "{fault}");
     expect![[r#"
@@ -841,7 +841,7 @@ async fn each_patch_type_has_its_own_rules() {
             "#]],
         )
         .await;
-    // A strategic patch knows by which field the containers of a Pod are told apart; a merge patch replaces the list.
+    // A strategic patch merges the containers of a Pod by their merge key. A merge patch replaces the list.
     cluster.made(deployment(Create, "web").body(spec(1))).await;
     let sidecar = json!({"spec": {"template": {"spec": {"containers": [{"name": "side", "image": "proxy"}]}}}});
     for (patch_type, containers) in [(PatchType::Strategic, 2), (PatchType::Merge, 1)] {
@@ -966,7 +966,7 @@ async fn a_write_that_changes_nothing_says_so() {
         apply configmaps default/a: true
     "#]]
     .assert_eq(&table);
-    // A sink that has not yet seen the object cannot tell, and then it is better to say too much.
+    // A sink that has not seen the object cannot know whether it changed, so it reports a change to be safe.
     let fresh = Cluster::of(cluster.client.clone());
     assert!(fresh.send(apply()).await.unwrap().changed);
     assert!(!fresh.send(apply()).await.unwrap().changed);
@@ -1181,7 +1181,7 @@ async fn a_precondition_does_not_hide_another_mistake() {
         .await;
 }
 
-/// What is null is as good as absent, so what the host fills in has its place all the same.
+/// Null counts as absent, so the host can still add its metadata.
 #[tokio::test]
 async fn a_body_with_empty_metadata_keeps_its_precondition() {
     let cluster = Cluster::new().await;
@@ -1194,7 +1194,7 @@ async fn a_body_with_empty_metadata_keeps_its_precondition() {
     }
 }
 
-/// The uid is an immutable field to a server that has no other way to check it.
+/// A server that has no other way to check the uid treats it as an immutable field.
 #[tokio::test]
 async fn a_uid_that_may_not_change_is_a_conflict() {
     let api = MadeUpApi::new(|_| {
@@ -1243,7 +1243,7 @@ async fn dependents_go_first_afterwards_or_not_at_all() {
     ] {
         let owner = cluster.made(map(Create, "owner").body(json!({}))).await;
         let owner_uid = text(&owner, "/metadata/uid");
-        // The dependent has a finalizer, so that what happens in between can be seen.
+        // The dependent has a finalizer, so that the intermediate state is observable.
         let dependent = cluster
             .made(map(Create, "dependent").body(json!({"metadata": {
                 "finalizers": ["example.com/hold"],
@@ -1376,7 +1376,7 @@ async fn a_namespace_that_is_going_takes_nothing_new() {
     "#]]).await;
 }
 
-/// This host keeps no copy for handlers: what may be answered from one is read at the server.
+/// This host has no cache for handlers, so cached reads go to the server.
 #[tokio::test]
 async fn cached_reads_see_what_was_just_written() {
     let cluster = Cluster::new().await;

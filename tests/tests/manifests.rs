@@ -1,4 +1,4 @@
-//! Real manifests, kept as sets on the embedded API and on a real one.
+//! Real manifests, managed as sets on the embedded API and on a real one.
 
 #![allow(
     clippy::unwrap_used,
@@ -36,16 +36,16 @@ use serde_json::{Value, json};
 /// The longest wait for a set of a hundred objects.
 const PATIENCE: Duration = Duration::from_secs(120);
 
-/// The lease of a host.
+/// The lease duration of a host.
 const LEASE: Duration = Duration::from_secs(15);
 
 /// The Node of all Pods.
 const NODE: &str = "node";
 
-/// The most bytes of files in one ConfigMap.
+/// The maximum total size of the files in one ConfigMap, in bytes.
 const CHUNK: usize = 500_000;
 
-/// A host that keeps one Application.
+/// A host that manages one Application.
 struct Scene {
     world: World,
     name: &'static str,
@@ -124,7 +124,7 @@ impl Scene {
     }
 
     async fn set(&self) -> Result<Option<ObjectSet>> {
-        // The definitions that the host of another scene applies take a moment.
+        // The CRDs that another scene's host applies take a moment to become available.
         let api: Api<ObjectSet> = Api::namespaced(patient(&self.world.client), self.name);
         Ok(api.list(&ListParams::default()).await?.items.pop())
     }
@@ -134,7 +134,7 @@ impl Scene {
         Ok(set.and_then(|set| set.status).unwrap_or_default())
     }
 
-    /// The workloads of a kind.
+    /// Returns the workloads of a kind.
     async fn workloads(&self, kind: &str) -> Result<Vec<DynamicObject>> {
         let api = self.world.objects("apps/v1", kind, self.namespace).await?;
         Ok(api.list(&ListParams::default()).await?.items)
@@ -157,7 +157,7 @@ impl Scene {
                 .create_subresource::<Value, Value>("binding", &name, &params, &binding)
                 .await;
             match bound {
-                // Another scene has done it, or the Pod is gone.
+                // Another scene has bound the Pod, or the Pod was deleted.
                 Err(kube::Error::Api(status)) if [404, 409].contains(&status.code) => {}
                 bound => drop(bound?),
             }
@@ -165,7 +165,7 @@ impl Scene {
         Ok(())
     }
 
-    /// Plays the scheduler, and on the embedded API also the controllers of workloads.
+    /// Acts as the scheduler and, on the embedded API, also as the workload controllers.
     async fn control(&self) -> Result<()> {
         if self.has_controllers {
             return self.schedule().await;
@@ -197,7 +197,7 @@ impl Scene {
         Ok(())
     }
 
-    /// Plays the controllers until this holds.
+    /// Acts as the controllers until `holds` returns true.
     async fn until<F>(&self, what: &str, mut holds: impl FnMut() -> F) -> Result<()>
     where
         F: Future<Output = Result<bool>>,
@@ -234,7 +234,7 @@ impl Scene {
         self.status().await
     }
 
-    /// The number of requests for members that the host has sent. Nothing while a run is under way.
+    /// Returns the number of member requests that the host has sent, or `None` while a run is in progress.
     fn requests(&self) -> Option<u64> {
         let sum = |metric: &str| self.world.metric_sum(metric, "");
         let calls = sum("configurator_calls_total");
@@ -244,7 +244,7 @@ impl Scene {
         is_at_rest.then(|| requests - calls / 2)
     }
 
-    /// The number of requests for members that the host has sent when no run is under way.
+    /// Waits until no run is in progress, and returns the number of member requests that the host has sent.
     async fn requests_at_rest(&self) -> Result<u64> {
         let mut requests = None;
         self.until("no run is under way", || {
@@ -255,7 +255,7 @@ impl Scene {
         requests.context("a run is under way")
     }
 
-    /// Returns when the host has sent this many requests for members, and no run is under way.
+    /// Waits until the host has sent `number` member requests and no run is in progress.
     async fn until_requests(&self, number: u64) -> Result<()> {
         self.until(&format!("{number} requests for members"), || async {
             Ok(self.requests() == Some(number))
@@ -263,7 +263,7 @@ impl Scene {
         .await
     }
 
-    /// The versions of all members.
+    /// Returns the resource versions of all members.
     async fn versions(&self) -> Result<BTreeMap<String, String>> {
         let set = self.set().await?.context("there is no set")?;
         let mut versions = BTreeMap::new();
@@ -284,8 +284,8 @@ impl Scene {
         Ok(versions)
     }
 
-    /// Has the API server finish the deletion of definitions. A server that could not list their objects at once, because their storage was
-    /// being initialized, tries again only after minutes, or when they change.
+    /// Prompts the API server to finish deleting CRDs. If the server could not list their objects because the storage was still
+    /// initializing, it retries only after minutes or when the CRD changes.
     async fn nudge_definitions(&self) -> Result<()> {
         let client = self.world.client.clone();
         let api: Api<CustomResourceDefinition> = Api::all(client);
@@ -305,7 +305,7 @@ impl Scene {
                     .patch(&name, &PatchParams::default(), &Patch::Merge(nudge))
                     .await;
                 match nudged {
-                    // It is gone.
+                    // The CRD is already deleted.
                     Err(kube::Error::Api(status)) if status.code == 404 => {}
                     nudged => drop(nudged?),
                 }
@@ -357,7 +357,7 @@ fn packed(files: &[PathBuf]) -> Result<Vec<BTreeMap<String, String>>> {
     Ok(parts)
 }
 
-/// The Deployments of the shop that each of them calls, by the environment variables in the manifests.
+/// The Deployments that each Deployment of the shop calls, according to the environment variables in the manifests.
 const CALLS: [(&str, &[&str]); 5] = [
     (
         "frontend",

@@ -118,7 +118,7 @@ async fn every_deployment_is_configured_and_applying_twice_changes_nothing() -> 
         world.stop().await?;
     }
 
-    // A host that starts on what is there runs everything once more, and writes nothing.
+    // A host that starts on the existing data runs everything again and writes nothing.
     let stored = || -> Result<_> {
         let store = Store::open(&folder.path().join("config.redb"), StoreOptions::default())?;
         store.read(|stored| {

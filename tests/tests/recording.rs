@@ -1,4 +1,4 @@
-//! Runs that are kept, and whose calls are made again.
+//! Recording runs and replaying their calls.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,
@@ -34,7 +34,7 @@ use tempfile::TempDir;
 
 const SECRET: &str = "hunter22-and-more";
 
-/// Asks for a secret, and puts what it was told of it under a key.
+/// Returns a Configurator that reads a secret and writes the result to a key.
 fn configurator(record: Option<bool>) -> Value {
     let mut object = json!({
         "apiVersion": "configurator.dev/v1alpha1",
@@ -60,18 +60,18 @@ fn configurator(record: Option<bool>) -> Value {
     object
 }
 
-/// A host that keeps the runs of two objects there.
+/// Starts a host that records the runs of two objects in `folder`.
 async fn recorded(folder: &Path, record: Option<bool>, records_all: bool) -> Result<World> {
     recorded_of(folder, &configurator(record), records_all).await
 }
 
-/// As [`recorded`], of this Configurator.
+/// Like [`recorded`], with this Configurator.
 async fn recorded_of(folder: &Path, configurator: &Value, records_all: bool) -> Result<World> {
     let servers = Place::default().open().await?;
     recorded_on(servers, folder, configurator, records_all).await
 }
 
-/// As [`recorded_of`], on these servers.
+/// Like [`recorded_of`], on these servers.
 async fn recorded_on(
     servers: Servers,
     folder: &Path,
@@ -183,7 +183,7 @@ async fn what_was_recorded_can_be_made_again_and_has_no_secret() -> Result<()> {
             .map(|call| &*call.input.context.phase)
             .collect();
         assert_eq!(phases, ["root", "write"]);
-        // Both have seen it, the first before it was known to be one: what is kept of them is of another of the same length.
+        // Both calls saw the secret, the first before it was known to be one. Both are recorded with a stand-in of the same length.
         assert!(recording.calls.iter().all(|call| call.has_stand_ins));
         assert!(recording.calls.iter().all(|call| call.results.len() == 1));
         let replayed = recording.replay(&guest, &module, Exactness::Bytes);
@@ -305,7 +305,7 @@ async fn runs_that_cannot_be_made_again_hold_up_no_others() -> Result<()> {
     Ok(())
 }
 
-/// A limit is a fact of the machine where the recorded module has met it, and a fault of one that did not.
+/// If the recorded module also hit a limit, the limit depends on the machine. If only the new module hits it, it counts as a difference.
 #[tokio::test]
 async fn a_new_module_that_passes_a_limit_is_a_difference() -> Result<()> {
     let folder = TempDir::new()?;
@@ -341,7 +341,7 @@ async fn a_new_module_that_passes_a_limit_is_a_difference() -> Result<()> {
     Ok(())
 }
 
-/// Every call of these is made again, and gives the same.
+/// Replays every call of the recordings in `folder` and checks that the output is identical.
 fn check_replays(folder: &Path, module: &str) -> Result<Vec<Recording>> {
     let guest = runtime();
     let bytes = fs::read(guests::folder()?.join(module))?;
@@ -356,7 +356,7 @@ fn check_replays(folder: &Path, module: &str) -> Result<Vec<Recording>> {
     Ok(recordings)
 }
 
-/// What is kept of runs whose instances are used again comes from instances of its own, and these count only calls that are made for objects.
+/// Recordings of runs on reused instances come from separate instances. The reused instances count only the calls for objects.
 #[tokio::test]
 async fn runs_of_instances_that_are_used_again_can_be_made_again() -> Result<()> {
     let folder = TempDir::new()?;
@@ -371,7 +371,7 @@ async fn runs_of_instances_that_are_used_again_can_be_made_again() -> Result<()>
         .map(|(key, _)| key)
         .collect();
     world.stop().await?;
-    // Four calls in one instance: the second of each run is an odd one.
+    // Four calls share one instance, so the second call of each run has an odd number.
     assert_eq!(keys.len(), 2);
     for key in &keys {
         let number = key.rsplit('-').next().unwrap().parse::<u32>()?;
@@ -438,7 +438,7 @@ async fn entries_of_a_machine_can_be_made_again() -> Result<()> {
     world.stop().await?;
     let recordings = check_replays(folder.path(), "scripted.wasm")?;
     assert!(recordings.len() >= 3, "{}", recordings.len());
-    // The entry that has read it and all after it know it.
+    // The entry that read the secret and all later entries know that it is secret.
     let text = serde_json::to_string(&recordings)?;
     assert!(!text.contains(SECRET), "{text}");
     Ok(())
@@ -501,7 +501,7 @@ async fn a_run_with_too_many_calls_succeeds_without_a_recording() -> Result<()> 
     Ok(())
 }
 
-/// Makes a scenario of a recorded run of this Configurator, and runs it.
+/// Converts a recorded run of this Configurator to a scenario, and runs it.
 async fn check_scenario(configurator: &Value) -> Result<()> {
     let folder = TempDir::new()?;
     recorded_of(folder.path(), configurator, true)
@@ -550,7 +550,7 @@ async fn check_scenario(configurator: &Value) -> Result<()> {
     let Operation::Config(put) = &output.requests.resource_requests[0].operation else {
         panic!("the second phase puts a key");
     };
-    // What the handler wrote then, it writes again, with the stand-in of the secret.
+    // The handler writes the same value as in the recording, with the stand-in for the secret.
     let letters = |text: &str| text.replace(|one: char| !one.is_alphanumeric(), "");
     let written = letters(put.operations[0].value().unwrap());
     let (_, stand_in) = written.split_once("password").unwrap();

@@ -1,4 +1,4 @@
-//! The field references in the documentation are made from the schemas of the resources.
+//! The field references in the documentation are generated from the resource schemas.
 
 #![allow(
     clippy::unwrap_used,
@@ -20,7 +20,7 @@ const END: &str = "<!-- fields: end -->\n";
 /// A heading, the kind, and the object whose fields are listed: `[]` stands for the items of a list, `{}` for the values of a map.
 type Section = (&'static str, &'static str, &'static str);
 
-/// Holds a page to the schemas; with `UPDATE_EXPECT=1`, makes its reference anew.
+/// Checks a page against the schemas. With `UPDATE_EXPECT=1`, regenerates its reference.
 #[track_caller]
 fn check(page: &str, sections: &[Section]) {
     let file = workspace().join("docs").join(page);
@@ -37,7 +37,7 @@ fn check(page: &str, sections: &[Section]) {
     panic!("docs/{page} says other fields than the schemas do: run this test with UPDATE_EXPECT=1");
 }
 
-/// The place of an object in the schema.
+/// Returns the JSON pointer of an object in the schema.
 fn pointer(path: &str) -> String {
     path.split('.')
         .map(|field| format!("/properties/{field}"))

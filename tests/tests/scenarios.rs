@@ -1,4 +1,4 @@
-//! Plays every scenario of the project, and shows what the simulator says when something is not as it should be.
+//! Runs every scenario of the project, and checks the simulator's error messages.
 
 #![allow(
     clippy::unwrap_used,
@@ -83,7 +83,7 @@ objects:
   - {apiVersion: v1, kind: ConfigMap, metadata: {name: web, namespace: default}}
 "#;
 
-/// Plays the small scenario with a change, against the golden file of the unchanged one.
+/// Runs the small scenario with a change, against the golden file of the unchanged one.
 fn mistakes(change: impl FnOnce(String) -> String) -> Result<String> {
     let folder = tempfile::tempdir()?;
     let file = folder.path().join("small.yaml");
@@ -255,7 +255,7 @@ fn a_scenario_that_cannot_be_played_says_why() {
     );
 }
 
-/// Each of several faults counts how often its request comes, also when another fault has met it.
+/// Each fault counts the occurrences of its request independently, even if another fault has matched the request.
 #[test]
 fn faults_of_one_request_count_each_for_itself() -> Result<()> {
     let folder = tempfile::tempdir()?;

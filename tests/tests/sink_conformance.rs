@@ -69,7 +69,7 @@ async fn secret_stores(
     ])
 }
 
-/// Vault, with names that no other folder's store has.
+/// Returns a Vault store with a prefix that is unique to this folder.
 async fn vault(folder: &std::path::Path) -> Result<VaultSecretStore> {
     let about = ControlPlane::shared().await?;
     let auth = VaultAuth::token(about.vault.token);
@@ -120,7 +120,7 @@ fn two(verb: ConfigVerb, third: &str, value: Option<&str>) -> ConfigOperation {
     })
 }
 
-/// Runs the transactions one after another on every store: what each answers, and what is stored at the end.
+/// Runs the transactions in order on every store, and checks their responses and the final content.
 async fn check(transactions: &[Vec<ConfigOperation>], expected: Expect) -> Result<()> {
     let folder = tempfile::tempdir()?;
     for (name, store) in config_stores(folder.path()).await? {
@@ -266,7 +266,7 @@ async fn keys_are_written_only_where_every_condition_holds() -> Result<()> {
     Ok(())
 }
 
-/// The operations of a request and the keys beside them are written together, or neither is.
+/// The operations of a request and its companion keys are written atomically.
 #[tokio::test]
 async fn a_companion_is_written_in_the_transaction_of_its_request() -> Result<()> {
     let folder = tempfile::tempdir()?;
@@ -296,7 +296,7 @@ async fn a_companion_is_written_in_the_transaction_of_its_request() -> Result<()
         let is_absent = || Condition::is_absent("members/a");
         let said = [
             send(basic(Create, Some("x")), create(is_absent())).await,
-            // The mark is there, and then it is not, but the key is.
+            // First the mark exists. Later only the key exists.
             send(basic(Create, Some("y")), create(is_absent())).await,
             send(
                 basic(Create, Some("y")),
@@ -376,7 +376,7 @@ async fn nothing_comes_through_past_a_later_fence() -> Result<()> {
         assert!(earlier.raise(store.as_ref(), &none).await?, "{name}");
         assert!(earlier.raise(store.as_ref(), &none).await?, "{name}");
         let first = write(&earlier, "1").await;
-        // The right to write has gone back to an earlier state: the next holder knows of fewer hand-overs.
+        // The lease has rolled back to an earlier state, so the next holder counts fewer hand-overs.
         let seen = read().await?;
         let later = seen.next("two", 5);
         assert!(seen.is_ahead_of(&later), "{name}");
@@ -384,7 +384,7 @@ async fn nothing_comes_through_past_a_later_fence() -> Result<()> {
         assert!(!seen.is_ahead_of(&seen.next("two", 101)), "{name}");
         assert!(later.raise(store.as_ref(), &seen).await?, "{name}");
         let late = write(&earlier, "2").await;
-        // Who has not seen the fence that stands replaces none.
+        // A writer that has not seen the current fence cannot replace it.
         let stalled = none.next("three", 101);
         assert!(!stalled.raise(store.as_ref(), &none).await?, "{name}");
         assert!(!earlier.raise(store.as_ref(), &none).await?, "{name}");
@@ -408,12 +408,12 @@ async fn nothing_comes_through_past_a_later_fence() -> Result<()> {
     Ok(())
 }
 
-/// Operations for an object of the namespace `shop`.
+/// Returns a transaction for an object of the namespace `shop`.
 fn transaction(operations: &[ConfigOperation]) -> ConfigTransaction {
     ConfigTransaction::new(operations, "shop")
 }
 
-/// What so many come to that write at the same time, each in a task of its own.
+/// Runs `writers` concurrent writes, each in its own task, and returns their results.
 async fn at_once<T, F>(writers: usize, write: impl Fn(usize) -> F) -> Result<Vec<T>, Fault>
 where
     F: Future<Output = Result<T, Fault>> + Send + 'static,
@@ -530,12 +530,12 @@ async fn what_is_written_to_etcd_at_the_same_time_goes_in_few_requests() -> Resu
         .iter()
         .map(|pair| pair.mod_revision())
         .collect();
-    // The first had gone when the others came.
+    // The first write was already sent when the others arrived.
     assert_eq!((stored.kvs().len(), revisions.len()), (100, 2));
     Ok(())
 }
 
-/// A leaf, its layer, and an entry with what hangs on it, in each of three partitions.
+/// Uses a leaf, its layer, and an entry with its dependent keys in each of three partitions.
 #[tokio::test]
 async fn partitions_do_not_meet() -> Result<()> {
     let folder = tempfile::tempdir()?;
@@ -577,7 +577,7 @@ async fn partitions_do_not_meet() -> Result<()> {
     Ok(())
 }
 
-/// Names that a store may hold in another form.
+/// Uses names that a store may encode differently.
 #[tokio::test]
 async fn folders_of_secrets_are_listed_and_deleted() -> Result<()> {
     let folder = tempfile::tempdir()?;
@@ -613,7 +613,7 @@ async fn folders_of_secrets_are_listed_and_deleted() -> Result<()> {
     Ok(())
 }
 
-/// An entry and its keys: everything that is written is also looked at.
+/// Uses an entry and its keys. Every key that is written is also read.
 #[tokio::test]
 async fn a_pod_with_as_many_keys_as_there_may_be_is_replaced() -> Result<()> {
     let folder = tempfile::tempdir()?;
@@ -684,7 +684,7 @@ async fn an_update_replaces_one_version_of_a_secret() -> Result<()> {
             update(1, r#""early""#).await,
             update(0, r#""a""#).await,
             update(0, r#""b""#).await,
-            // Sent again after a lost answer.
+            // Sent again after a lost response.
             update(0, r#""a""#).await,
             update(1, r#""b""#).await,
             update(1, r#""c""#).await,
@@ -873,7 +873,7 @@ async fn every_name_is_a_name_of_its_own() -> Result<()> {
 async fn of_many_that_create_a_secret_all_get_the_same() -> Result<()> {
     let folder = tempfile::tempdir()?;
     for (name, store) in secret_stores(folder.path()).await? {
-        // The second time after a deletion.
+        // The second round follows a deletion.
         for version in 1..=2 {
             let created = at_once(20, |number| {
                 let store = store.clone();

@@ -1,5 +1,5 @@
-//! A month of a host on embedded servers, on a clock of its own: objects come and go, modules are swapped, watches expire. Nothing grows
-//! but what is stored.
+//! Simulates a month of a host on embedded servers with a test clock. Objects are created and deleted, modules are swapped, and watches
+//! expire. Only the stored data may grow.
 
 #![allow(
     clippy::unwrap_used,
@@ -54,30 +54,30 @@ const DAYS: usize = 30;
 /// Days until everything that is bounded has reached its bound.
 const FIRST_DAYS: usize = 15;
 const OBJECTS: usize = 1_000;
-/// Objects that go each day; as many come, under names of their own.
+/// The number of objects deleted each day. The same number is created, with new names.
 const REPLACED: usize = 100;
 /// More than the resync interval.
 const HALF_A_DAY: Duration = Duration::from_hours(12);
 /// Moments at which memory is measured each day, and the time between two of them. On a slow machine, work between runs can take a few of them.
 const MOMENTS: usize = 12;
 const MOMENT: Duration = Duration::from_secs(5);
-/// Requests of the test at a time.
+/// The number of concurrent requests from the test.
 const AT_ONCE: usize = 50;
-/// How much memory, and how many bytes of files, may be in use of what was in the first days, in percent: tables grow in steps, and a
-/// file has room for what is written at the same time.
+/// The limits for memory and file size, as a percentage of their values in the first days. Tables grow in steps, and a file needs room for
+/// concurrent writes.
 const MEMORY_PERCENT: i64 = 105;
 const FILES_PERCENT: i64 = 120;
 
-/// Counts what is allocated and not freed.
+/// An allocator that counts the live bytes.
 struct Counting;
 
 static ALLOCATED: AtomicI64 = AtomicI64::new(0);
 
-// SAFETY: everything is passed on as it is.
+// SAFETY: every call is forwarded unchanged.
 unsafe impl GlobalAlloc for Counting {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         ALLOCATED.fetch_add(layout.size() as i64, Ordering::Relaxed);
-        // SAFETY: the caller's promise is the one that is asked for.
+        // SAFETY: the inner allocator has the same contract, which the caller upholds.
         unsafe { System.alloc(layout) }
     }
 
@@ -96,7 +96,7 @@ static ALLOCATOR: Counting = Counting;
 struct SetClock(watch::Sender<Timestamp>);
 
 impl SetClock {
-    /// Lets time pass a hundred times as fast as it does.
+    /// Advances the clock at a hundred times real speed.
     fn run(&self) {
         let clock = self.clone();
         tokio::spawn(async move {
@@ -121,12 +121,12 @@ impl Clock for SetClock {
 
     async fn sleep(&self, span: Duration) {
         let until = self.now().after(span);
-        // The sender is held here.
+        // The wait cannot fail, because `self` holds the sender.
         let _ = self.0.subscribe().wait_for(|now| *now >= until).await;
     }
 }
 
-/// Counts the runs that ended well, by the digest of their module.
+/// Counts successful runs by module digest.
 #[derive(Clone, Default)]
 struct Runs(Arc<Mutex<BTreeMap<String, usize>>>);
 
@@ -149,7 +149,7 @@ impl RunObserver for Runs {
     }
 }
 
-/// Answers every HTTP request at once.
+/// Responds to every HTTP request immediately.
 struct Endpoint;
 
 #[async_trait]
@@ -172,7 +172,7 @@ impl Sink for Endpoint {
     }
 }
 
-/// A client whose watches all expire when `days` changes: then everything is listed anew.
+/// Returns a client whose watches all expire when `days` changes, which forces a new list.
 fn client(server: ApiServer, days: watch::Receiver<usize>, lists: Arc<AtomicU64>) -> Client {
     let service = tower::service_fn(move |request: Request<Body>| {
         let (server, mut days, lists) = (server.clone(), days.clone(), lists.clone());
@@ -221,14 +221,14 @@ fn precompile(module: &[u8]) -> Result<()> {
     Ok(())
 }
 
-/// What could grow.
+/// The sizes that could grow.
 #[derive(Debug, Clone, Copy)]
 struct Size {
-    /// Keys of the API's store, the config store and the secret store.
+    /// The key counts of the API's store, the config store and the secret store.
     keys: [usize; 3],
-    /// Bytes of their files.
+    /// The sizes of their files in bytes.
     files: [usize; 3],
-    /// Bytes that are allocated, without the files.
+    /// The allocated bytes, excluding the files.
     memory: i64,
 }
 
@@ -259,9 +259,9 @@ impl Month {
         let mut options = ApiServerOptions::new(move || {
             jiff::Timestamp::from_millisecond(of_server.now().as_millis()).unwrap()
         });
-        // Less than what comes in the first days, for the Configurator as well, whose status changes some ten times a day.
+        // Small enough to fill up in the first days, even for the Configurator, whose status changes about ten times a day.
         options.history_events = 10 * FIRST_DAYS;
-        // Each swap publishes one.
+        // Each swap publishes one Event.
         options.events = FIRST_DAYS / 2;
         let server = ApiServer::open(stores[0].clone(), options).await?;
         let key = SealingKey::random()?;
@@ -348,7 +348,7 @@ impl Month {
         Ok(())
     }
 
-    /// The day's objects replace those of an earlier one.
+    /// Replaces the objects of an earlier day with new ones.
     async fn replace(&self, gone: &[String], come: &[String]) -> Result<()> {
         let made = stream::iter(come).map(|name| self.make(name));
         made.buffer_unordered(AT_ONCE)
@@ -367,7 +367,7 @@ impl Month {
         self.world.settled(&["month"]).await
     }
 
-    /// Replaces the module. Returns when every object has had a run of the new one: a resync alone may be over before it is loaded.
+    /// Replaces the module and waits until every object has run on the new one. A resync alone could finish before the module is loaded.
     async fn swap(&self, day: usize) -> Result<()> {
         let known = self.runs.by_module().clone();
         self.shelf.put(Ok(module_of_day(&self.module, day)));
@@ -384,7 +384,7 @@ impl Month {
         self.world.settled(&["month"]).await
     }
 
-    /// Half a day passes, so that every object has a run.
+    /// Advances the clock by half a day, so that every object runs.
     async fn resync(&self) -> Result<()> {
         let runs = self.runs.count() + OBJECTS;
         self.clock.advance(HALF_A_DAY);
@@ -397,21 +397,21 @@ impl Month {
         self.world.settled(&["month"]).await
     }
 
-    /// Every watch expires, and the objects are listed anew.
+    /// Expires every watch and waits until the objects are listed again.
     async fn list_anew(&self, day: usize) -> Result<()> {
         let before = self.lists.load(Ordering::Relaxed);
         self.days.send_replace(day + 1);
         self.world
             .until("the objects listed anew", || async {
-                // Configurators, and their objects.
+                // One list for the Configurators, and one for their objects.
                 Ok(self.lists.load(Ordering::Relaxed) >= before + 2)
             })
             .await?;
         self.resync().await
     }
 
-    /// What there is when everything has been carried out: three keys for each object, which are its own, one of the ledger, and the cause
-    /// of its HTTP requests. Of the memory, the least at several moments counts, since the host also works between runs.
+    /// Measures the sizes once all work is done. Each object then has three keys: its own, its ledger record, and the cause of its HTTP
+    /// requests. Memory is the minimum of several samples, because the host also works between runs.
     async fn size(&self) -> Result<Size> {
         let size = Cell::new(None);
         self.world

@@ -1,4 +1,4 @@
-//! What is written down twice must agree.
+//! Checks that duplicated information stays consistent.
 
 #![allow(
     clippy::unwrap_used,
@@ -40,7 +40,7 @@ fn every_kind_of_fault_has_a_page_and_every_page_a_kind() {
     }
 }
 
-/// Whoever changes the contract has to look at the page that explains it, and then writes the new digest there.
+/// After changing the contract, review the page that explains it and write the new digest there.
 #[test]
 fn the_protocol_page_knows_the_contract() {
     let mut files: Vec<_> = fs::read_dir(workspace().join("wit"))

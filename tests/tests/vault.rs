@@ -1,5 +1,5 @@
-//! The secret store on a real Vault: logins, their life, outages, refusals. What it stores is held to the other stores in
-//! `sink_conformance.rs`.
+//! The secret store on a real Vault: logins, token lifetimes, outages and refusals. `sink_conformance.rs` compares its storage behavior with
+//! the other stores.
 
 #![allow(
     clippy::unwrap_used,
@@ -47,7 +47,7 @@ struct Tenant {
 }
 
 impl Tenant {
-    /// Of the servers that tests share.
+    /// Creates a tenant on the shared servers.
     async fn of_shared(name: &str) -> Result<Self> {
         Self::new(ControlPlane::shared().await?, name)
     }
@@ -61,7 +61,7 @@ impl Tenant {
         })
     }
 
-    /// The policy that `docs/vault.md` tells people to write, for this test's names.
+    /// Writes the policy from `docs/vault.md` for this test's names.
     async fn policy(&self) -> Result<()> {
         let page = std::fs::read_to_string(workspace().join("docs/vault.md"))?;
         let policy = page
@@ -78,7 +78,7 @@ impl Tenant {
             .map(drop)
     }
 
-    /// A role for machines with that policy and nothing else; `more` adds to it.
+    /// Creates an AppRole with only that policy. `more` adds fields to it.
     async fn approle(&self, more: Value) -> Result<(String, String)> {
         self.policy().await?;
         let role = format!("auth/approle/role/{}", self.name);
@@ -101,7 +101,7 @@ impl Tenant {
         ))
     }
 
-    /// A token with that policy and nothing else; `more` adds to it.
+    /// Creates a token with only that policy. `more` adds fields to it.
     async fn token(&self, more: Value) -> Result<String> {
         self.policy().await?;
         let mut body = json!({"policies": [&self.name], "no_default_policy": true, "ttl": "1h"});
@@ -129,7 +129,7 @@ impl Tenant {
         Ok(path)
     }
 
-    /// What Vault has answered, as its record has it.
+    /// Returns the matching responses from Vault's audit log.
     fn answers(&self, is_meant: impl Fn(&Value) -> bool) -> Vec<Value> {
         let record = std::fs::read_to_string(&self.about.vault.audit).unwrap_or_default();
         record
@@ -139,7 +139,7 @@ impl Tenant {
             .collect()
     }
 
-    /// The accessors of the tokens that this role was given, in order.
+    /// Returns the accessors of the tokens issued to this role, in order.
     fn logins(&self, role_id: &str) -> Vec<String> {
         self.answers(|event| {
             event["request"]["path"] == "auth/approle/login"
@@ -151,7 +151,7 @@ impl Tenant {
         .collect()
     }
 
-    /// How often the token of this accessor was renewed.
+    /// Returns how often the token with this accessor was renewed.
     fn renewals(&self, accessor: &str) -> usize {
         self.answers(|event| {
             event["request"]["path"] == "auth/token/renew-self"
@@ -177,7 +177,7 @@ impl Tenant {
     }
 }
 
-/// Returns when `holds` does.
+/// Waits until `holds` returns true.
 async fn until(what: &str, mut holds: impl FnMut() -> bool) -> Result<()> {
     let waiting = async {
         while !holds() {
@@ -189,7 +189,7 @@ async fn until(what: &str, mut holds: impl FnMut() -> bool) -> Result<()> {
         .with_context(|| format!("in vain: {what}"))
 }
 
-/// Returns when the store can be used. Until then it has to say that it is away.
+/// Waits until the store is usable. Until then, it must report that it is unavailable.
 async fn until_back(store: &VaultSecretStore) -> Result<()> {
     let waiting = async {
         while let Err(fault) = store.probe().await {
@@ -206,7 +206,7 @@ fn document(text: &str) -> Document {
     Document::parse(text).unwrap()
 }
 
-/// A secret is made, read and deleted.
+/// Creates, reads and deletes a secret.
 async fn check_use(store: &VaultSecretStore) -> Result<()> {
     let (secret, is_new) = store.create("a", document("{\"n\":1}")).await?;
     assert!(is_new);
@@ -224,7 +224,7 @@ async fn check_use(store: &VaultSecretStore) -> Result<()> {
     Ok(())
 }
 
-/// A fault in one line, with what differs from run to run named.
+/// Renders a fault as one line, with placeholders for the parts that differ between runs.
 fn shown(fault: &Fault, names: &[(&str, &str)]) -> String {
     let mut text = format!("{fault}\n");
     for (part, name) in names {
@@ -240,7 +240,7 @@ async fn a_token_of_the_documented_policy_suffices() -> Result<()> {
     let vault = Tenant::of_shared("by-token").await?;
     let token = vault.token(json!({})).await?;
     check_use(&*vault.store(VaultAuth::token(&token))?).await?;
-    // With what an editor leaves at the end of a file.
+    // Include the trailing newline that an editor adds.
     let file = vault.file("token", &format!("{token}\n"))?;
     let store = vault.store(VaultAuth::Token {
         token: None,
@@ -329,7 +329,7 @@ async fn a_service_account_logs_in() -> Result<()> {
     };
     check_use(&*vault.store(auth)?).await?;
 
-    // Somebody else's account is refused, and the message does not hold its token.
+    // Another account is refused, and the message does not contain its token.
     let jwt = token_of("stranger").await?;
     let auth = VaultAuth::Kubernetes {
         mount: "kubernetes".into(),
@@ -362,7 +362,7 @@ async fn many_requests_share_one_login_and_so_after_it_was_revoked() -> Result<(
         assert_eq!(made.len(), logins);
         vault.revoke(made.last().unwrap()).await?;
     }
-    // A write is sent again after the login, and once.
+    // A write is resent exactly once after the login.
     let (secret, is_new) = store.create("a", document("1")).await?;
     assert_eq!((secret.version, is_new), (1, true));
     Ok(())
@@ -377,7 +377,7 @@ async fn a_login_is_renewed_before_it_ends_and_made_anew_at_the_end_of_its_life(
     let store = vault.store(VaultAuth::approle(&role_id, secret_id))?;
     store.create("a", document("1")).await?;
     let first = vault.logins(&role_id)[0].clone();
-    // Nothing is asked meanwhile.
+    // The store sends no requests in the meantime.
     until("two renewals", || vault.renewals(&first) >= 2).await?;
     store.get("a").await?;
     assert_eq!(vault.logins(&role_id), std::slice::from_ref(&first));
@@ -389,7 +389,7 @@ async fn a_login_is_renewed_before_it_ends_and_made_anew_at_the_end_of_its_life(
         anyhow::Ok(())
     };
     tokio::time::timeout(PATIENCE, waiting).await??;
-    // Vault tells seconds: one renewal may come too late for the longest life, and no other follows it.
+    // Vault reports whole seconds, so one renewal may come after the maximum TTL. No further renewal follows it.
     let refused = vault.answers(|event| {
         event["request"]["path"] == "auth/token/renew-self"
             && event["request"]["client_token_accessor"] == first
@@ -401,7 +401,7 @@ async fn a_login_is_renewed_before_it_ends_and_made_anew_at_the_end_of_its_life(
         vault.renewals(&second) >= 1
     })
     .await?;
-    // With the store its renewals end: the token does as well.
+    // Dropping the store stops the renewals, so the token expires.
     drop(store);
     let look = async {
         loop {
@@ -479,7 +479,7 @@ async fn a_wrong_credential_parks_and_a_right_one_heals() -> Result<()> {
         SecretstoreUnavailable: the token for Vault: Vault at URL answers 403: permission denied; it has ended, was revoked, or may not look itself up. Give another
     "#]].assert_eq(&said);
 
-    // Vault locks out who is refused too often.
+    // Vault locks out a client that is refused too often.
     let wait = store.probe().await.unwrap_err().retry_after;
     assert_eq!(wait, Some(Duration::from_secs(15)));
 
@@ -488,7 +488,7 @@ async fn a_wrong_credential_parks_and_a_right_one_heals() -> Result<()> {
     check_use(&store).await
 }
 
-// ---- What is refused ----
+// ---- Refusals ----
 
 #[tokio::test]
 async fn what_cannot_be_used_is_said() -> Result<()> {
@@ -534,7 +534,7 @@ async fn what_cannot_be_used_is_said() -> Result<()> {
             mount: mount.into(),
             ..vault.options(VaultAuth::token(token))
         })?;
-        // Whether there is a login and a mount has nothing to do with what it may do.
+        // The probe checks the login and the mount, regardless of the token's permissions.
         said += &format!("{mount}, {whose}: ");
         said += &match store.probe().await {
             Ok(()) => "it is there\n".to_owned(),
@@ -686,7 +686,7 @@ async fn a_server_that_the_authority_does_not_vouch_for_gets_nothing() -> Result
     let names = [(vault.about.vault.url.as_str(), "URL")];
     let mut said = shown(&store.get("a").await.unwrap_err(), &names);
     said += &shown(&store.probe().await.unwrap_err(), &names);
-    // The system's authorities do not know the test's either.
+    // The system's CAs do not trust the test's certificate either.
     let mut options = vault.options(VaultAuth::token("hvs.never-sent"));
     options.ca = None;
     let fault = VaultSecretStore::new(options)?.get("a").await.unwrap_err();
@@ -700,7 +700,7 @@ async fn a_server_that_the_authority_does_not_vouch_for_gets_nothing() -> Result
     Ok(())
 }
 
-/// The certificate of an authority that nobody has.
+/// Returns the certificate of a new CA that no server uses.
 fn rcgen_ca() -> Result<String> {
     let key = rcgen::KeyPair::generate()?;
     let mut params = rcgen::CertificateParams::new(Vec::new())?;
@@ -738,7 +738,7 @@ async fn a_quota_is_respected() -> Result<()> {
     })?;
     let waiting = async {
         loop {
-            // A mount that is new needs a moment.
+            // A new mount takes a moment to become available.
             match store.get("a").await {
                 Ok(_) => {}
                 Err(fault) => {
@@ -759,7 +759,7 @@ async fn a_quota_is_respected() -> Result<()> {
     Ok(())
 }
 
-// ---- What is stored ----
+// ---- Stored data ----
 
 #[tokio::test]
 async fn what_others_wrote_is_handed_out_as_its_fields() -> Result<()> {
@@ -859,14 +859,14 @@ async fn a_create_whose_answer_was_lost_is_decided_by_what_is_there() -> Result<
     expect![[r#"
         SecretstoreUnavailable: create secret "a": Vault at URL broke off: error sending request: client error (SendRequest): connection closed before message completed
     "#]].assert_eq(&shown(&fault, &[(&door.url, "URL")]));
-    // It was sent once, it was carried out, and what it wrote is what everybody gets from now on.
+    // The write was sent once and executed, so every client now gets its value.
     assert_eq!(door.seen().iter().filter(|seen| is_write(seen)).count(), 1);
     let (secret, is_new) = store.create("a", document("2")).await?;
     assert_eq!(
         (secret.version, secret.value.as_str(), is_new),
         (1, "1", false)
     );
-    // So is a deletion.
+    // The same applies to a deletion.
     store.delete("a").await.unwrap_err();
     assert!(!store.delete("a").await?);
     Ok(())
@@ -887,7 +887,7 @@ async fn outages_park_and_end() -> Result<()> {
     options.timeout_seconds = 1;
     let store = VaultSecretStore::new(options)?;
     store.create("a", document("1")).await?;
-    // Its logins end during the outages.
+    // This tenant's tokens expire during the outages.
     let other = Tenant::new(plane.about().clone(), "outages-short")?;
     let (role_id, secret_id) = other.approle(json!({"token_ttl": "1s"})).await?;
     let short = other.store(VaultAuth::approle(&role_id, secret_id))?;
@@ -895,7 +895,7 @@ async fn outages_park_and_end() -> Result<()> {
     let names = [(vault.about.vault.url.as_str(), "URL")];
     let mut said = String::new();
     let away = async || {
-        // A process that is told to stop may still answer once.
+        // A process may still respond once after the stop signal.
         while store.probe().await.is_ok() {}
         let mut said = String::new();
         for fault in [
@@ -966,12 +966,12 @@ async fn a_standby_names_the_active_node_and_is_followed() -> Result<()> {
             ..vault.options(auth.clone())
         })
     };
-    // The standby alone, with names that a URL writes in several ways.
+    // Use only the standby, with names that have several URL encodings.
     let store = store_at(vec![standby.clone()])?;
     check_use(&store).await?;
     assert!(store.create("a b@c/ü/..", document("1")).await?.1);
 
-    // From a node that has shown no certificate nobody is sent elsewhere.
+    // The store follows no redirect from a node that has presented no certificate.
     let door = Door::new({
         let standby = standby.clone();
         move |_| Act::Say(307, vec![("location", format!("{standby}/v1/secret"))], "")
@@ -995,7 +995,7 @@ async fn a_standby_names_the_active_node_and_is_followed() -> Result<()> {
     let refused = store_at(vec![door.url.clone()])?;
     let names = [(&*door.url, "DOOR"), (&*standby, "STANDBY")];
     said += &shown(&refused.get("a").await.unwrap_err(), &names);
-    // Unless the operator has named that node.
+    // The exception is a redirect to a node that the operator has listed.
     let store_by_door = store_at(vec![door.url.clone(), standby.clone()])?;
     check_use(&store_by_door).await?;
     expect![[r#"
@@ -1003,7 +1003,7 @@ async fn a_standby_names_the_active_node_and_is_followed() -> Result<()> {
         SecretstoreUnavailable: the login at Vault's auth/approle: Vault at DOOR is a standby, and the active node at STANDBY may not be sent the token: use https, or list it in `addresses`
     "#]].assert_eq(&said);
 
-    // The active node steps down: whatever is said until the other has taken over, it is that the store is away.
+    // The active node steps down. Until the other node takes over, every fault must report the store as unavailable.
     let both = store_at(vec![vault.about.vault.url.clone(), standby.clone()])?;
     for store in [&store, &both] {
         store.get("a").await?;
@@ -1042,7 +1042,7 @@ async fn another_node_is_asked_when_one_is_away() -> Result<()> {
         ..vault.options(VaultAuth::token(&token))
     })?;
     check_use(&store).await?;
-    // The one that answers is asked first from then on.
+    // From then on, the node that responded is tried first.
     assert_eq!(
         sealed
             .seen()
@@ -1054,7 +1054,7 @@ async fn another_node_is_asked_when_one_is_away() -> Result<()> {
     Ok(())
 }
 
-/// What a node says of itself, and what comes of it.
+/// Checks the fault for each state that a node reports.
 #[tokio::test]
 async fn sealed_uninitialised_and_strangers_are_told_apart() -> Result<()> {
     let mut said = String::new();
@@ -1080,7 +1080,7 @@ async fn sealed_uninitialised_and_strangers_are_told_apart() -> Result<()> {
             store.probe().await.unwrap_err(),
             store.get("a").await.unwrap_err(),
         ] {
-            // What is left of it, when it is asked again.
+            // A repeated request gets the remaining delay.
             let left = fault.retry_after.unwrap();
             assert!(
                 left.abs_diff(Duration::from_secs(7)) < Duration::from_secs(6),
@@ -1106,7 +1106,7 @@ async fn sealed_uninitialised_and_strangers_are_told_apart() -> Result<()> {
         SecretstoreUnavailable: the token for Vault: Vault at URL answers 404, and not as Vault does
     "#]].assert_eq(&said);
 
-    // Once logged in, what has nothing to do with Vault is no absent secret.
+    // After the login, a 404 that does not come from Vault does not mean that the secret is absent.
     let is_data = |seen: &Seen| seen.line.contains("/v1/secret/data/");
     let vault = Tenant::of_shared("strangers").await?;
     let token = vault.token(json!({})).await?;
@@ -1166,7 +1166,7 @@ async fn the_namespace_goes_with_every_request_but_health() -> Result<()> {
 
 // ---- Secrets ----
 
-/// What is written somewhere.
+/// A buffer that captures log output.
 #[derive(Clone, Default)]
 struct Page(Arc<Mutex<Vec<u8>>>);
 
@@ -1189,7 +1189,7 @@ async fn no_secret_is_shown_to_anybody() -> Result<()> {
         .with_max_level(tracing::Level::TRACE)
         .with_writer(move || writer.clone())
         .finish();
-    // For every thread: what is logged at a place is decided by whoever gets there first.
+    // Set the subscriber globally, because the first thread to reach a call site decides whether it is logged.
     tracing::subscriber::set_global_default(subscriber)?;
 
     let vault = Tenant::of_shared("silence").await?;
@@ -1205,7 +1205,7 @@ async fn no_secret_is_shown_to_anybody() -> Result<()> {
     until("a renewal", || vault.renewals(&accessor) >= 1).await?;
     vault.revoke(&accessor).await?;
     store.get("a").await?;
-    // A server that repeats what it was sent.
+    // A server that echoes the request.
     let door = Door::new(|seen| {
         let told = json!({"errors": [format!("{seen:?}")]}).to_string();
         Act::Say(400, vec![], Box::leak(told.into_boxed_str()))
@@ -1226,7 +1226,7 @@ async fn no_secret_is_shown_to_anybody() -> Result<()> {
     let logged = String::from_utf8(page.0.lock().unwrap().clone())?;
     assert!(logged.contains("logged in at Vault"));
     said += &logged;
-    // Vault writes a token in two ways.
+    // Vault writes a token in two formats.
     let accessors = vault.logins(&role_id);
     assert_eq!(accessors.len(), 2);
     let tokens: BTreeSet<String> = vault
@@ -1254,9 +1254,9 @@ async fn no_secret_is_shown_to_anybody() -> Result<()> {
     Ok(())
 }
 
-// ---- A door before Vault, at which a test stands ----
+// ---- A test-controlled proxy in front of Vault ----
 
-/// What came to a [`Door`].
+/// A request that a [`Door`] received.
 #[derive(Debug, Clone)]
 struct Seen {
     line: String,
@@ -1264,17 +1264,17 @@ struct Seen {
     body: Vec<u8>,
 }
 
-/// What a [`Door`] does with a request.
+/// The action that a [`Door`] takes for a request.
 enum Act {
-    /// Hands it on, and the answer back.
+    /// Forwards the request and returns the response.
     Forward,
-    /// Hands it on, and closes the connection.
+    /// Forwards the request and closes the connection.
     Lose,
-    /// Answers itself.
+    /// Responds without forwarding.
     Say(u16, Vec<(&'static str, String)>, &'static str),
 }
 
-/// A server before another one, or in its place.
+/// A server that proxies or replaces another server.
 struct Door {
     url: String,
     seen: Arc<Mutex<Vec<Seen>>>,

@@ -25,7 +25,7 @@ use crate::row;
 const CLUSTERS: usize = 200;
 const CHANGES: usize = 11;
 const DELETIONS: usize = 50;
-/// Longer than the interval in which changes of members start another run.
+/// Longer than the interval within which member changes trigger another run.
 const REST: Duration = Duration::from_millis(2500);
 const PATIENCE: Duration = Duration::from_secs(600);
 const VERSION: &str = "clusters.configurator.dev/v1alpha1";

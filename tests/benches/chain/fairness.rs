@@ -6,22 +6,22 @@ use anyhow::{Context as _, Result};
 use configurator_tests::poison::{self, OF, Poison, percentile};
 use configurator_tests::world::Place;
 
-/// Healthy objects of each of the two Configurators whose latencies make a percentile.
+/// The number of healthy objects per Configurator (there are two) from which one percentile is computed.
 const HEALTHY: usize = 200;
-/// How many times so many healthy objects follow each other on a host.
+/// The number of consecutive series of healthy objects on one host.
 const SERIES: usize = 3;
-/// How many hosts each number of poisoned objects is measured on, in turn with the others.
+/// The number of hosts on which each count of poisoned objects is measured. The counts alternate.
 const ROUNDS: usize = 3;
-/// The percentile of all series that counts. One stall of the disk or of the machine decides the 99th percentile of a series, and on a shared
-/// machine there are periods with many stalls. They only add to latencies, and hit some series and not others, with poison or without, whereas
-/// poison is there in each series. So the quieter series show what poison adds.
+/// The percentile across all series that is reported. A single disk or machine stall determines the 99th percentile of a series, and a
+/// shared machine has periods with many stalls. Stalls only add latency, and they hit some series but not others, with or without poison.
+/// Poison affects every series, so the quieter series show the latency that it adds.
 const QUIETER: usize = 25;
-/// How long poisoned objects are there before healthy ones. The first runs of 50 objects that each list 60 MB take some seconds.
+/// The head start of poisoned objects over healthy ones. The first runs of 50 objects that each list 60 MB take several seconds.
 const BEFORE: Duration = Duration::from_secs(5);
 /// The numbers of poisoned objects to measure.
 const POISONED: [usize; 3] = [1, 10, 50];
 
-/// Measures the kinds of these names; all, where there are none.
+/// Measures the named kinds of poison, or all kinds if `names` is empty.
 pub async fn measure(names: &[String], figures: &mut Vec<(String, f64)>) -> Result<()> {
     println!(
         "| kind | Configurator | p50, p99 without | with 1 | with 10 | with 50 | worst p99 ratio |"

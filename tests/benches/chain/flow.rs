@@ -1,4 +1,4 @@
-//! What a step of a flow costs: flows of ten steps that do nothing, on durable embedded stores, and the same on a Temporal server.
+//! The cost of a flow step. Runs flows of ten no-op steps on durable embedded stores, and the same flows on a Temporal server.
 
 use std::path::Path;
 use std::process::Command;
@@ -16,20 +16,20 @@ use serde_json::{Value, json};
 use crate::measure::{cpu_time, median};
 use crate::row;
 
-/// Flows of each side in each turn.
+/// The number of flows per side and turn.
 const FLOWS: usize = 400;
 const STEPS: usize = 10;
-/// How often each side has its turn.
+/// The number of turns per side.
 const TURNS: usize = 5;
 
-/// What some steps have cost.
+/// The wall time and CPU time of a number of steps.
 struct Cost {
     steps: f64,
     wall: Duration,
     cpu: Duration,
 }
 
-/// What the program of the Go module says.
+/// The output of the Go program that benchmarks Temporal.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct Temporal {
@@ -39,7 +39,7 @@ struct Temporal {
     server: String,
 }
 
-/// Measures turn about, so that what else the machine does falls on both sides.
+/// Measures the two sides alternately, so that other load on the machine affects both.
 pub async fn measure(temporal: Option<&Path>, figures: &mut Vec<(String, f64)>) -> Result<()> {
     let folder = tempfile::tempdir()?;
     let place = Place {
@@ -90,7 +90,7 @@ pub async fn measure(temporal: Option<&Path>, figures: &mut Vec<(String, f64)>) 
     Ok(())
 }
 
-/// So many flows from their first step to their last.
+/// Runs `flows` flows to completion and returns their cost.
 async fn walk(world: &World, api: &Api<DynamicObject>, name: &str, flows: usize) -> Result<Cost> {
     let before = done(world);
     let (wall, cpu) = (Instant::now(), cpu_time());
@@ -107,7 +107,7 @@ async fn walk(world: &World, api: &Api<DynamicObject>, name: &str, flows: usize)
         .buffer_unordered(32)
         .try_collect::<()>()
         .await?;
-    // To look at the objects would cost as much as to walk some of them.
+    // Polling the objects would cost as much as running some of the flows.
     while done(world) < before + flows {
         ensure!(wall.elapsed() < Duration::from_secs(120), "not done");
         tokio::time::sleep(Duration::from_millis(10)).await;
@@ -124,7 +124,7 @@ async fn walk(world: &World, api: &Api<DynamicObject>, name: &str, flows: usize)
     Ok(cost)
 }
 
-/// How many flows have ended, as the host counts them.
+/// Returns the number of completed flows from the host's metrics.
 fn done(world: &World) -> usize {
     let line = world.metric(
         "configurator_flows_total{configurator_namespace=\"\",configurator=\"walks\",flow=\"Walk\",outcome=\"completed\"}",
@@ -146,7 +146,7 @@ fn theirs(program: &Path) -> Result<Temporal> {
     Ok(serde_json::from_slice(&output.stdout)?)
 }
 
-/// Revisions of the states, which count their writes.
+/// Returns the writes per step, computed from the state revisions, which count writes.
 async fn writes_per_step(api: &Api<DynamicObject>) -> Result<f64> {
     let mut writes = 0;
     let objects = api.list(&ListParams::default()).await?;

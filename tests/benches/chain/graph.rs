@@ -27,7 +27,7 @@ const ROUNDS: usize = 21;
 
 /// Times the check and the plan of a set whose members are all ready.
 pub fn measure(figures: &mut Vec<(String, f64)>) {
-    // The sizes take turns, so both meet the same state of the heap and of the machine.
+    // The sizes alternate, so both see the same state of the heap and the machine.
     let mut sets = [FEW, MANY].map(|size| Vec::from_iter((0..MANY / size).map(|_| set(size))));
     let mut times = [Vec::new(), Vec::new()];
     for _ in 0..ROUNDS {

@@ -1,4 +1,4 @@
-//! Figures that are kept in the tree, to see when one gets worse.
+//! Baseline figures, stored in the repository to detect regressions.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -7,10 +7,10 @@ use anyhow::{Context as _, Result};
 use configurator_tests::guests;
 use serde::{Deserialize, Serialize};
 
-/// The share by which a figure may be worse than the kept one before it is named.
+/// The fraction by which a figure may be worse than its baseline before it is reported.
 const TOLERANCE: f64 = 0.1;
 
-/// A figure that is kept.
+/// A baseline figure.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 struct Kept {
     figure: f64,
@@ -25,7 +25,7 @@ enum Better {
 }
 
 impl Kept {
-    /// Returns by which share a figure is worse than this one; negative if it is better.
+    /// Returns the fraction by which `figure` is worse than this baseline. Negative if it is better.
     fn worse_by(self, figure: f64) -> f64 {
         match self.better {
             Better::Higher => self.figure / figure - 1.0,
@@ -44,7 +44,7 @@ fn read() -> Result<BTreeMap<String, Kept>> {
     serde_json::from_slice(&text).with_context(|| file.display().to_string())
 }
 
-/// Prints which of these figures are worse than those kept in `tests/benches/chain/figures.json` by more than 10 %.
+/// Prints the figures that are more than 10 % worse than their baselines in `tests/benches/chain/figures.json`.
 pub fn compare(figures: &[(String, f64)]) -> Result<()> {
     let kept = read()?;
     for (name, figure) in figures {
@@ -61,7 +61,7 @@ pub fn compare(figures: &[(String, f64)]) -> Result<()> {
     Ok(())
 }
 
-/// Keeps these figures in place of those with the same names.
+/// Replaces the baselines that have the same names as these figures.
 pub fn keep(figures: &[(String, f64)]) -> Result<()> {
     let mut kept = read()?;
     for (name, figure) in figures {

@@ -1,5 +1,5 @@
-//! `cargo xtask bench`: what a run through both phases of pod-config costs, on durable embedded stores and on real servers,
-//! and what many objects cost that nothing happens to.
+//! `cargo xtask bench`: measures the cost of a run through both phases of pod-config, on durable embedded stores and on real servers, and
+//! the cost of many idle objects.
 
 #![allow(
     clippy::unwrap_used,
@@ -57,11 +57,11 @@ use measure::{allocated, count_allocations, cpu_time, resident_bytes, stop_count
 static ALLOCATOR: measure::Counting = measure::Counting;
 
 const PODS: usize = 10_000;
-/// Idle Configurators that are there before the memory of further ones is measured.
+/// The number of idle Configurators that exist before the memory of additional ones is measured.
 const FIRST_IDLE: usize = 50;
-/// So many that the cache of the stores, which holds a megabyte more at one time than at another, makes no difference.
+/// Large enough that the store cache, whose size varies by a megabyte, does not affect the result.
 const IDLE: usize = 800;
-/// The time in which Configurators come to rest.
+/// The time that Configurators need to become idle.
 const QUIET: Duration = Duration::from_secs(5);
 /// How many times memory is measured, a second apart.
 const MOMENTS: usize = 5;
@@ -73,7 +73,7 @@ fn main() -> Result<()> {
         .skip(1)
         .filter(|argument| !argument.starts_with('-'))
         .collect();
-    // These need real servers, so they are measured only where they are named.
+    // These parts need real servers, so they run only if named explicitly.
     let is_named = |part: &str| wanted.iter().any(|name| name == part);
     let is_wanted = |part: &str| wanted.iter().all(|name| name == "keep") || is_named(part);
     let mut figures = Vec::new();
@@ -89,7 +89,7 @@ fn main() -> Result<()> {
         return runtime.block_on(swap::measure());
     }
     println!("| what | figure |\n|---|---|");
-    // First, since what other parts leave behind would count as resident.
+    // Runs first, because memory left over from other parts would count as resident.
     if is_wanted("chain") {
         let chain = runtime.block_on(chain(false))?;
         row(
@@ -224,7 +224,7 @@ fn row(what: &str, figure: &str) {
     println!("| {what} | {figure} |");
 }
 
-/// The median of a fresh instance and its call, in microseconds, on this thread.
+/// Returns the median time to create an instance and call it on this thread, in microseconds.
 fn call(pod: &str, module: &str, handler: &str) -> Result<f64> {
     let guest = GuestRuntime::new(GuestOptions {
         parallel_calls: 1,
@@ -260,7 +260,7 @@ struct Chain {
     idle_heap_kib: f64,
 }
 
-/// Takes all Pods through both phases. `stubbed`: the sinks answer at once, so that what is left is the host.
+/// Runs all Pods through both phases. If `stubbed` is true, the sinks respond immediately, so only the host is measured.
 async fn chain(stubbed: bool) -> Result<Chain> {
     let folder = tempfile::tempdir()?;
     let place = Place {
@@ -289,8 +289,8 @@ async fn chain(stubbed: bool) -> Result<Chain> {
     let (wall, cpu) = (wall.elapsed(), cpu_time() - cpu);
     let guest_us = guest_time(&world)? * 1e6 / PODS as f64;
     let resident = resident_bytes()?;
-    // The first Configurators cause costs that further ones do not. The API keeps a fixed number of bytes of changes for watches, however many
-    // Configurators there are, so that history is filled first.
+    // The first Configurators have one-time costs. The API keeps a fixed number of bytes of watch history regardless of the number of
+    // Configurators, so fill that history first.
     count_allocations();
     idle(&world, 0..FIRST_IDLE).await?;
     fill_history(&world).await?;
@@ -312,7 +312,7 @@ async fn chain(stubbed: bool) -> Result<Chain> {
     })
 }
 
-/// Adds Configurators that select no object, and returns when they are at rest.
+/// Adds Configurators that select no object, and waits until they are idle.
 async fn idle(world: &World, numbers: std::ops::Range<usize>) -> Result<()> {
     let names: Vec<String> = numbers.map(|number| format!("idle-{number}")).collect();
     for name in &names {
@@ -324,18 +324,18 @@ async fn idle(world: &World, numbers: std::ops::Range<usize>) -> Result<()> {
     world
         .settled_within(&names, Duration::from_secs(60))
         .await?;
-    // Their rights are reviewed and their statuses written meanwhile.
+    // During this time the host reviews their permissions and writes their statuses.
     tokio::time::sleep(QUIET).await;
     Ok(())
 }
 
-/// Bytes of this process.
+/// The memory usage of this process, in bytes.
 struct Memory {
     heap: i64,
     resident: i64,
 }
 
-/// Returns the least memory at several moments, since the host also works while nothing happens.
+/// Returns the minimum of several memory samples, because the host does background work even when idle.
 async fn least_memory() -> Result<Memory> {
     let mut least = Memory {
         heap: i64::MAX,
@@ -355,7 +355,7 @@ fn be_idle(configurator: &mut Value, name: &str) {
     configurator["spec"]["watch"]["labelSelector"] = json!({"matchLabels": {"nobody": "has-this"}});
 }
 
-/// Fills the history that the API keeps of Configurators.
+/// Fills the API's watch history for Configurators.
 async fn fill_history(world: &World) -> Result<()> {
     const BYTES: usize = 128 << 10;
     let bound = ApiServerOptions::new(jiff::Timestamp::now).history_bytes;
@@ -372,7 +372,7 @@ async fn fill_history(world: &World) -> Result<()> {
     Ok(())
 }
 
-/// Ten Nodes, twenty Namespaces with a Deployment each, and the Pods of these.
+/// Creates ten Nodes, twenty Namespaces with one Deployment each, and their Pods.
 async fn fill(world: &World) -> Result<()> {
     let pod: Value = serde_json::from_str(&std::fs::read_to_string(
         guests::workspace().join("configurators/pod-config/testdata/pod.json"),
@@ -433,7 +433,7 @@ async fn fill(world: &World) -> Result<()> {
     Ok(())
 }
 
-/// Answers everything at once: nothing is found, every write succeeds.
+/// A sink that responds immediately. Reads find nothing, and writes succeed.
 struct Stub {
     executed: Arc<AtomicU64>,
 }
@@ -470,7 +470,7 @@ impl Sink for Stub {
     }
 }
 
-/// CPU time of all calls so far, instances included, in seconds.
+/// Returns the CPU time of all calls so far, including instantiation, in seconds.
 fn guest_time(world: &World) -> Result<f64> {
     let line = world.metric("configurator_call_cpu_seconds_sum");
     let (_, seconds) = line.rsplit_once(' ').context("the metric of calls")?;

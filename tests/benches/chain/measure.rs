@@ -1,4 +1,4 @@
-//! What this process has used, and what it holds.
+//! CPU time and memory usage of this process.
 
 #![allow(
     unsafe_code,
@@ -13,7 +13,7 @@ use anyhow::{Context as _, Result};
 use mimalloc::MiMalloc;
 use rustix::time::{ClockId, clock_gettime};
 
-/// The allocator of the program, which also counts while it is told to.
+/// The program's allocator, with optional counting of allocated bytes.
 pub struct Counting;
 
 static IS_COUNTING: AtomicBool = AtomicBool::new(false);
@@ -25,11 +25,11 @@ fn count(bytes: usize, sign: i64) {
     }
 }
 
-// SAFETY: everything is passed on as it is.
+// SAFETY: every call is forwarded unchanged.
 unsafe impl GlobalAlloc for Counting {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         count(layout.size(), 1);
-        // SAFETY: the caller's promise is the one that is asked for.
+        // SAFETY: the inner allocator has the same contract, which the caller upholds.
         unsafe { MiMalloc.alloc(layout) }
     }
 
@@ -53,23 +53,23 @@ unsafe impl GlobalAlloc for Counting {
     }
 }
 
-/// Counts allocations from now on, from nothing.
+/// Resets the counter and starts counting allocations.
 pub fn count_allocations() {
     ALLOCATED.store(0, Ordering::Relaxed);
     IS_COUNTING.store(true, Ordering::Relaxed);
 }
 
-/// Counts no longer.
+/// Stops counting allocations.
 pub fn stop_counting() {
     IS_COUNTING.store(false, Ordering::Relaxed);
 }
 
-/// Bytes that were allocated since counting began, less those that were freed.
+/// Returns the bytes allocated minus the bytes freed since counting started.
 pub fn allocated() -> i64 {
     ALLOCATED.load(Ordering::Relaxed)
 }
 
-/// CPU time of this process.
+/// Returns the CPU time of this process.
 pub fn cpu_time() -> Duration {
     let time = clock_gettime(ClockId::ProcessCPUTime);
     Duration::new(
@@ -78,22 +78,22 @@ pub fn cpu_time() -> Duration {
     )
 }
 
-/// CPU time of another process, to 10 ms.
+/// Returns the CPU time of another process, with 10 ms resolution.
 pub fn cpu_time_of(process: u32) -> Result<Duration> {
     ticks(process, 11)
 }
 
-/// CPU time of the children of this process that have ended, to 10 ms.
+/// Returns the CPU time of the exited children of this process, with 10 ms resolution.
 pub fn children_cpu_time() -> Result<Duration> {
     ticks(std::process::id(), 13)
 }
 
-/// CPU time of the running processes below this one, to 10 ms.
+/// Returns the CPU time of the running descendants of this process, with 10 ms resolution.
 pub fn cpu_time_below() -> Result<Duration> {
     let (mut parents, mut total) = (vec![std::process::id()], Duration::ZERO);
     while let Some(parent) = parents.pop() {
         for thread in std::fs::read_dir(format!("/proc/{parent}/task"))? {
-            // A thread may have ended meanwhile.
+            // The thread may have exited in the meantime.
             let children =
                 std::fs::read_to_string(thread?.path().join("children")).unwrap_or_default();
             for child in children.split_whitespace().map(str::parse) {
@@ -106,7 +106,7 @@ pub fn cpu_time_below() -> Result<Duration> {
     Ok(total)
 }
 
-/// Adds the user time and the system time, which begin at this field after the name of a process.
+/// Returns the sum of user and system time. `field` is the index of the user time, counted after the process name.
 fn ticks(process: u32, field: usize) -> Result<Duration> {
     let stat = std::fs::read_to_string(format!("/proc/{process}/stat"))?;
     // The name of the program, in parentheses, may contain spaces.
@@ -116,12 +116,12 @@ fn ticks(process: u32, field: usize) -> Result<Duration> {
     Ok(Duration::from_millis(ticks.iter().sum::<u64>() * 10))
 }
 
-/// Resident memory of this process, in bytes.
+/// Returns the resident memory of this process, in bytes.
 pub fn resident_bytes() -> Result<u64> {
     status_bytes("VmRSS:")
 }
 
-/// The highest resident memory of this process so far, in bytes.
+/// Returns the peak resident memory of this process, in bytes.
 pub fn peak_resident_bytes() -> Result<u64> {
     status_bytes("VmHWM:")
 }
@@ -136,7 +136,7 @@ fn status_bytes(field: &'static str) -> Result<u64> {
     Ok(kib * 1024)
 }
 
-/// The middle one.
+/// Returns the median.
 pub fn median(mut figures: Vec<f64>) -> f64 {
     figures.sort_by(f64::total_cmp);
     figures[figures.len() / 2]

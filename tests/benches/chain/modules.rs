@@ -1,4 +1,4 @@
-//! What a call costs in each language: the root handler of workload-config on a Deployment of 4 KiB, in a batch of its own.
+//! The cost of a call in each language. Measures the root handler of workload-config on a batch of one 4 KiB Deployment.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -15,12 +15,12 @@ use configurator_tests::guests;
 
 use crate::measure::median;
 
-/// As the program calls them.
+/// The language names that the program uses.
 const LANGUAGES: [&str; 5] = ["rust", "go", "javascript", "python", "c"];
-/// Languages take turns, so that a busy minute of the machine is none of one of them.
+/// Languages alternate, so that a temporary load on the machine does not skew a single language.
 const TURNS: usize = 7;
 const CALLS: usize = 300;
-/// Calls of an instance that is reused.
+/// The number of calls per reused instance.
 const REUSE: u32 = 100;
 
 struct Language {
@@ -38,7 +38,7 @@ struct Other {
     start: Vec<f64>,
 }
 
-/// Prints a table, and a line for each figure. Of the other modules, which are files, only the start is measured.
+/// Prints a table and one line per figure. `others` are module files, for which only the start time is measured.
 pub fn measure<'a>(others: impl Iterator<Item = &'a str>) -> Result<()> {
     let object = std::fs::read_to_string(
         guests::workspace().join("configurators/workload-config/testdata/deployment.json"),
@@ -156,13 +156,13 @@ fn other(guest: &GuestRuntime, file: &str) -> Result<Other> {
     })
 }
 
-/// With its digest, which whoever fetches a module has verified.
+/// Reads a module and computes its digest, which is normally verified during the fetch.
 fn read(path: &Path) -> Result<ModuleBytes> {
     let bytes = std::fs::read(path).with_context(|| path.display().to_string())?;
     Ok(bytes.into())
 }
 
-/// Milliseconds from a verified module to its description in a new runtime that finds it in the cache.
+/// Returns the milliseconds that a new runtime needs to load a verified module from the cache and get its description.
 fn start(cache: &tempfile::TempDir, bytes: &ModuleBytes) -> Result<f64> {
     let guest = runtime(cache)?;
     let since = Instant::now();
@@ -170,7 +170,7 @@ fn start(cache: &tempfile::TempDir, bytes: &ModuleBytes) -> Result<f64> {
     Ok(since.elapsed().as_secs_f64() * 1e3)
 }
 
-/// The median of a call in microseconds, on this thread.
+/// Returns the median duration of a call on this thread, in microseconds.
 fn calls(
     guest: &GuestRuntime,
     module: &Arc<Module>,

@@ -1,4 +1,4 @@
-//! Many objects of a real control plane, to which nothing happens.
+//! Many idle objects on a real control plane.
 
 use std::pin::pin;
 use std::time::{Duration, Instant};
@@ -24,7 +24,7 @@ const NAMESPACE: &str = "objects";
 const FIELDS: [&str; 2] = [".data", ".metadata.labels"];
 const PATIENCE: Duration = Duration::from_secs(300);
 
-/// Start to ready beside a bare watcher, and memory.
+/// Measures memory, and the time from start to ready compared with a bare watcher.
 pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
     let plane = ControlPlane::start(&Plan {
         audit: false,
@@ -103,7 +103,7 @@ async fn fill(client: &Client) -> Result<()> {
         .await
 }
 
-/// How long a bare watcher takes to list, and the bytes of all documents as the projection keeps them.
+/// Returns the time a bare watcher takes to list, and the total size in bytes of all documents after projection.
 async fn list(client: Client) -> Result<(Duration, usize)> {
     let projection = Projection::parse(&FIELDS)?;
     let api: Api<ConfigMap> = Api::namespaced(client, NAMESPACE);
@@ -127,11 +127,11 @@ async fn list(client: Client) -> Result<(Duration, usize)> {
     document["apiVersion"] = "v1".into();
     document["kind"] = "ConfigMap".into();
     projection.apply(&mut document);
-    // All have names, values and versions of nearly the same length.
+    // All objects have names, values and versions of nearly the same length.
     Ok((took, document.to_string().len() * OBJECTS))
 }
 
-/// Seconds until the host is ready, when these events start runs.
+/// Returns the seconds until the host is ready if `event` triggers runs.
 async fn start(plane: &ControlPlane, name: &str, event: &str) -> Result<f64> {
     let (took, world) = start_world(plane, name, event).await?;
     end(world, name).await?;
@@ -140,14 +140,14 @@ async fn start(plane: &ControlPlane, name: &str, event: &str) -> Result<f64> {
 
 async fn start_world(plane: &ControlPlane, name: &str, event: &str) -> Result<(f64, World)> {
     let world = World::start_on(plane.about().servers().await?, |builder| builder).await?;
-    // By one that has no objects, the module is loaded and connections are made.
+    // A Configurator without objects loads the module and opens the connections first.
     let nobody = json!({"matchLabels": {"nobody": "has-this"}});
     watch(&world, &format!("{name}-warm"), nobody, event).await?;
     let took = watch(&world, name, json!({}), event).await?;
     Ok((took.as_secs_f64(), world))
 }
 
-/// How long it takes from a Configurator to its objects being ready.
+/// Returns the time from creating a Configurator until its objects are ready.
 async fn watch(world: &World, name: &str, selector: Value, event: &str) -> Result<Duration> {
     let since = Instant::now();
     let mut watching = configurator(
@@ -164,7 +164,7 @@ async fn watch(world: &World, name: &str, selector: Value, event: &str) -> Resul
     Ok(since.elapsed())
 }
 
-/// Stops the host; the next one is not to find what this one did.
+/// Deletes the Configurators and stops the host, so that the next host starts clean.
 async fn end(world: World, name: &str) -> Result<()> {
     let configurators = world
         .objects("configurator.dev/v1alpha1", "ClusterConfigurator", "")

@@ -30,33 +30,33 @@ use tokio::sync::{Notify, Semaphore};
 use crate::measure::{cpu_time, median};
 use crate::row;
 
-/// Pods of one turn of a side.
+/// The number of Pods per side and turn.
 const PODS: usize = 200;
 const TURNS: usize = 25;
 const NODES: usize = 10;
 const CONCURRENCY: usize = 32;
 const PREFIX: &str = "config.configurator.dev/";
 const PATIENCE: Duration = Duration::from_secs(120);
-/// For how long the host is watched while it has nothing to do.
+/// How long the idle host is measured.
 const REST: Duration = Duration::from_secs(10);
 const SIDES: [&str; 2] = ["host", "bare"];
 
-/// What a side took for all its runs, from the beginning of the first to the end of the last.
+/// The time a side took from the start of its first run to the end of its last.
 struct Took {
     wall: Duration,
     cpu: Duration,
 }
 
-/// What was asked of the servers, by kind of request.
+/// The number of requests that the servers received, by kind of request.
 type Asked = BTreeMap<String, usize>;
 
-/// Both sides by turns, on the same servers.
+/// Measures both sides alternately on the same servers.
 pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
     let plane = ControlPlane::start(&Plan::default()).await?;
     let about = plane.about();
-    // With the first store of secrets, the process has its provider of TLS.
+    // Creating the first secret store installs the TLS provider for the process.
     let client = about.servers().await?.cluster.client;
-    // Before anything is measured, so that the servers are at work on nothing else.
+    // Create all objects before measuring, so that the servers have no other work.
     for side in SIDES {
         nodes(&client, side).await?;
         for turn in 0..=TURNS {
@@ -68,10 +68,10 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
     let host = Host::start(about).await?;
     let mut record = Record::new(about, bare.etcd.clone());
     let mut turns = [Vec::new(), Vec::new()];
-    // The first makes connections and fills caches.
+    // The first turn opens connections and fills caches.
     for turn in 0..=TURNS {
         let mut asked = [Asked::new(), Asked::new()];
-        // Who is first has the emptier servers.
+        // Alternate the order, because the side that runs first sees emptier servers.
         let order = if turn % 2 == 0 { [0, 1] } else { [1, 0] };
         for side in order {
             let namespace = namespace(SIDES[side], turn);
@@ -100,7 +100,7 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
     tokio::time::sleep(REST).await;
     let rest = (cpu_time() - rest).as_secs_f64() / REST.as_secs_f64();
     host.world.kill().await?;
-    // While the bare loop is at work, the host is at rest.
+    // The host is idle while the bare loop runs, so subtract its idle CPU time.
     let cost = |side: usize, took: &Took| {
         let not_its_own = if side == 1 {
             rest * took.wall.as_secs_f64()
@@ -120,7 +120,7 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
             cost(1, bare),
         );
     }
-    // The two sides of a turn had the same neighbours on the machine, more or less.
+    // Both sides of a turn ran under roughly the same background load.
     let ratio = |of: &dyn Fn(usize, &Took) -> f64| {
         let pairs = turns[0].iter().zip(&turns[1]);
         median(
@@ -154,7 +154,7 @@ fn namespace(side: &str, turn: usize) -> String {
     format!("{side}-{turn}")
 }
 
-/// The Nodes of a side.
+/// Creates the Nodes of a side.
 async fn nodes(client: &Client, side: &str) -> Result<()> {
     let nodes: Api<Node> = Api::all(client.clone());
     for number in 0..NODES {
@@ -169,7 +169,7 @@ async fn nodes(client: &Client, side: &str) -> Result<()> {
     Ok(())
 }
 
-/// A namespace with a Job and the Pods of this. Nobody is at work on the Job, so the Pods stay as they are.
+/// Creates a namespace with a Job and its Pods. No controller manages the Job, so the Pods do not change.
 async fn fill(client: &Client, side: &str, turn: usize) -> Result<()> {
     let name = &namespace(side, turn);
     let pod: Value = serde_json::from_str(&std::fs::read_to_string(
@@ -215,9 +215,9 @@ async fn fill(client: &Client, side: &str, turn: usize) -> Result<()> {
         .await
 }
 
-// ---- What the servers were asked ----
+// ---- Requests that the servers received ----
 
-/// The servers' own records, as far as they were not read yet.
+/// A reader for the unread part of the servers' own request logs.
 struct Record {
     kubernetes: Log,
     vault: Log,
@@ -235,11 +235,11 @@ impl Record {
         }
     }
 
-    /// How often each server was asked for what since this was called last.
+    /// Returns the number of requests of each kind that each server received since the last call.
     async fn read(&mut self) -> Result<Asked> {
         let mut asked = Asked::new();
         for line in self.kubernetes.read()?.lines() {
-            // What fills the servers is most of the record, and long.
+            // Skip the setup requests. They are long and account for most of the log.
             if line.contains(r#""verb":"create""#) {
                 continue;
             }
@@ -278,7 +278,7 @@ impl Record {
     }
 }
 
-/// A file that grows by lines.
+/// A file to which lines are appended.
 struct Log {
     path: PathBuf,
     read: u64,
@@ -290,7 +290,7 @@ impl Log {
         Self { path, read: 0 }
     }
 
-    /// The whole lines that were not read yet.
+    /// Returns the complete lines added since the last read.
     fn read(&mut self) -> Result<String> {
         let mut file = File::open(&self.path)?;
         file.seek(SeekFrom::Start(self.read))?;
@@ -304,7 +304,7 @@ impl Log {
 
 // ---- The host ----
 
-/// Notes when the first run began and when the last ended.
+/// Records when the first run started and when the last one ended.
 #[derive(Default)]
 struct Stopwatch {
     began: Mutex<Option<(Instant, Duration)>>,
@@ -338,7 +338,7 @@ impl Stopwatch {
     }
 }
 
-/// Of the turn that is under way.
+/// The stopwatch of the current turn.
 #[derive(Clone, Default)]
 struct Watching(Arc<Mutex<Arc<Stopwatch>>>);
 
@@ -375,7 +375,7 @@ impl Host {
         Ok(Self { world, watching })
     }
 
-    /// Has it handle the Pods of a namespace.
+    /// Runs the host on the Pods of a namespace.
     async fn go(&self, namespace: &str) -> Result<Took> {
         let stopwatch = Arc::new(Stopwatch::default());
         *self.watching.0.lock().unwrap() = stopwatch.clone();
@@ -394,7 +394,7 @@ impl Host {
 
 // ---- The bare loop ----
 
-/// The same requests, as one would send them without a host.
+/// A client that sends the same requests without a host.
 #[derive(Clone)]
 struct Bare {
     client: Client,
@@ -422,7 +422,7 @@ impl Bare {
         })
     }
 
-    /// Watches the Pods and gives each its requests.
+    /// Watches the Pods and sends the requests for each one.
     async fn go(&self, namespace: &str) -> Result<Took> {
         let stopwatch = Arc::new(Stopwatch::default());
         let places = Arc::new(Semaphore::new(CONCURRENCY));
@@ -457,7 +457,7 @@ impl Bare {
         let (namespace, name) = (pod.namespace().unwrap_or_default(), pod.name_any());
         let uid = pod.uid().unwrap_or_default();
         let keys = Keys::of(&namespace, &name);
-        // What is read, side by side.
+        // Send the reads concurrently.
         let nodes: Api<Node> = Api::all(self.client.clone());
         let namespaces: Api<Namespace> = Api::all(self.client.clone());
         let jobs: Api<Job> = Api::namespaced(self.client.clone(), &namespace);
@@ -482,11 +482,11 @@ impl Bare {
                 }
             }
         }
-        // That it is handled, before the first effect.
+        // Write the ledger record before the first side effect.
         let record = json!({"namespace": namespace, "name": name}).to_string();
         let record = TxnOp::put(format!("bare/ledger/{uid}"), record, None);
         self.etcd.clone().txn(Txn::new().and_then([record])).await?;
-        // What is written, side by side.
+        // Send the writes concurrently.
         let (stored, secret, config_map) = tokio::join!(
             self.store(&keys, &uid, &config),
             self.secret(&namespace, &name),
@@ -518,7 +518,7 @@ impl Bare {
         })
     }
 
-    /// One transaction, that holds only if nothing it rests on has changed.
+    /// Writes in one transaction, which succeeds only if none of the keys it read have changed.
     async fn store(&self, keys: &Keys, uid: &str, config: &BTreeMap<String, String>) -> Result<()> {
         let limit = i64::try_from(config.len())? + 3;
         let layer = GetOptions::new().with_prefix().with_limit(limit);
@@ -560,13 +560,13 @@ impl Bare {
             .or_else(questions);
         let answer = self.etcd.clone().txn(txn).await?;
         if !answer.succeeded() {
-            // Another Pod was the first of the index: as the host does, once more.
+            // Another Pod created the index first. Retry, as the host does.
             return Box::pin(self.store(keys, uid, config)).await;
         }
         Ok(())
     }
 
-    /// A secret, unless there is one.
+    /// Creates a secret if it does not exist.
     async fn secret(&self, namespace: &str, name: &str) -> Result<()> {
         let url = format!("{}/v1/secret/data/bare-{namespace}.{name}", self.url);
         let token = ("X-Vault-Token", self.token.as_str());
@@ -620,7 +620,7 @@ impl Bare {
     }
 }
 
-/// Where things are in etcd.
+/// The etcd keys of a Pod.
 struct Keys {
     entry: String,
     /// A prefix.
@@ -641,7 +641,7 @@ impl Keys {
     }
 }
 
-/// What was stored at one revision: when each key was last written.
+/// A snapshot at one revision, with the revision at which each key was last written.
 struct Seen {
     revisions: BTreeMap<String, i64>,
     revision: i64,

@@ -1,6 +1,6 @@
 //! Replays the traffic of a new set without a host. This shows what the protocol itself costs.
 //!
-//! The replay calls no handler, checks no rights, and parses neither watch events nor the answers for members.
+//! The replay calls no handler, checks no permissions, and parses neither watch events nor the responses for members.
 
 use std::sync::Arc;
 

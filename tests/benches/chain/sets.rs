@@ -1,4 +1,4 @@
-//! Sets of objects, beside clients that send the same objects themselves.
+//! Sets of objects, compared with clients that send the same objects directly.
 
 use std::collections::HashMap;
 use std::fmt::Display;
@@ -34,7 +34,7 @@ const FEW_MEMBERS: usize = 20;
 const ROUNDS: usize = 15;
 /// Rounds on the embedded API, where each takes milliseconds and depends on the disk.
 const EMBEDDED_ROUNDS: usize = 51;
-/// Changes of an owner that change nothing of its set.
+/// The number of owner changes that do not affect the owner's set.
 const TOUCHES: usize = 200;
 pub const CONCURRENCY: usize = 32;
 /// Owners whose memory is measured, with [`FEW_MEMBERS`] each.
@@ -42,7 +42,7 @@ const OWNERS: usize = 1_000;
 pub const NAMESPACE: &str = "sets";
 const WATCHED: &str = "bench";
 const PATIENCE: Duration = Duration::from_secs(600);
-/// The time in which watches show what was written, and nothing is left to do.
+/// The time for watches to catch up with the writes and for the host to become idle.
 const REST: Duration = Duration::from_millis(500);
 
 /// The successful runs of each owner.
@@ -101,7 +101,7 @@ enum Side {
     Host,
     Bare,
     Replay,
-    /// Creates only an owner that no host watches. That is the work of a user, so it is subtracted from the host and the replay.
+    /// Creates only an owner that no host watches. This is the user's work, so its cost is subtracted from the host and the replay.
     Owner,
 }
 
@@ -162,7 +162,7 @@ impl Host {
             )
             .await?;
         host.configure("sets", WATCHED, copies()).await?;
-        // Connections are made, and caches filled.
+        // Warm up the connections and caches.
         host.set("warm", MEMBERS).await?;
         Ok(host)
     }
@@ -192,13 +192,13 @@ impl Host {
             .await
     }
 
-    /// As [`set`](Self::set), for an owner that was built before the measurement.
+    /// Like [`set`](Self::set), for an owner that was built before the measurement.
     async fn create_owner(&self, name: &str, owner: &Value) -> Result<()> {
         create(&self.maps(), owner).await?;
         self.runs.until_more(name, 0).await
     }
 
-    /// Changes an object so often, so that nothing of its set changes.
+    /// Changes an object `TOUCHES` times without affecting its set.
     async fn touch(&self, name: &str, is_owner: bool) -> Result<()> {
         for touch in 0..TOUCHES {
             let before = self.runs.of(name);
@@ -213,7 +213,7 @@ impl Host {
         Ok(())
     }
 
-    /// The requests that the host has sent for members and handlers.
+    /// Returns the number of requests that the host has sent for members and handlers.
     fn requests(&self) -> u64 {
         self.world.metric_sum("configurator_requests_total", "")
     }
@@ -230,7 +230,7 @@ fn member(owner: &str, number: impl Display) -> Value {
     })
 }
 
-/// Returns the script of a handler that makes the members from a template, as the bare loop does.
+/// Returns the script of a handler that creates the members from a template, as the bare loop does.
 fn copies() -> Value {
     let template = member("{name}", "{number}").to_string();
     json!({"desiredCopies": {"template": template, "countAt": "/data/members"}})
@@ -260,7 +260,7 @@ async fn create(api: &Api<ConfigMap>, object: &Value) -> Result<()> {
     Ok(())
 }
 
-/// Sends all members at once, within the same concurrency.
+/// Sends all members concurrently, up to `CONCURRENCY` at a time.
 async fn send<F: Future<Output = Result<()>>>(
     owner: &str,
     members: usize,
@@ -273,7 +273,7 @@ async fn send<F: Future<Output = Result<()>>>(
         .await
 }
 
-/// A durable API in this process.
+/// Measures on a durable in-process API.
 pub async fn embedded(figures: &mut Vec<(String, f64)>) -> Result<()> {
     let folder = tempfile::tempdir()?;
     let place = Place {
@@ -364,7 +364,7 @@ fn fsync_ms(folder: &Path) -> Result<f64> {
     Ok(median(took))
 }
 
-/// A real control plane, and a bare loop.
+/// Measures on a real control plane, compared with a bare loop.
 pub async fn real(figures: &mut Vec<(String, f64)>) -> Result<()> {
     let plane = ControlPlane::start(&Plan::default()).await?;
     let servers = plane.about().servers().await?;
@@ -451,7 +451,7 @@ pub async fn real(figures: &mut Vec<(String, f64)>) -> Result<()> {
     host.world.kill().await
 }
 
-/// Applies an owner's objects, as a program would that has them at hand.
+/// Applies an owner's objects directly, like a program that already has them in memory.
 async fn apply_bare(maps: &Api<ConfigMap>, owner: &str, members: usize) -> Result<()> {
     send(owner, members, |object| {
         let maps = maps.clone();
@@ -465,7 +465,7 @@ async fn apply_bare(maps: &Api<ConfigMap>, owner: &str, members: usize) -> Resul
     .await
 }
 
-/// The CPU-µs a member of an operator that keeps the same sets.
+/// Returns the CPU time per member, in µs, of an operator that maintains the same sets.
 async fn operator_us(host: &Host, kubeconfig: &Path) -> Result<f64> {
     let path = guests::cache()?.join("controlplane/clients");
     let mut command = Command::new(path);
@@ -476,10 +476,10 @@ async fn operator_us(host: &Host, kubeconfig: &Path) -> Result<f64> {
         .args(["-namespace", NAMESPACE])
         .stdin(Stdio::piped());
     let mut operator = Running::start(command)?;
-    // It ends when this does.
+    // The operator exits when its stdin closes.
     let _stdin = operator.stdin();
     let mut cpu = Duration::ZERO;
-    // The first one fills its caches.
+    // The first round fills the operator's caches.
     for round in 0..=ROUNDS {
         let name = format!("operated-{round}");
         if round == 1 {
@@ -494,7 +494,7 @@ async fn operator_us(host: &Host, kubeconfig: &Path) -> Result<f64> {
     Ok(cpu.as_secs_f64() * 1e6 / (ROUNDS * MEMBERS) as f64)
 }
 
-/// The heap of a member to which nothing happens, without that of its owner.
+/// Returns the heap bytes per idle member, excluding the owner.
 async fn idle_bytes(host: &Host) -> Result<f64> {
     const NOTHING: &str = "nothing";
     const IDLE: &str = "idle";

@@ -1,4 +1,4 @@
-//! How two namespaces share the time of modules, if each always has more to do than there is time for.
+//! Measures how two namespaces share module execution time when both are saturated.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -12,11 +12,12 @@ use configurator_tests::configurator;
 use configurator_tests::world::{Place, World};
 use serde_json::json;
 
-/// The namespaces, their weights, and the number of their Configurators, which makes no difference.
+/// The namespaces, their weights, and their numbers of Configurators, which must not affect the shares.
 const NAMESPACES: [(&str, u32, usize); 2] = [("light", 1, 3), ("heavy", 3, 1)];
-/// Objects of each Configurator, which are handled all the time: so many that calls always wait, although objects are stored between calls.
+/// The number of objects per Configurator, all processed continuously. Large enough that calls are always queued, even though objects are
+/// stored between calls.
 const OBJECTS: usize = 64;
-/// Steps of each call: about 5 ms. So the time is that of modules and not of the host, and no call is a long one.
+/// The number of steps per call, about 5 ms. Module time then dominates host time, and no call counts as long.
 const STEPS: u64 = 10_000_000;
 const BEFORE: Duration = Duration::from_secs(5);
 const MEASURED: Duration = Duration::from_secs(20);
@@ -32,7 +33,7 @@ impl RunObserver for Calls {
     }
 }
 
-/// Prints the parts of the time, and adds the largest deviation from the weights to the figures.
+/// Prints each namespace's share of the time, and adds the largest deviation from the weights to the figures.
 pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
     let calls = Calls::default();
     let observer = calls.clone();

@@ -1,5 +1,4 @@
-//! What a swap of a running module costs the runs that are under way: how long the change of an object takes to the end of its run, with and
-//! without swaps.
+//! The effect of a module swap on runs in progress. Measures the time from an object's change to the end of its run, with and without swaps.
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -19,16 +18,16 @@ use tokio::sync::{oneshot, watch};
 use crate::measure::median;
 
 const LANGUAGES: [&str; 2] = ["rust", "javascript"];
-/// Each changes all the time, and waits for its run before it changes again.
+/// The number of objects. Each changes continuously, and waits for its run before it changes again.
 const OBJECTS: usize = 4;
 const SWAPS: u8 = 20;
-/// How long it is looked how things go without swaps.
+/// How long the baseline without swaps is measured.
 const CALM: Duration = Duration::from_secs(5);
 
-/// Tells of runs that have ended, and of the module that was swapped in.
+/// An observer that reports finished runs and the module that was swapped in.
 #[derive(Clone)]
 struct Watcher {
-    /// By the mark that an object must have.
+    /// The waiters, by the mark that an object must have.
     awaited: Arc<Mutex<HashMap<String, oneshot::Sender<()>>>>,
     swapped: watch::Sender<String>,
 }
@@ -66,7 +65,7 @@ fn deployment(name: &str, mark: &str) -> Value {
     })
 }
 
-/// Changes an object until it is told to stop; in milliseconds, how long each change took to the end of its run.
+/// Changes an object until `stop` is set. Returns the milliseconds from each change to the end of its run.
 async fn change(
     world: &World,
     watcher: &Watcher,
@@ -88,7 +87,7 @@ async fn change(
     Ok(took)
 }
 
-/// Changes objects as long as this takes.
+/// Changes objects until `doing` completes.
 async fn during(
     world: &World,
     watcher: &Watcher,
@@ -143,7 +142,7 @@ pub async fn measure() -> Result<()> {
         };
         let calm = during(&world, &watcher, "calm", calm).await?;
         let swapping = async {
-            // Of this minute, so that no cache has their code: each is compiled while the runs go on.
+            // Add a timestamp so that no cache has the code. Each module is then compiled while the runs continue.
             let minute = std::time::UNIX_EPOCH.elapsed()?.as_secs();
             let module = [&*module, b"\x00\x0a\x01t", &minute.to_le_bytes()].concat();
             for number in 0..SWAPS {

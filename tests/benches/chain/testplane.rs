@@ -1,4 +1,4 @@
-//! IntegrationTests in virtual time, beside the same suite in chainsaw on a real control plane.
+//! IntegrationTests in virtual time, compared with the same suite in chainsaw on a real control plane.
 
 use std::path::Path;
 use std::process::Command;
@@ -18,7 +18,7 @@ const TESTS: usize = 1_000;
 const TRIAL: usize = 200;
 const PARALLEL: [usize; 3] = [25, 100, 200];
 
-/// Seconds, without those that one test alone takes to start.
+/// The cost in seconds, excluding the startup time measured with a single test.
 #[derive(Clone, Copy)]
 struct Cost {
     wall: f64,

@@ -1,4 +1,4 @@
-//! Many flows that wait: what they take, and that they outlive the host.
+//! Many waiting flows. Measures their resource usage and checks that they survive a host restart.
 
 use std::time::{Duration, Instant};
 
@@ -16,7 +16,8 @@ use crate::row;
 const FLOWS: usize = 100_000;
 const PATIENCE: Duration = Duration::from_secs(900);
 
-/// Flows wait, the host and its stores go and come back, one flow is signalled, and a ConfigMap that all wait for wakes the others.
+/// Starts flows that wait, restarts the host and its stores, and signals one flow. Then wakes the others with the ConfigMap that they all
+/// wait for.
 pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
     let folder = tempfile::tempdir()?;
     let place = Place {
@@ -93,7 +94,7 @@ async fn make(api: &Api<DynamicObject>) -> Result<()> {
         .await
 }
 
-/// Bytes of all objects as a host keeps them. All of them wait.
+/// Returns the size in bytes of all objects as a host stores them. All of them must be waiting.
 async fn waiting(api: &Api<DynamicObject>) -> Result<usize> {
     let mut bytes = 0;
     let mut found = 0;

@@ -1,4 +1,4 @@
-//! The simulated workloads, beside the real kube-controller-manager with KWOK.
+//! The simulated workloads, compared with the real kube-controller-manager with KWOK.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -23,7 +23,7 @@ const REPLICAS: i32 = 100;
 const ROUNDS: usize = 5;
 const PATIENCE: Duration = Duration::from_secs(600);
 
-/// The time of the simulation includes its start. That of the real control plane does not.
+/// Measures both sides. The time of the simulation includes its startup, while the time of the real control plane does not.
 pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
     let start = Instant::now();
     let world = World::start().await?;

@@ -1,4 +1,4 @@
-//! What there is in a cloud.
+//! The resources of the cloud.
 
 use std::collections::BTreeSet;
 
@@ -9,22 +9,22 @@ pub struct Network {
     pub id: String,
     /// The account that it belongs to.
     pub app_id: String,
-    /// Where it is.
+    /// The region of the network.
     pub region: String,
-    /// Its parts.
+    /// The subnets of the network.
     pub subnets: Vec<Subnet>,
-    /// Addresses that others have taken.
+    /// Addresses that third parties use.
     pub occupied: BTreeSet<String>,
 }
 
-/// A part of a network.
+/// A subnet of a network.
 #[derive(Debug, Clone)]
 pub struct Subnet {
     /// Its id.
     pub id: String,
-    /// Its addresses.
+    /// The address range.
     pub cidr: String,
-    /// Where it is in the region.
+    /// The zone within the region.
     pub zone: String,
 }
 
@@ -37,7 +37,7 @@ pub struct Instance {
     pub vpc: String,
     /// The subnet of its first interface.
     pub subnet: String,
-    /// Whether it runs.
+    /// True if the instance is running.
     pub is_running: bool,
 }
 
@@ -52,9 +52,9 @@ pub struct Interface {
     pub subnet: String,
     /// Its private address.
     pub ip: String,
-    /// The instance that has it.
+    /// The instance that the interface is attached to.
     pub instance: Option<String>,
-    /// Whether it came with the instance, and goes where that goes.
+    /// True if the interface was created with the instance and moves with it.
     pub is_first: bool,
 }
 
@@ -63,12 +63,12 @@ pub struct Interface {
 pub struct Address {
     /// Its id.
     pub id: String,
-    /// The interface that it leads to.
+    /// The interface that the address is bound to.
     pub interface: Option<String>,
 }
 
 impl Network {
-    /// `vpc-NAME` with the subnets `NAME-a` and `NAME-b`. All of them have the same addresses.
+    /// Creates `vpc-NAME` with the subnets `NAME-a` and `NAME-b`. All such networks use the same address ranges.
     pub(super) fn of_two_subnets(name: &str) -> Self {
         let subnet = |letter: char, net: u8| Subnet {
             id: format!("{name}-{letter}"),

@@ -1,4 +1,4 @@
-//! The cloud's HTTP.
+//! The cloud's HTTP API.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Instant;
@@ -20,7 +20,7 @@ use super::{APP_ID, Refusal, SECRET_ID, SECRET_KEY, State, UIN};
 type Cloud = Arc<Mutex<State>>;
 type Answer = Result<(u16, Value), Refusal>;
 
-/// Shown each request, before it has taken effect (`true`) and after. Where it says no, there is no answer.
+/// A hook called for each request before it takes effect (with `true`) and after. If it returns false, the client gets no response.
 pub(super) type Passes = Arc<dyn Fn(&str, bool) -> bool + Send + Sync>;
 
 pub(super) async fn serve(listener: TcpListener, cloud: Cloud, passes: Passes) {
@@ -40,7 +40,7 @@ pub(super) async fn serve(listener: TcpListener, cloud: Cloud, passes: Passes) {
         .route("/reset", post(reset))
         .with_state(cloud)
         .layer(from_fn_with_state(passes, guard));
-    // It ends with the test.
+    // The server ends with the test.
     let _ = axum::serve(listener, router).await;
 }
 
@@ -61,14 +61,14 @@ async fn guard(Shared(passes): Shared<Passes>, request: Request, next: Next) -> 
     }
 }
 
-/// The client finds its connection closed in the middle of the body.
+/// Returns a response whose connection closes in the middle of the body.
 fn broken_off() -> Response {
     let error = std::io::Error::other("broken off");
     let body = futures::stream::iter([Err::<Bytes, _>(error)]);
     Response::new(axum::body::Body::from_stream(body))
 }
 
-/// Answers a request of who has the key, unless it is one too many.
+/// Handles a request if it has the access key and is not throttled.
 fn answer(cloud: &Cloud, headers: &HeaderMap, act: impl FnOnce(&mut State) -> Answer) -> Response {
     let mut state = cloud.lock().unwrap_or_else(PoisonError::into_inner);
     state.requests += 1;
@@ -92,7 +92,7 @@ fn answer(cloud: &Cloud, headers: &HeaderMap, act: impl FnOnce(&mut State) -> An
     }
 }
 
-/// As [`answer`]; what was asked for under this key before is not done again.
+/// Like [`answer`], but does not repeat a request whose idempotency key is already known.
 fn once(cloud: &Cloud, headers: &HeaderMap, act: impl FnOnce(&mut State) -> Answer) -> Response {
     let key = headers.get("idempotency-key");
     let key = key.and_then(|key| key.to_str().ok()).map(str::to_owned);
@@ -244,7 +244,7 @@ async fn make_interface(Shared(cloud): Shared<Cloud>, headers: HeaderMap, body: 
     })
 }
 
-/// An address of the subnet that nobody has.
+/// Returns an unused address of the subnet.
 fn free(state: &State, vpc: &str, subnet: &str) -> String {
     let taken = state.taken(vpc);
     let net = if subnet.ends_with('a') { 1 } else { 2 };
@@ -394,7 +394,7 @@ async fn bind(
 ) -> Response {
     answer(&cloud, &headers, |state| {
         let Binding { interface_id } = read(&body)?;
-        // Each order counts, also a second one for the same.
+        // Every request counts as an effect, including a duplicate.
         state.effects.push(format!("bind {id}"));
         let address = state.addresses.get_mut(&id);
         let address = address.ok_or_else(|| not_found("address", &id))?;
@@ -445,7 +445,7 @@ async fn operation(
     })
 }
 
-/// Restores the state of the start, so that a test can run again.
+/// Restores the initial state, so that a test can run again.
 async fn reset(Shared(cloud): Shared<Cloud>) {
     let mut state = cloud.lock().unwrap_or_else(PoisonError::into_inner);
     *state = State::new(state.instances.len(), state.manners.clone());

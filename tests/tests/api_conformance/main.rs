@@ -1,4 +1,5 @@
-//! One suite for the Kubernetes API: what the embedded server answers, and a real one. The real one is right.
+//! A conformance suite for the Kubernetes API. It compares the responses of the embedded server with those of a real server, which is the
+//! reference.
 
 #![allow(
     clippy::unwrap_used,
@@ -31,10 +32,10 @@ use crate::mask::Mask;
 use crate::play::Player;
 use crate::suite::{Case, Topic};
 
-/// Cases under way at a time.
+/// The number of cases that run concurrently.
 const CONCURRENCY: usize = 12;
 
-/// The two that are compared.
+/// The two servers to compare.
 struct Servers {
     real: Client,
     embedded: Client,
@@ -42,7 +43,7 @@ struct Servers {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_embedded_api_answers_as_a_real_one() -> Result<()> {
-    // Part of a file's or a case's name, to run only some.
+    // An optional substring of a file name or case name that selects the cases to run.
     let only = std::env::var("CONFORMANCE").unwrap_or_default();
     let topics = suite::read();
     let plane = ControlPlane::start(&Plan {
@@ -57,7 +58,7 @@ async fn the_embedded_api_answers_as_a_real_one() -> Result<()> {
         embedded: Client::new(server, "default"),
     };
 
-    // Without the controllers an object has only what its clients write, which is what the embedded API promises.
+    // Without the controllers, an object contains only the fields that its clients write. The embedded API promises that behavior.
     let mut failures = play(&servers, &topics, &only, true).await;
     plane.command(Do::Pause, "kube-controller-manager").await?;
     failures.extend(play(&servers, &topics, &only, false).await);
@@ -83,7 +84,7 @@ fn the_page_lists_every_case_once() {
     expect_file![workspace().join("docs/conformance.md")].assert_eq(&page::page(&topics));
 }
 
-/// What fails among the topics that want controllers, or want none.
+/// Runs the topics whose `controllers` flag matches, and returns the failures.
 async fn play(servers: &Servers, topics: &[Topic], only: &str, controllers: bool) -> Vec<String> {
     let mut cases = Vec::new();
     let mut failures = Vec::new();

@@ -1,4 +1,4 @@
-//! What differs between any two runs is masked: times, uids, versions, and names that a server makes up.
+//! Masks values that differ between runs: times, uids, versions and server-generated names.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use serde_json::{Map, Value, json};
 
 use crate::play::Entry;
 
-/// Masks the answers of one case: the same value gets the same mask, so that who changed what can still be seen.
+/// Masks the responses of one case. Equal values get the same mask, so changes remain traceable.
 pub struct Mask {
     uid: Regex,
     time: Regex,
@@ -33,7 +33,7 @@ impl Mask {
         }
     }
 
-    /// The answers as JSON texts that can be compared.
+    /// Returns the responses as comparable JSON text.
     pub fn transcript(mut self, entries: &[Entry]) -> String {
         let mut text = String::new();
         for entry in entries {
@@ -55,7 +55,7 @@ impl Mask {
         text
     }
 
-    /// Names that the server has made up from a prefix.
+    /// Collects the names that the server generated from a prefix.
     fn learn(&mut self, value: &Value) {
         match value {
             Value::Object(fields) => {
@@ -84,7 +84,7 @@ impl Mask {
     }
 
     fn object(&mut self, fields: &mut Map<String, Value>) {
-        // The version of a list or bookmark is that of the whole store, which others change.
+        // A list or bookmark has the version of the whole store, which other clients change.
         let is_list = fields.contains_key("items") || fields.contains_key("rows");
         let is_bookmark = fields.get("type") == Some(&json!("BOOKMARK"));
         if is_list && let Some(version) = fields.get_mut("metadata").and_then(version_of) {
@@ -97,7 +97,7 @@ impl Mask {
             *version = json!("<of the bookmark>");
         }
         if let Some(Value::Array(managers)) = fields.get_mut("managedFields") {
-            // Their order is that of their times, which have only seconds.
+            // The server orders entries by time, which has only one-second resolution.
             managers.sort_by_cached_key(|entry| {
                 ["manager", "operation", "apiVersion", "subresource"]
                     .map(|key| entry.get(key).unwrap_or(&Value::Null).to_string())
@@ -138,7 +138,7 @@ impl Mask {
             .replace_all(text, |found: &Captures<'_>| {
                 let next = uids.len() + 1;
                 let number = *uids.entry(found[0].to_owned()).or_insert(next);
-                // What a case itself made up stays.
+                // Keep uids that the case itself chose.
                 if found[0].starts_with("00000000-") {
                     format!("<own uid {}>", found[0].trim_start_matches(['0', '-']))
                 } else {
@@ -161,7 +161,7 @@ impl Mask {
         for (name, mask) in &self.names {
             text = text.replace(name, mask);
         }
-        // An age, as tables have it.
+        // An age, as shown in tables.
         let digits = text.trim_end_matches('s');
         if digits.len() + 1 == text.len() && digits.parse::<u8>().is_ok() {
             return "<age>".to_owned();
@@ -194,7 +194,7 @@ impl Mask {
     }
 }
 
-/// The order of causes is chance: a real server goes through maps to find them.
+/// Sorts the causes. Their order is random, because a real server finds them by iterating over maps.
 fn sort_causes(status: &mut Map<String, Value>) {
     let key = |cause: &Value| format!("{}: {}", text_of(cause, "field"), text_of(cause, "message"));
     let Some(Value::Array(causes)) = status

@@ -1,4 +1,4 @@
-//! `docs/conformance.md`, which is made of the cases.
+//! Generates `docs/conformance.md` from the cases.
 
 use crate::suite::Topic;
 
@@ -14,7 +14,7 @@ of the causes of a refusal, and that of managed fields written within a second.
 
 ";
 
-/// The page.
+/// Renders the page.
 pub fn page(topics: &[Topic]) -> String {
     let cases = || topics.iter().flat_map(|topic| &topic.cases);
     let left_out = cases().filter(|case| case.left_out.is_some()).count();

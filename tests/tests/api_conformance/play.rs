@@ -1,4 +1,4 @@
-//! Plays the steps of a case on one server.
+//! Runs the steps of a case on one server.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use crate::server::{Answer, Asked, PATIENCE, Watch, ask};
 use crate::suite::{Step, Topic};
 
-/// One request with its answer.
+/// One request with its response.
 #[derive(Debug, Clone)]
 pub struct Entry {
     pub label: String,
@@ -23,7 +23,7 @@ pub struct Entry {
 pub struct Player<'a> {
     client: Client,
     lets: &'a BTreeMap<String, Value>,
-    /// The case's own name for things that have no namespace, and of its namespace.
+    /// The case's unique name, used for its namespace and for cluster-scoped objects.
     id: String,
     answers: BTreeMap<String, Value>,
     pub entries: Vec<Entry>,
@@ -40,7 +40,7 @@ impl<'a> Player<'a> {
         }
     }
 
-    /// Makes the namespace of the case.
+    /// Creates the namespace of the case.
     pub async fn make_namespace(&mut self) {
         let asked = Asked {
             verb: "POST",
@@ -205,7 +205,7 @@ impl<'a> Player<'a> {
     }
 }
 
-/// Whether a document has what is wanted: fields of objects, items of lists. Null is what is not there.
+/// Returns whether a document contains the wanted object fields and list items. Null matches a missing field.
 fn contains(document: &Value, wanted: &Value) -> bool {
     match (document, wanted) {
         (Value::Object(document), Value::Object(wanted)) => wanted

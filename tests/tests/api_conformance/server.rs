@@ -9,7 +9,7 @@ use kube::Client;
 use kube::client::Body;
 use serde_json::Value;
 
-/// How long one answer, or one awaited state, may take.
+/// The timeout for a response or an awaited state.
 pub const PATIENCE: Duration = Duration::from_secs(40);
 
 /// A request as it is sent.
@@ -23,12 +23,12 @@ pub struct Asked {
     pub body: Vec<u8>,
 }
 
-/// What was answered.
+/// A response.
 #[derive(Debug, Clone)]
 pub struct Answer {
     pub code: u16,
     pub warnings: Vec<String>,
-    /// JSON, or a text.
+    /// The JSON body, or the body as a string.
     pub body: Value,
 }
 
@@ -59,7 +59,7 @@ fn document(bytes: &[u8]) -> Value {
         .unwrap_or_else(|_| Value::String(String::from_utf8_lossy(bytes).into_owned()))
 }
 
-/// Sends a request and reads the whole answer.
+/// Sends a request and reads the whole response.
 pub async fn ask(client: &Client, asked: &Asked) -> Answer {
     let response = send(client, asked).await;
     let (code, warnings) = (response.status().as_u16(), warnings(&response));
@@ -98,8 +98,8 @@ impl Watch {
         }
     }
 
-    /// The next `count` events, or all until the watch ends. Bookmarks count where they end initial events: of others it
-    /// is the server's to say when they come.
+    /// Returns the next `count` events, or all events until the watch ends. Only bookmarks that end the initial events count, because the
+    /// server decides when to send the others.
     pub async fn events(&mut self, count: Option<usize>) -> Vec<Value> {
         let mut events = Vec::new();
         let read = async {

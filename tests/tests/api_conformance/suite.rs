@@ -1,4 +1,4 @@
-//! The cases, as `tests/conformance/*.yaml` has them.
+//! The cases in `tests/conformance/*.yaml`.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -11,29 +11,29 @@ use serde_json::Value;
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Topic {
-    /// What the file is called, without its ending; cases are called after it.
+    /// The file name without its extension. Cases are named after it.
     #[serde(skip)]
     pub file: String,
     pub topic: String,
-    /// Whether the controllers of the real server are at work meanwhile: those that remove namespaces and garbage.
+    /// True if the real server's namespace controller and garbage collector run during the cases.
     #[serde(default)]
     pub controllers: bool,
-    /// What placeholders stand for, beside those that every case has.
+    /// The values of placeholders, in addition to those that every case has.
     #[serde(default, rename = "let")]
     pub lets: BTreeMap<String, Value>,
-    /// Done once before the cases, and no part of them.
+    /// Steps that run once before the cases and are not part of them.
     #[serde(default)]
     pub setup: Vec<Step>,
     pub cases: Vec<Case>,
 }
 
-/// What is done to both servers, and must be answered alike.
+/// A sequence of steps to which both servers must respond identically.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Case {
-    /// A sentence.
+    /// The name, as a sentence.
     pub name: String,
-    /// The answers differ, and for this reason.
+    /// The reason the responses differ, if they do.
     pub left_out: Option<String>,
     pub steps: Vec<Step>,
 }
@@ -62,43 +62,43 @@ pub struct Step {
     /// PATCH with server-side apply.
     #[serde(rename = "APPLY")]
     pub apply: Option<String>,
-    /// PATCH with a type of its own.
+    /// PATCH with a custom media type.
     #[serde(rename = "PATCH")]
     pub patch: Option<String>,
-    /// A watch, with what happens `during` it.
+    /// A watch. The steps in `during` run while it is open.
     #[serde(rename = "WATCH")]
     pub watch: Option<String>,
 
-    /// A document; a placeholder alone stands for a whole one.
+    /// The request body. A lone placeholder stands for a whole document.
     pub body: Option<Value>,
     /// A merge patch of the body.
     pub with: Option<Value>,
-    /// A body that is no JSON, or not a valid one.
+    /// A body that is not JSON, or is invalid JSON.
     pub raw: Option<String>,
     #[serde(rename = "type")]
     pub media: Option<String>,
     pub accept: Option<String>,
     /// The client's User-Agent.
     pub agent: Option<String>,
-    /// A name for the answer, which later placeholders use.
+    /// A name for the response, which later placeholders use.
     #[serde(rename = "as")]
     pub name: Option<String>,
-    /// GET is repeated until the answer contains this; `gone` is a 404.
+    /// Repeats the GET until the response contains this value. `gone` means a 404.
     pub until: Option<Value>,
-    /// Only these parts of the answer are of interest, as JSON pointers.
+    /// JSON pointers to the only parts of the response to compare.
     pub show: Option<Vec<String>>,
-    /// How many events of a watch are awaited before the steps `during` it.
+    /// The number of watch events to wait for before the steps in `during` run.
     #[serde(default)]
     pub first: usize,
     /// Steps while a watch is open.
     #[serde(default)]
     pub during: Vec<Step>,
-    /// How many events of a watch are awaited, with the first ones; else all until it ends.
+    /// The number of watch events to wait for, including the first ones. If `None`, reads until the watch ends.
     pub take: Option<usize>,
 }
 
 impl Step {
-    /// The verb, its media type, and the path.
+    /// Returns the verb, its media type and the path.
     pub fn request(&self) -> (&'static str, &str, &str) {
         let json = "application/json";
         let all = [
@@ -126,7 +126,7 @@ impl Step {
     }
 }
 
-/// All topics, in the order of their files.
+/// Reads all topics, in file order.
 pub fn read() -> Vec<Topic> {
     let folder = workspace().join("tests/conformance");
     let mut files: Vec<_> = fs::read_dir(folder)

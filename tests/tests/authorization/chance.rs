@@ -1,12 +1,12 @@
-//! Drawn choices, the same for the same seed.
+//! Random choices that are deterministic for a seed.
 
 use configurator_core::backoff::mix;
 
-/// A source of choices.
+/// A source of random choices.
 pub struct Chance(u64);
 
 impl Chance {
-    /// The choices of one case of a run.
+    /// Creates the source for one case of a test run.
     pub fn of(seed: u64, case: u64) -> Self {
         Self(mix(seed ^ mix(case)))
     }
@@ -16,22 +16,22 @@ impl Chance {
         mix(self.0)
     }
 
-    /// A number below `end`.
+    /// Returns a number below `end`.
     pub fn below(&mut self, end: usize) -> usize {
         usize::try_from(self.next() % end as u64).unwrap()
     }
 
-    /// True in one of `among` cases.
+    /// Returns true with a probability of 1 in `among`.
     pub fn one_in(&mut self, among: usize) -> bool {
         self.below(among) == 0
     }
 
-    /// One of these.
+    /// Picks one element.
     pub fn pick<'a, T: ?Sized>(&mut self, among: &[&'a T]) -> &'a T {
         among[self.below(among.len())]
     }
 
-    /// Up to `most` of these.
+    /// Picks up to `most` elements.
     pub fn some(&mut self, most: usize, among: &[&str]) -> Vec<String> {
         let number = self.below(most + 1);
         (0..number).map(|_| self.pick(among).to_owned()).collect()

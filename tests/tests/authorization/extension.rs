@@ -16,7 +16,7 @@ use super::chance::Chance;
 use super::model::matches;
 use super::{Rules, scope};
 
-/// The last is an extension that the host does not have.
+/// Extension names. The host does not have the last one.
 const EXTENSIONS: [&str; 3] = ["dns", "mail", "DNS"];
 const TARGETS: [&str; 10] = [
     "example.org/www",
@@ -32,7 +32,7 @@ const TARGETS: [&str; 10] = [
 ];
 const VERBS: [&str; 4] = ["upsert", "delete", "Upsert", "*"];
 
-/// An extension that notes what it is sent, with its own name.
+/// An extension that records each request together with its own name.
 struct Noted {
     name: &'static str,
     arrived: Arc<Mutex<Vec<(&'static str, ExtensionRequest)>>>,

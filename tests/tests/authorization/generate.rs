@@ -14,7 +14,7 @@ const PLURALS: [&str; 4] = ["configmaps", "secrets", "namespaces", "pods"];
 const NAMESPACES: [&str; 3] = ["", "shop", "kube-system"];
 const NAMES: [&str; 4] = ["hello", "admin", "app-x", "system:node"];
 const SUBRESOURCES: [&str; 3] = ["status", "scale", "finalize"];
-/// What no part of a path should be, and what may be one although it looks as if it should not.
+/// Strings that are invalid as path segments, and strings that only look invalid.
 const ODD: [&str; 24] = [
     "",
     ".",
@@ -42,27 +42,27 @@ const ODD: [&str; 24] = [
     "\u{ff0e}\u{ff0e}",
 ];
 
-/// A request, and what is in its body.
+/// A request and the facts about its body.
 pub struct Case {
     pub request: KubernetesRequest,
     pub body: BodyFacts,
-    /// Whether the server has the object.
+    /// True if the server has the object.
     pub exists: bool,
 }
 
-/// What a generated body says about the object that it is of.
+/// The identity of the object according to a generated body.
 #[derive(Debug, Clone, Default)]
 pub struct BodyFacts {
-    /// The body without what follows, as JSON; `null` where there is none.
+    /// The body as JSON, before any ambiguity is added. `null` if the request has no body.
     pub value: Value,
     pub api_version: Option<String>,
     pub kind: Option<String>,
     pub name: Option<String>,
     pub namespace: Option<String>,
     pub generate_name: Option<String>,
-    /// Two servers may read it differently, or it has not the form of its verb.
+    /// True if two servers may parse the body differently, or its form does not match the verb.
     pub is_ambiguous: bool,
-    /// The operations of a JSON Patch: whether one of them may change what the object is.
+    /// True if an operation of a JSON Patch may change the object's identity.
     pub touches_identity: bool,
 }
 
@@ -73,7 +73,7 @@ fn part(chance: &mut Chance, ordinary: &[&str]) -> String {
     }
 }
 
-/// Rules: often one that fits what is asked for, more or less.
+/// Generates rules, often including one that roughly matches the request.
 pub fn rules(chance: &mut Chance, case: &KubernetesRequest) -> Capabilities {
     if chance.one_in(3) {
         return Capabilities::everything();
@@ -185,7 +185,7 @@ pub fn case(chance: &mut Chance) -> Case {
     }
 }
 
-/// A body that agrees with its request in most fields, and now and then in none.
+/// Generates a body that matches its request in most fields, and occasionally in none.
 fn object(chance: &mut Chance, request: &mut KubernetesRequest) -> BodyFacts {
     let api_version = match request.group.as_str() {
         "" => request.version.clone(),
@@ -256,7 +256,7 @@ fn object(chance: &mut Chance, request: &mut KubernetesRequest) -> BodyFacts {
     facts
 }
 
-/// A JSON Patch whose paths are known to be harmless, or not.
+/// Generates a JSON Patch from paths that are known to be either harmless or harmful.
 fn json_patch(chance: &mut Chance, request: &mut KubernetesRequest) -> BodyFacts {
     const HARMLESS: [&str; 6] = [
         "/data/k",
@@ -280,7 +280,7 @@ fn json_patch(chance: &mut Chance, request: &mut KubernetesRequest) -> BodyFacts
         "/metadata/name/",
         "/m\u{65}tadata/name",
     ];
-    /// Read by some servers as if the beginning were not there.
+    /// Paths whose first segment some servers ignore.
     const LOOSE: [&str; 2] = ["metadata/name", "x/kind"];
     let mut facts = BodyFacts::default();
     let mut operations = Vec::new();

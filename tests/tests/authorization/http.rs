@@ -18,7 +18,7 @@ use super::chance::Chance;
 use super::model::matches;
 use super::{Rules, scope};
 
-/// How a host may be spelled, and the host that is meant; `None` where the spelling is not plain.
+/// Spellings of hosts, each with the host it refers to. `None` if the spelling is not plain.
 const HOSTS: [(&str, Option<&str>); 12] = [
     ("one.test", Some("one.test")),
     ("ONE.test", Some("one.test")),
@@ -33,9 +33,9 @@ const HOSTS: [(&str, Option<&str>); 12] = [
     ("one.test%00", None),
     ("one.test\t", None),
 ];
-/// How many of these are plain, at the beginning.
+/// The number of leading entries of `HOSTS` that are plain.
 const PLAIN: usize = 6;
-/// Beginnings of URLs, up to the host.
+/// URL prefixes, up to the host.
 const BEFORE: [&str; 6] = [
     "http://",
     "HTTP://",
@@ -44,7 +44,7 @@ const BEFORE: [&str; 6] = [
     "http://one.test@",
     "http://a:b@",
 ];
-/// Ends of URLs, from the port on.
+/// URL suffixes, after the port.
 const AFTER: [&str; 8] = [
     "/",
     "",
@@ -57,10 +57,10 @@ const AFTER: [&str; 8] = [
 ];
 const METHODS: [&str; 5] = ["GET", "POST", "PUT", "DELETE", "post"];
 
-/// The host that a request asked for, with its port, its method and its body.
+/// A received request: its host with port, its method and its body.
 type Arrived = (String, String, String);
 
-/// Knows every name of [`HOSTS`] under the address of this machine.
+/// Resolves every name in [`HOSTS`] to localhost.
 #[derive(Debug)]
 struct Names;
 

@@ -87,7 +87,7 @@ async fn execute(
     Ok(authorized.visible(answer))
 }
 
-/// Whether what came is what should have come, to the last letter.
+/// Checks that the received requests match the expected ones exactly.
 fn compare(
     case: &Case,
     wanted: &Expected,
@@ -142,7 +142,7 @@ fn compare(
             return Err(format!("it should be {want:#?}"));
         }
     }
-    // An object that somebody created in between is read.
+    // If another client created the object in the meantime, the sink reads it.
     let is_existing = case.request.verb == KubernetesVerb::Create && case.exists;
     match arrived.next() {
         None => Ok(()),

@@ -1,5 +1,5 @@
-//! Generated requests against generated rules. What is sent, and what is seen of the answers, is compared with a slow model of the
-//! rules that shares no code with the host.
+//! Tests generated requests against generated rules. The requests sent and the visible parts of the responses are compared with a slow model
+//! of the rules that shares no code with the host.
 
 #![allow(
     clippy::unwrap_used,
@@ -42,9 +42,9 @@ const EXTENSION_CASES: u64 = 3_000;
 /// The rules that must all allow a request.
 #[derive(Debug)]
 struct Rules {
-    /// Of the Configurator, of the host, and perhaps of a policy.
+    /// The rules of the Configurator, the host, and optionally a policy.
     early: Vec<Capabilities>,
-    /// Of a policy that is made after the request was authorized.
+    /// The rules of a policy that is created after the request was authorized.
     late: Option<Capabilities>,
 }
 
@@ -76,20 +76,21 @@ impl Rules {
         Ok(authorized)
     }
 
-    /// Whether something is sent: by all rules, and by those that came later also what the handler was to see of the answer.
+    /// Returns whether a request is sent. All rules must allow its verb. If the early rules let the handler see the response, the late rules
+    /// must too.
     fn allow<V>(&self, verb: V, get: V, allows: impl Fn(&Capabilities, &V) -> bool) -> bool {
         let early = |verb: &V| self.early.iter().all(|rules| allows(rules, verb));
         let late = |verb: &V| self.late.iter().all(|rules| allows(rules, verb));
         early(&verb) && late(&verb) && (!early(&get) || late(&get))
     }
 
-    /// Whether the handler sees the answer.
+    /// Returns whether the handler sees the response.
     fn show<V>(&self, get: V, allows: impl Fn(&Capabilities, &V) -> bool) -> bool {
         self.early.iter().all(|rules| allows(rules, &get))
     }
 }
 
-/// On whose behalf a request is sent: of a ClusterConfigurator, or of a Configurator of a team.
+/// Picks the sender of a request: a ClusterConfigurator, or a team's Configurator.
 fn scope(chance: &mut Chance) -> Scope {
     if chance.one_in(2) {
         return Scope::default();
@@ -105,10 +106,10 @@ fn scope(chance: &mut Chance) -> Scope {
     }
 }
 
-/// Sets the seed of a run, to repeat it.
+/// The environment variable that sets the seed, to repeat a run.
 const SEED: &str = "CONFIGURATOR_TEST_SEED";
 
-/// The seed of this run: one of its own unless the environment names one.
+/// Returns the seed from the environment, or else a random one.
 fn seed() -> u64 {
     use std::hash::{BuildHasher as _, Hasher as _};
 

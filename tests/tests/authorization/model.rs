@@ -1,4 +1,4 @@
-//! What should be sent, by a model that is written for being read.
+//! A model of the requests that should be sent, written for readability.
 
 use configurator_core::capability::{Capabilities, KubernetesRule};
 use configurator_core::request::{KubernetesRequest, KubernetesVerb, PatchType, PropagationPolicy};
@@ -8,10 +8,10 @@ use super::generate::{BodyFacts, Case};
 
 /// The field manager of the requests.
 pub const FIELD_MANAGER: &str = "ccfgr/demo";
-/// Subresources that the server has, of each of its resources.
+/// The subresources that the server has for every resource.
 pub const SERVED: [&str; 2] = ["status", "scale"];
 
-/// What should reach the server.
+/// The request that should reach the server.
 #[derive(Debug)]
 pub struct Expected {
     /// The method of the request itself.
@@ -20,19 +20,19 @@ pub struct Expected {
     pub path: String,
     /// Its query, decoded.
     pub query: Vec<(String, String)>,
-    /// Its body; `None` where a name is generated, and checked apart.
+    /// The body. A generated name is checked separately.
     pub body: Value,
-    /// Whether the handler may see the content of the object.
+    /// True if the handler may see the content of the object.
     pub may_read: bool,
-    /// Whether the object is read before.
+    /// True if the object is read first.
     pub reads_before: bool,
-    /// Whether the request itself is sent after that.
+    /// True if the request itself is sent after that read.
     pub is_sent: bool,
-    /// Whether the name is made of a prefix.
+    /// True if the name is generated from a prefix.
     pub is_generated: bool,
 }
 
-/// What should be sent of a case that all of these rules must allow; `None` where nothing should.
+/// Returns the expected request for a case that all `rules` must allow. Returns `None` if nothing should be sent.
 pub fn expected(case: &Case, rules: &[Capabilities]) -> Option<Expected> {
     let request = &case.request;
     let is_generated = request.name.is_empty()
@@ -186,7 +186,7 @@ fn permits(
     is_generated: bool,
 ) -> bool {
     let has = |patterns: &[String], text: &str| patterns.iter().any(|it| matches(it, text));
-    // No name and no namespace is permitted by `*` alone.
+    // Only `*` matches an empty name or namespace.
     let names = |patterns: &[String], text: &str| match text {
         "" => patterns
             .iter()
@@ -198,7 +198,7 @@ fn permits(
     } else {
         request.name.as_str()
     };
-    // A group of rights is permitted by its name alone. The server has no subresource that is protected.
+    // The RBAC group is allowed only if a rule names it explicitly. The server has no protected subresource.
     let is_named = |name: &str| rule.api_groups.iter().any(|group| group == name);
     let is_of_rights = request.group == "rbac.authorization.k8s.io";
     rule.verbs.contains(&verb)
@@ -213,7 +213,7 @@ fn permits(
         && names(&rule.names, name)
 }
 
-/// By trying every place where a star may end.
+/// Matches a pattern by trying every position at which a `*` may end.
 pub fn matches(pattern: &str, text: &str) -> bool {
     match pattern.chars().next() {
         None => text.is_empty(),

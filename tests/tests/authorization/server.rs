@@ -1,4 +1,4 @@
-//! A Kubernetes API that writes down what reaches it.
+//! A Kubernetes API that records the requests it receives.
 
 use std::sync::{Arc, Mutex};
 
@@ -13,23 +13,23 @@ use super::model::SERVED;
 
 /// The uid of every object that it has.
 pub const UID: &str = "u-1";
-/// What every object holds.
+/// The content of every object.
 pub const CONTENT: &str = "c0ntent";
 
-/// One request as it came.
+/// A received request.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Arrived {
     pub method: String,
-    /// Decoded as a whole, as servers do that split it afterwards.
+    /// The path, decoded as a whole, as in servers that decode before splitting.
     pub path: String,
     pub query: Vec<(String, String)>,
     pub media_type: String,
-    /// Whom it is sent as; empty for the host.
+    /// The impersonated user. Empty for the host itself.
     pub user: String,
     pub body: Value,
 }
 
-/// What has reached the server since it was last asked.
+/// A server that stores the requests it receives until they are taken.
 #[derive(Clone, Default)]
 pub struct Server {
     arrived: Arc<Mutex<Vec<Arrived>>>,
@@ -37,7 +37,7 @@ pub struct Server {
 }
 
 impl Server {
-    /// A client of it.
+    /// Returns a client for the server.
     pub fn client(&self) -> Client {
         let server = self.clone();
         let service = tower::service_fn(move |request: Request<Body>| {
@@ -47,12 +47,12 @@ impl Server {
         Client::new(service, "default")
     }
 
-    /// Whether it has the objects that it is asked for, from now on.
+    /// Sets whether requested objects exist.
     pub fn set_exists(&self, exists: bool) {
         *self.exists.lock().unwrap() = exists;
     }
 
-    /// What has come, without discovery.
+    /// Takes the requests received so far, excluding discovery.
     pub fn take(&self) -> Vec<Arrived> {
         std::mem::take(&mut *self.arrived.lock().unwrap())
     }

@@ -30,7 +30,7 @@ const NAMES: [&str; 14] = [
     "a", "b", "pod-a", "a/b", "../a", "..", ".", "a%2Fb", "%", "ä", "日本", "a b", "*", "~._-",
 ];
 
-/// A config store that writes down the keys that it is asked for.
+/// A config store that records the requested keys.
 #[derive(Clone, Default)]
 struct Recorded(Arc<Mutex<Vec<String>>>);
 
@@ -125,7 +125,7 @@ fn encoded(segment: &str) -> String {
         .collect()
 }
 
-/// The key that the protocol gives an operation; `None` where a part is missing.
+/// Returns the key that the protocol defines for an operation, or `None` if a part is missing.
 fn key(operation: &ConfigOperation, namespace: &str) -> Option<String> {
     let parts: Vec<&str> = match operation {
         ConfigOperation::Basic(it) => vec!["basic", &it.key],
@@ -219,7 +219,7 @@ fn config_rules(
     }
 }
 
-/// The partitions of namespaces as of now.
+/// The current partitions of namespaces.
 struct Found;
 
 #[async_trait]
@@ -229,14 +229,14 @@ impl Partitions for Found {
     }
 }
 
-/// The namespace whose partition a request names, if it names one.
+/// Picks the namespace whose partition a request names, if any.
 fn partition(chance: &mut Chance) -> Option<String> {
     chance
         .one_in(4)
         .then(|| chance.pick(&["team-a", "shop"]).to_owned())
 }
 
-/// Namespaces that a rule is for. Most rules are for the partition that the request is for.
+/// Picks the namespaces of a rule. Most rules match the partition of the request.
 fn namespaces(chance: &mut Chance, named: Option<&String>) -> Vec<String> {
     let other = |chance: &mut Chance| {
         let other = chance.pick(&["team-a", "shop", "*", ""]);
@@ -249,7 +249,7 @@ fn namespaces(chance: &mut Chance, named: Option<&String>) -> Vec<String> {
     }
 }
 
-/// Whether a rule for these namespaces is for a partition.
+/// Returns whether a rule for these namespaces applies to a partition.
 fn is_for(namespaces: &[String], partition: Option<&String>) -> bool {
     match partition {
         None => namespaces.is_empty(),

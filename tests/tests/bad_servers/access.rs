@@ -1,4 +1,4 @@
-//! The program on a cluster that it cannot reach, does not trust, or that does not let it in.
+//! The program on a cluster that is unreachable, is untrusted, or denies access.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -14,7 +14,7 @@ use tokio::net::TcpStream;
 use crate::cluster::{Cluster, until};
 use crate::front::{Authority, Front, closed_port, open};
 
-/// How long a token may be in use that has been replaced in its file.
+/// How long a token may remain in use after it is replaced in its file.
 const TOKEN_IS_READ_AGAIN: Duration = Duration::from_secs(120);
 
 /// The program, with a kubeconfig in a folder of its own.
@@ -45,7 +45,7 @@ impl Host {
         })
     }
 
-    /// What `/readyz` says.
+    /// Returns the body of `/readyz`.
     async fn readiness(&self) -> Result<String> {
         let mut stream = TcpStream::connect(&self.health).await?;
         let request = "GET /readyz HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n";
@@ -56,7 +56,7 @@ impl Host {
         Ok(body.trim().to_owned())
     }
 
-    /// What `/readyz` says once this is part of it.
+    /// Waits until the body of `/readyz` contains `part`, and returns the body.
     async fn until_readiness(&self, part: &str, patience: Duration) -> Result<String> {
         let mut told = String::new();
         let waiting = until(part, patience, async || {
@@ -65,7 +65,7 @@ impl Host {
         })
         .await;
         waiting.with_context(|| format!("{told}; complaints: {}", self.running.stderr()))?;
-        // Where it is differs from run to run.
+        // The port differs between runs.
         let told = match told.split_once("https://127.0.0.1:") {
             Some((before, after)) => {
                 let after = after.trim_start_matches(|part: char| part.is_ascii_digit());
@@ -76,13 +76,13 @@ impl Host {
         Ok(told)
     }
 
-    /// It goes on by itself, and ends when it is told to.
+    /// Checks that the host recovers by itself and then stops on SIGTERM.
     async fn recovers(self, patience: Duration) -> Result<()> {
         self.until_readiness("ok", patience).await?;
         self.ends().await
     }
 
-    /// It ends when it is told to.
+    /// Checks that the host stops on SIGTERM.
     async fn ends(mut self) -> Result<()> {
         self.running.signal("TERM")?;
         let ended = tokio::task::spawn_blocking(move || self.running.ended());
@@ -90,7 +90,7 @@ impl Host {
         Ok(())
     }
 
-    /// It says so to whoever reads its complaints too.
+    /// Checks that the host also reports `part` on standard error.
     fn complains(&self, part: &str) -> Result<()> {
         self.running.until_complained(part).map(drop)
     }
@@ -119,13 +119,13 @@ async fn an_api_that_cannot_be_reached_is_waited_for() -> Result<()> {
         .await?;
     expect!["not ready: waits for the cluster: URL/: ServiceError: client error (Connect): tcp connect error: Connection refused (os error 111)"].assert_eq(&told);
     host.complains("Connection refused")?;
-    // Who waits can be stopped.
+    // A waiting host can be stopped.
     let another = Host::start(tempfile::tempdir()?, &kubeconfig)?;
     another
         .until_readiness("Connection refused", patience())
         .await?;
     another.ends().await?;
-    // Who wants everything settled is told that nothing will be.
+    // With `--until-settled`, the program fails instead of waiting.
     let folder = tempfile::tempdir()?;
     let file = written(folder.path(), "kubeconfig", &kubeconfig.to_string())?;
     let program = Program::new("run")
@@ -189,7 +189,7 @@ async fn a_host_that_may_do_nothing_says_so_until_it_may() -> Result<()> {
         {"apiGroups": ["apiextensions.k8s.io"], "resources": ["customresourcedefinitions"], "verbs": ["get"]},
     ]);
     cluster.grant("newcomer", "newcomer", rules).await?;
-    // The definition is there already; what it may not do next is named.
+    // The CRD already exists, so the message names the next missing permission.
     let told = host
         .until_readiness(
             "clusterconfigurators.configurator.dev is forbidden",

@@ -1,4 +1,4 @@
-//! A real cluster that one test at a time has for itself, and accounts in it.
+//! A real cluster that one test at a time uses exclusively, and its accounts.
 
 use std::path::Path;
 use std::time::Duration;
@@ -19,19 +19,19 @@ use kube::config::{KubeConfigOptions, Kubeconfig};
 use serde_json::{Value, json};
 use tokio::sync::{Mutex, MutexGuard};
 
-/// Each host serves every Configurator of its cluster, so two tests would disturb each other.
+/// A lock for the cluster. Each host serves every Configurator of its cluster, so two tests would interfere.
 static TURN: Mutex<()> = Mutex::const_new(());
 
-/// The cluster of all tests, for one of them.
+/// The shared cluster, locked for one test.
 pub struct Cluster {
     pub about: About,
-    /// May do everything.
+    /// An admin client.
     pub client: Client,
     _turn: MutexGuard<'static, ()>,
 }
 
 impl Cluster {
-    /// With the definition of Configurators, and none of them.
+    /// Locks the cluster, installs the CRDs and removes all Configurators.
     pub async fn new() -> Result<Self> {
         let turn = TURN.lock().await;
         let about = ControlPlane::shared().await?;
@@ -55,7 +55,7 @@ impl Cluster {
         Ok(cluster)
     }
 
-    /// The API for whoever has this client, a config store of its own and the secret store.
+    /// Returns the API as accessed through this client, a separate config store and the secret store.
     pub async fn servers(&self, client: Client) -> Result<Servers> {
         Ok(Servers {
             cluster: client.into(),
@@ -70,13 +70,13 @@ impl Cluster {
         Ok(())
     }
 
-    /// Makes a namespace.
+    /// Creates a namespace.
     pub async fn namespace(&self, name: &str) -> Result<()> {
         self.apply(&json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}}))
             .await
     }
 
-    /// The token of a new ServiceAccount in `default`, which may do nothing.
+    /// Creates a ServiceAccount without permissions in `default`, and returns its token.
     pub async fn account(&self, name: &str) -> Result<String> {
         let accounts: Api<ServiceAccount> = Api::namespaced(self.client.clone(), "default");
         let account = json!({"apiVersion": "v1", "kind": "ServiceAccount",
@@ -91,7 +91,7 @@ impl Cluster {
         token.context("no token")
     }
 
-    /// Grants the account of this name rules everywhere, under the name of the grant.
+    /// Grants cluster-wide rules to an account. `grant` names the role and its binding.
     pub async fn grant(&self, account: &str, grant: &str, rules: Value) -> Result<()> {
         self.apply(&json!({
             "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole",
@@ -107,7 +107,7 @@ impl Cluster {
         .await
     }
 
-    /// The kubeconfig of whoever has the credential `user`, for a server with this URL and authority.
+    /// Returns a kubeconfig with the credential `user`, for a server with this URL and CA.
     pub fn kubeconfig(&self, server: &str, ca: &Path, user: Value) -> Value {
         json!({
             "apiVersion": "v1", "kind": "Config", "current-context": "it",
@@ -117,7 +117,7 @@ impl Cluster {
         })
     }
 
-    /// A client of whoever has this token.
+    /// Returns a client that uses this token.
     pub async fn client_of(&self, token: &str) -> Result<Client> {
         let url = &self.about.kubernetes.url;
         let kubeconfig = self.kubeconfig(url, &self.about.ca, json!({"token": token}));
@@ -127,12 +127,12 @@ impl Cluster {
         Ok(cluster::connect(&config)?.client)
     }
 
-    /// A condition of a Configurator, in one line.
+    /// Returns a condition of a Configurator as one line.
     pub async fn condition(&self, configurator: &str, kind: &str) -> Result<String> {
         condition(&self.client, configurator, kind).await
     }
 
-    /// Returns when a condition of a Configurator begins so.
+    /// Waits until a condition of a Configurator starts with `beginning`.
     pub async fn until_condition(
         &self,
         configurator: &str,
@@ -142,13 +142,13 @@ impl Cluster {
         until_condition(&self.client, configurator, kind, beginning).await
     }
 
-    /// Returns when `holds` does.
+    /// Waits until `holds` returns true.
     pub async fn until(&self, what: &str, holds: impl AsyncFnMut() -> Result<bool>) -> Result<()> {
         until(what, PATIENCE, holds).await
     }
 }
 
-/// A condition of a Configurator, in one line.
+/// Returns a condition of a Configurator as one line.
 pub async fn condition(client: &Client, configurator: &str, kind: &str) -> Result<String> {
     let api: Api<ClusterConfigurator> = Api::all(client.clone());
     let status = api.get(configurator).await?.status.unwrap_or_default();
@@ -159,7 +159,7 @@ pub async fn condition(client: &Client, configurator: &str, kind: &str) -> Resul
     }))
 }
 
-/// Returns when a condition of a Configurator begins so.
+/// Waits until a condition of a Configurator starts with `beginning`.
 pub async fn until_condition(
     client: &Client,
     configurator: &str,
@@ -175,7 +175,7 @@ pub async fn until_condition(
     Ok(last)
 }
 
-/// Returns when `holds` does.
+/// Waits until `holds` returns true.
 pub async fn until(
     what: &str,
     patience: Duration,
@@ -192,7 +192,7 @@ pub async fn until(
         .with_context(|| format!("in vain: {what}"))?
 }
 
-/// A clock by which twenty seconds pass in one.
+/// A clock that runs twenty times faster than real time.
 pub struct Hurried;
 
 #[async_trait]

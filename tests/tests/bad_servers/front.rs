@@ -1,4 +1,4 @@
-//! What stands before the API: a port that opens late, and a server whose certificate is wrong.
+//! Front ends for the API: a port that opens late, and a server with a wrong certificate.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -14,13 +14,13 @@ use tokio::io::{AsyncRead, AsyncWrite, copy_bidirectional};
 use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
-/// Where the API is.
+/// Returns the address of the API.
 fn backend(about: &About) -> Result<String> {
     let url = about.kubernetes.url.strip_prefix("https://");
     Ok(url.context("the API has no TLS")?.to_owned())
 }
 
-/// Passes on what comes to this port, from now on.
+/// Starts forwarding connections from this port to the API.
 pub async fn open(port: SocketAddr, about: &About) -> Result<()> {
     let backend = backend(about)?;
     let listener = TcpListener::bind(port).await?;
@@ -36,12 +36,12 @@ pub async fn open(port: SocketAddr, about: &About) -> Result<()> {
     Ok(())
 }
 
-/// A port of loopback that nobody listens at.
+/// Returns a loopback port without a listener.
 pub async fn closed_port() -> Result<SocketAddr> {
     Ok(TcpListener::bind("127.0.0.1:0").await?.local_addr()?)
 }
 
-/// An authority that a test has made.
+/// A CA that a test has created.
 pub struct Authority {
     issuer: CertifiedIssuer<'static, KeyPair>,
     /// Its certificate in PEM.
@@ -61,7 +61,7 @@ impl Authority {
         Ok(Self { issuer, file })
     }
 
-    /// A server's configuration, with a certificate for loopback that is good until the end of this year.
+    /// Returns a server configuration with a loopback certificate that is valid until the end of `until_year`.
     pub fn server(&self, until_year: i32) -> Result<Arc<ServerConfig>> {
         let key = KeyPair::generate()?;
         let mut params = CertificateParams::new(vec!["127.0.0.1".to_owned()])?;
@@ -80,7 +80,7 @@ impl Authority {
     }
 }
 
-/// A server before the API that ends TLS.
+/// A server in front of the API that terminates TLS.
 pub struct Front {
     pub url: String,
     config: Arc<Mutex<Arc<ServerConfig>>>,
@@ -106,7 +106,7 @@ impl Front {
                 let acceptor = TlsAcceptor::from(served.lock().unwrap().clone());
                 let (connector, backend) = (connector.clone(), backend.clone());
                 tokio::spawn(async move {
-                    // A client that does not trust the certificate goes away.
+                    // A client that does not trust the certificate disconnects.
                     let client = acceptor.accept(client).await?;
                     let server = TcpStream::connect(backend).await?;
                     let name = ServerName::try_from("127.0.0.1").map_err(std::io::Error::other)?;
@@ -117,7 +117,7 @@ impl Front {
         Ok(Self { url, config })
     }
 
-    /// Has another certificate from now on.
+    /// Replaces the certificate.
     pub fn certificate(&self, config: Arc<ServerConfig>) {
         *self.config.lock().unwrap() = config;
     }

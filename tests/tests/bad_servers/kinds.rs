@@ -1,4 +1,4 @@
-//! Kinds and namespaces that are not there, or not any more.
+//! Kinds and namespaces that do not exist, or no longer exist.
 
 use std::sync::{Arc, Mutex};
 
@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 
 use crate::cluster::Cluster;
 
-/// A Configurator that does nothing with objects of this kind.
+/// Returns a Configurator that does nothing with objects of this kind.
 fn idle(api_version: &str, kind: &str) -> Value {
     let watch = json!({"apiVersion": api_version, "kind": kind});
     configurator("idle", "nothing.wasm", watch)
@@ -56,7 +56,7 @@ async fn a_kind_or_version_that_is_not_served_is_looked_for_again() -> Result<()
             "schema": {"openAPIV3Schema": {"type": "object"}},
         })
     };
-    // The group is there, and its version is not.
+    // The group exists, but the version does not.
     cluster
         .apply(&definition(json!([version("v1alpha1", true)])))
         .await?;
@@ -74,7 +74,7 @@ async fn a_kind_or_version_that_is_not_served_is_looked_for_again() -> Result<()
     world.stop().await
 }
 
-/// The kinds of fault that runs have waited for.
+/// The faults that caused runs to wait.
 #[derive(Clone, Default)]
 struct Faults(Arc<Mutex<Vec<String>>>);
 

@@ -1,5 +1,5 @@
-//! Real servers that are not there, not trusted, not willing, or not as they should be: what is said of each, and that
-//! everything goes on by itself once the cause has gone.
+//! Real servers that are unreachable, untrusted, deny access or misbehave. Tests the message for each case, and that the host recovers by
+//! itself once the cause is fixed.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,

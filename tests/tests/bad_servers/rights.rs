@@ -1,4 +1,4 @@
-//! Rights that the cluster refuses are named before an object fails for them, and missed until they are granted.
+//! The host reports permissions that the cluster denies before an object fails because of them, and until they are granted.
 
 use std::convert::Infallible;
 
@@ -20,7 +20,7 @@ use tower::Service as _;
 
 use crate::cluster::{Cluster, Hurried, condition, until, until_condition};
 
-/// What a host needs for itself, and to watch these kinds of the core group.
+/// Returns the RBAC rules that a host needs for itself and to watch these kinds of the core group.
 fn own(watched: &str) -> Value {
     json!([
         {"apiGroups": ["apiextensions.k8s.io"], "resources": ["customresourcedefinitions"], "verbs": ["get", "create", "patch"]},
@@ -43,7 +43,7 @@ fn greeting_rule() -> Value {
     json!({"apiGroups": [""], "resources": ["configmaps"], "namespaces": ["rights-shop"], "names": ["hello"], "verbs": ["apply"]})
 }
 
-/// The objects that were given up.
+/// Returns the objects that failed permanently.
 async fn failures(client: &Client, configurator: &str) -> Result<Vec<FailureStatus>> {
     let api: Api<ClusterConfigurator> = Api::all(client.clone());
     let status = api.get(configurator).await?.status;
@@ -93,7 +93,7 @@ async fn refused_rights_are_named_and_once_they_are_granted_what_was_given_up_is
     let failed = failures(&cluster.client, "greeter").await?.remove(0);
     expect![[r#"ResourcePermission: apply configmaps rights-shop/hello: configmaps "hello" is forbidden: User "system:serviceaccount:default:greeter" cannot patch resource "configmaps" in API group "" in the namespace "rights-shop" (Forbidden)"#]].assert_eq(&format!("{}: {}", failed.kind, failed.message));
 
-    // With a part of them the object can be handled, and the rest is still missed.
+    // Some of the permissions are enough to handle the object. The rest are still reported as missing.
     let maps =
         json!([{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["create", "patch"]}]);
     cluster.grant("greeter", "greeter-maps", maps).await?;
@@ -183,7 +183,7 @@ async fn a_watch_that_is_refused_begins_when_it_may_and_a_status_is_asked_for_on
     world.stop().await
 }
 
-/// The embedded API, which does not know reviews of rights as long as `knows` is false.
+/// Returns the embedded API, which does not support access reviews while `knows` is false.
 async fn forgetful(knows: tokio::sync::watch::Receiver<bool>) -> Result<Servers> {
     let servers = Place::default().open().await?;
     let server = servers.server.clone().unwrap();
@@ -228,7 +228,7 @@ async fn a_cluster_that_cannot_be_asked_stops_nothing() -> Result<()> {
     know.send_replace(true);
     let told = until_condition(&world.client, "greeter", "Permitted", "True").await?;
     expect!["True AllAllowed: the cluster allows the 7 rights that are needed"].assert_eq(&told);
-    // Of very many rights not all are asked for.
+    // If very many permissions are needed, the host reviews only some.
     let resources: Vec<String> = (0..300).map(|number| format!("r{number}")).collect();
     let rule = json!({"apiGroups": ["example.com"], "resources": resources, "namespaces": ["*"], "verbs": ["get"]});
     world

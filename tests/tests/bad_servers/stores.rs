@@ -1,4 +1,4 @@
-//! Stores that are another's, or not what the host needs.
+//! Stores that belong to another owner or do not meet the host's requirements.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 
 use crate::cluster::Cluster;
 
-/// A Configurator of one ConfigMap with a request to a store.
+/// Returns a Configurator that sends a store request for one ConfigMap.
 fn storing(request: Value) -> Value {
     scripted(
         "storing",

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 
 use crate::cluster::Cluster;
 
-/// A Configurator of Pods with this script, which gives up early.
+/// Returns a Configurator for Pods that runs this script and stops retrying early.
 fn writing(script: Value) -> Value {
     let mut writing = scripted(
         "writing",
@@ -66,7 +66,7 @@ async fn fields_of_the_wrong_type_are_given_up_and_park_nothing() -> Result<()> 
     world.stop().await
 }
 
-/// What a server says of each kind of change that is held to a uid which is not the object's.
+/// Returns the server's response to each kind of write whose uid precondition does not match the object.
 async fn changes_of_another(client: &Client) -> Result<String> {
     let pods: Api<DynamicObject> =
         configurator_host::objects::api(client, "v1", "Pod", "default").await?;

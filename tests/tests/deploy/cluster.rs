@@ -1,4 +1,4 @@
-//! A real cluster, and the tools that people reach it with.
+//! A real cluster, and the command-line tools to access it.
 
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -13,7 +13,7 @@ use expect_test::ExpectFile;
 use k8s_openapi::api::core::v1::ServiceAccount;
 use kube::{Api, Client};
 
-/// A control plane that the tests of this file share: each leaves alone what others have made.
+/// A control plane shared by these tests. Each test leaves the objects of other tests untouched.
 pub struct Cluster {
     pub about: About,
     pub client: Client,
@@ -24,7 +24,7 @@ impl Cluster {
         let about = ControlPlane::shared().await.unwrap();
         let client = about.client().await.unwrap();
         let cluster = Self { about, client };
-        // Whoever has the operator of Prometheus has this definition.
+        // Clusters with the Prometheus operator have this CRD.
         cluster.kubectl("apply --server-side -f -", SERVICE_MONITORS);
         cluster.kubectl(
             "wait --for=condition=Established crd/servicemonitors.monitoring.coreos.com",
@@ -33,14 +33,14 @@ impl Cluster {
         cluster
     }
 
-    /// What kubectl prints; it may do everything, and must find nothing wrong.
+    /// Runs kubectl as admin and returns its output. Panics on any error or warning.
     #[track_caller]
     pub fn kubectl(&self, arguments: &str, input: &str) -> String {
         self.kubectl_as(&self.about.kubernetes.kubeconfig, arguments, input)
             .unwrap_or_else(|told| panic!("kubectl {arguments}: {told}"))
     }
 
-    /// What kubectl prints for whoever has this kubeconfig, or what it complains of.
+    /// Runs kubectl with this kubeconfig and returns its output or its error.
     pub fn kubectl_as(
         &self,
         kubeconfig: &Path,
@@ -55,12 +55,12 @@ impl Cluster {
         output(command, input)
     }
 
-    /// Applies manifests twice: they are valid to the last field, and the second time nothing would change.
+    /// Applies manifests with strict validation, and checks that a second apply would change nothing.
     #[track_caller]
     pub fn accepts(&self, manifests: &str) -> String {
         let apply = "apply --server-side --validate=strict -f -";
         let applied = self.kubectl(apply, manifests);
-        // Controllers may be writing their part while it is compared.
+        // Controllers may be writing their fields during the comparison.
         until("nothing would change", PATIENCE, || {
             let diff = "diff --server-side -f -";
             let told = self.kubectl_as(&self.about.kubernetes.kubeconfig, diff, manifests);
@@ -70,14 +70,14 @@ impl Cluster {
         applied
     }
 
-    /// What Helm prints.
+    /// Runs Helm and returns its output.
     #[track_caller]
     pub fn helm(&self, arguments: &str, values: &str) -> String {
         self.try_helm(arguments, values)
             .unwrap_or_else(|told| panic!("helm {arguments}: {told}"))
     }
 
-    /// What Helm complains of.
+    /// Runs Helm, expecting failure, and returns its error.
     #[track_caller]
     pub fn helm_fails(&self, arguments: &str, values: &str) -> String {
         self.try_helm(arguments, values)
@@ -99,7 +99,7 @@ impl Cluster {
         output(command, values)
     }
 
-    /// Makes a namespace, and returns when Pods can be made in it.
+    /// Creates a namespace and waits until Pods can be created in it.
     pub async fn namespace(&self, name: &str) {
         self.kubectl(&format!("create namespace {name}"), "");
         let accounts: Api<ServiceAccount> = Api::namespaced(self.client.clone(), name);
@@ -109,7 +109,7 @@ impl Cluster {
         .await;
     }
 
-    /// Returns when `holds` is true.
+    /// Waits until `holds` returns true.
     pub async fn until(&self, what: &str, mut holds: impl AsyncFnMut() -> bool) {
         let waiting = async {
             while !holds().await {
@@ -122,7 +122,7 @@ impl Cluster {
     }
 }
 
-/// What a command prints when it goes well and complains of nothing.
+/// Runs a command and returns its output if it succeeds with an empty standard error.
 fn output(mut command: Command, input: &str) -> Result<String, String> {
     let mut child = command
         .stdin(Stdio::piped())
@@ -143,12 +143,12 @@ fn output(mut command: Command, input: &str) -> Result<String, String> {
     }
 }
 
-/// A file of the workspace.
+/// Returns the path of a file in the workspace.
 pub fn file(path: &str) -> PathBuf {
     guests::workspace().join(path)
 }
 
-/// What `configurator rbac` prints.
+/// Returns the output of `configurator rbac`.
 #[track_caller]
 pub fn rbac(files: &[&Path], flags: &str) -> String {
     let mut program = Program::new("rbac").args(flags);
@@ -158,7 +158,7 @@ pub fn rbac(files: &[&Path], flags: &str) -> String {
     program.succeeds().unwrap()
 }
 
-/// Compares a committed file with what makes it.
+/// Compares a committed file with its generated content.
 #[track_caller]
 pub fn is_made(path: &str, text: &str) {
     let file = ExpectFile {

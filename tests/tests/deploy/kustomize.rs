@@ -15,7 +15,7 @@ fn what_the_program_makes_is_committed_as_it_makes_it() {
         "deploy/helm/configurator/crds/configurator.yaml",
         &definition,
     );
-    // As the comment in its kustomization says.
+    // The same command as in the comment in its kustomization.
     let program = Program::new("rbac")
         .args("--filename configurators/pod-config --no-statuses")
         .folder(&file(""));
@@ -30,7 +30,7 @@ fn the_settings_have_sense() {
     check_settings(&file("deploy/kustomize/base/config.toml"));
 }
 
-/// The program takes them, and finds that this is no Pod.
+/// Checks that the program accepts the settings and fails only because it is not running in a Pod.
 #[track_caller]
 pub fn check_settings(settings: &std::path::Path) {
     let told = Program::new("run")
@@ -72,7 +72,7 @@ async fn the_manifests_are_accepted_by_a_real_cluster() {
         servicemonitor.monitoring.coreos.com/configurator serverside-applied
         networkpolicy.networking.k8s.io/configurator serverside-applied
     "#]].assert_eq(&cluster.accepts(&manifests));
-    // The namespace takes only Pods with the least rights on their node, and takes these.
+    // The namespace admits only Pods with minimal node privileges, and these Pods qualify.
     let pods: Api<Pod> = Api::namespaced(cluster.client.clone(), "configurator");
     cluster
         .until("two replicas", async || {

@@ -1,4 +1,4 @@
-//! The program in a real cluster, with exactly the rights that `configurator rbac` prints.
+//! The program in a real cluster, with exactly the permissions that `configurator rbac` prints.
 
 use std::path::PathBuf;
 
@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 
 use crate::cluster::{Cluster, file, rbac};
 
-/// A ServiceAccount with these rights, and nothing else.
+/// A ServiceAccount with only the given permissions.
 struct Account {
     name: String,
     kubeconfig: PathBuf,
@@ -21,7 +21,7 @@ struct Account {
 }
 
 impl Account {
-    /// The account is in a namespace of its own name.
+    /// Creates the account in a namespace of the same name.
     fn new(cluster: &Cluster, name: &str, rights: &str) -> Self {
         cluster.kubectl(&format!("create namespace {name}"), "");
         cluster.kubectl(
@@ -54,7 +54,7 @@ impl Account {
         Client::try_from(config.unwrap()).unwrap()
     }
 
-    /// What the server has recorded of its requests: answers, verbs, and what they were about.
+    /// Returns the account's requests from the audit log: response code, verb and resource.
     fn recorded(&self, cluster: &Cluster) -> Vec<(u64, String)> {
         let user = format!("system:serviceaccount:{0}:{0}", self.name);
         let record = std::fs::read_to_string(&cluster.about.kubernetes.audit).unwrap();
@@ -158,7 +158,7 @@ async fn the_program_needs_no_more_rights_than_are_printed() {
     host.signal("TERM").unwrap();
     assert!(host.ended().unwrap().success(), "{}", host.stdout());
 
-    // Watches are recorded when they have ended; what they have found is used, and with nothing refused.
+    // The audit log records watches when they end. The host used their results, and no request was denied.
     let needed = [
         "create leases coordination.k8s.io",
         "delete leases coordination.k8s.io",

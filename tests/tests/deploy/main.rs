@@ -1,4 +1,4 @@
-//! `deploy/` and `configurator rbac`: what is printed, what a real cluster makes of it, and that it is enough.
+//! Tests `deploy/` and `configurator rbac`: their output, whether a real cluster accepts it, and whether it is sufficient.
 //!
 //! `cargo xtask test` builds Helm; kubectl is on the PATH.
 #![allow(

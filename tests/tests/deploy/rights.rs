@@ -1,4 +1,4 @@
-//! What `configurator rbac` prints.
+//! The output of `configurator rbac`.
 
 use std::path::Path;
 
@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use crate::cluster::rbac;
 
-/// A Configurator with these lines in its spec.
+/// Returns a Configurator with these lines in its spec.
 fn configurator(name: &str, lines: &str) -> String {
     format!(
         "apiVersion: configurator.dev/v1alpha1\nkind: ClusterConfigurator\nmetadata: {{name: {name}}}\nspec:\n  \
@@ -28,7 +28,7 @@ fn check_printed(text: &str, flags: &str, expected: Expect) {
     expected.assert_eq(&rbac(&[file.path()], flags));
 }
 
-/// What is printed, with a line for each rule and each binding.
+/// Checks the output, condensed to one line per rule and binding.
 #[track_caller]
 fn check(text: &str, flags: &str, expected: Expect) {
     let file = written(text);
@@ -45,7 +45,7 @@ fn check(text: &str, flags: &str, expected: Expect) {
     expected.assert_eq(&lines.join("\n"));
 }
 
-/// Every field of a role or a binding, in few lines.
+/// Renders every field of a role or binding in a few lines.
 fn in_short(object: &Value) -> Vec<String> {
     fn words(value: &Value) -> String {
         let words: Vec<&str> = value

@@ -1,4 +1,4 @@
-//! A host whose clock differs from those of its servers by an hour. Leases, waits and times to come back count as before.
+//! A host whose clock is an hour off from its servers. Leases, waits and retry delays must be unaffected.
 
 use anyhow::Result;
 

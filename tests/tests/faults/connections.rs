@@ -8,7 +8,7 @@ use configurator_tests::proxy::{Line, Proxy};
 
 use crate::scene::{Options, Scene};
 
-/// Requests that may be under way at once: each connection that is cut can lose so many answers.
+/// The maximum number of requests in flight. Each cut connection can lose that many responses.
 const UNDER_WAY: usize = 4;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -18,7 +18,7 @@ async fn connections_to_every_server_are_cut_again_and_again() -> Result<()> {
     scene.create().await?;
     let mut number = 0;
     for cut in 0..CUTS {
-        // At a point of the work that is another one each time.
+        // Cut at a different point of the work each time.
         number += 1 + usize::try_from(mix(7 ^ mix(cut as u64)) % 5)?;
         scene.until_configured(number).await?;
         let proxies = [&scene.kubernetes, &scene.vault, &scene.store[0]];
@@ -43,7 +43,7 @@ async fn connections_to_every_server_trickle() -> Result<()> {
     scene.converges(0).await
 }
 
-/// In the middle of the work every connection is held, and new ones are accepted and held as well.
+/// Blocks every connection in the middle of the work. New connections are accepted and blocked too.
 async fn half_open(name: &str, sink: &str, proxy: impl Fn(&Scene) -> &Proxy) -> Result<()> {
     let scene = Scene::on_shared(name, Options::default()).await?;
     scene.begin().await?;

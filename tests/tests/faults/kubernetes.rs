@@ -5,10 +5,10 @@ use configurator_tests::controlplane::Do;
 
 use crate::scene::{Options, Scene};
 
-/// Requests that may be under way at once, whose answers are lost.
+/// The maximum number of requests in flight, whose responses are lost.
 const UNDER_WAY: usize = 4;
 
-/// Stops or kills a server in the middle of the host's work, for longer than all back-offs together.
+/// Pauses or kills a server in the middle of the host's work, for longer than all backoffs combined.
 async fn outage(name: &str, server: &str, [end, begin]: [Do; 2]) -> Result<()> {
     let directly = Options {
         is_api_proxied: false,
@@ -18,7 +18,7 @@ async fn outage(name: &str, server: &str, [end, begin]: [Do; 2]) -> Result<()> {
     scene.begin().await?;
     plane.command(end, server).await?;
     let away = match server {
-        // The API server answers, and so does its probe.
+        // The API server still responds, so its probe succeeds.
         "etcd" => scene.delays_outlast_every_backoff().await,
         _ => scene.outlasts_every_backoff("kubernetes").await,
     };

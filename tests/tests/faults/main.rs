@@ -1,6 +1,5 @@
-//! Whole hosts at real servers that are refused, cut off, slowed, stopped or killed. Whatever happens, all ends as
-//! without it, for few requests more, and nothing that had succeeded is done again. What is held to that is what the
-//! servers themselves have recorded, never what the host says of itself.
+//! Complete hosts on real servers that refuse requests or are disconnected, slowed, paused or killed. The end state must match a fault-free
+//! run, with few extra requests and no repeat of a successful change. The tests check the servers' own logs, never the host's reports.
 
 #![allow(
     clippy::unwrap_used,

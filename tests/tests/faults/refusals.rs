@@ -7,10 +7,10 @@ use configurator_tests::proxy::{Proxy, Rule, Seen};
 
 use crate::scene::{Options, Scene};
 
-/// Refusals of a server while the host works.
+/// The number of refusals per server while the host works.
 const REFUSALS: usize = 8;
 
-/// What is left alone together: Vault as a whole, and of the API what one object asks for.
+/// Returns the group of requests that back off together. All Vault requests form one group. API requests are grouped by object.
 fn group(seen: &Seen) -> Option<String> {
     let is_of_every_object =
         seen.path.starts_with("/api/v1/namespaces/") && seen.path.matches('/').count() == 4;
@@ -40,14 +40,14 @@ pub async fn refuse(scene: &Scene, proxies: &[&Proxy], rule: Rule) -> Result<()>
     Ok(())
 }
 
-/// Told with `Retry-After`.
+/// Refusals with `Retry-After`.
 pub const TOO_MANY: Rule = Rule::Refuse {
     percent: 30,
     statuses: &[429],
     retry_after: Some(Duration::from_secs(1)),
 };
 
-/// Told by whoever stands before a server, or by one in trouble.
+/// Errors from a proxy in front of a server, or from a failing server.
 const IN_TROUBLE: Rule = Rule::Refuse {
     percent: 30,
     statuses: &[500, 502, 503],

@@ -1,4 +1,4 @@
-//! A host at work behind proxies, what it came to, and what the servers' own records say of it.
+//! A host behind proxies, its end state, and the requests that the servers logged for it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -27,51 +27,51 @@ use kube::{Client, ResourceExt as _};
 use serde_json::{Value, json};
 use tokio::sync::{Mutex, MutexGuard, OnceCell};
 
-/// Pods of a scene.
+/// The number of Pods in a scene.
 pub const PODS: usize = 40;
-/// Of these, such as are changed.
+/// The Pods that are changed.
 const CHANGED: std::ops::Range<usize> = 0..10;
-/// Of these, such as are deleted.
+/// The Pods that are deleted.
 const DELETED: std::ops::Range<usize> = 30..35;
-/// With so many pods done the host is in the middle of its work.
+/// The number of configured Pods at which the host is in the middle of its work.
 const BEGUN: usize = 4;
-/// Longer than all back-offs of a scene together.
+/// Longer than all backoffs of a scene combined.
 const LONG: Duration = Duration::from_secs(1);
-/// How long everything may take to be as without a fault, once the fault is over.
+/// The time allowed to converge to the fault-free state after the fault ends.
 const CONVERGENCE: Duration = Duration::from_secs(30);
 
-/// A host that works on pods of its own: `pod-config`, in a namespace, and with prefixes in the stores, of this name.
+/// A host that runs `pod-config` on its own Pods. `name` is also its namespace and its prefix in the stores.
 pub struct Scene {
     pub name: String,
     pub about: About,
-    /// Of whoever is not the host.
+    /// A client for the test itself, separate from the host's.
     pub client: Client,
     pub world: World,
     pub kubernetes: Proxy,
-    /// Before each member of the config store.
+    /// One proxy per member of the config store.
     pub store: Vec<Proxy>,
     pub vault: Proxy,
-    /// Of the Vault behind its proxy.
+    /// Direct access to Vault, bypassing its proxy.
     pub operator: Operator,
     etcd: etcd_client::Client,
     /// The config store's revision before anything was written.
     revision: i64,
-    /// What each member of the config store had been asked for until then.
+    /// The number of transactions that each member of the config store had received at that point.
     asked: Vec<Option<usize>>,
     secrets: VaultSecretStore,
     turn: Option<MutexGuard<'static, ()>>,
 }
 
-/// A host works for every Configurator that it finds, so there is one host at a time at the servers that are shared.
+/// A lock that allows one host at a time on the shared servers, because a host runs every Configurator that it finds.
 static SHARED: Mutex<()> = Mutex::const_new(());
 
-/// What may differ between scenes.
+/// The options of a scene.
 pub struct Options {
-    /// Whether the host reaches the API through the proxy that understands HTTP. Otherwise nothing is before it.
+    /// True if the host reaches the API through the HTTP proxy. Otherwise it connects directly.
     pub is_api_proxied: bool,
-    /// How the host logs in at Vault; by default with a token of its own that does not end.
+    /// The host's Vault login. Defaults to a separate token that does not expire.
     pub auth: Option<VaultAuth>,
-    /// What the host takes for now.
+    /// The host's clock.
     pub clock: Shifted,
     /// The retries of the Configurator.
     pub retry: Value,
@@ -83,16 +83,16 @@ impl Default for Options {
             is_api_proxied: true,
             auth: None,
             clock: Shifted::default(),
-            // All back-offs together last less than half a second.
+            // All backoffs combined last less than half a second.
             retry: json!({"maxAttempts": 4, "initialDelay": "50ms", "maxDelay": "200ms"}),
         }
     }
 }
 
-/// The system's clock, set wrong.
+/// The system clock with an offset.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Shifted {
-    /// So many seconds fast.
+    /// The number of seconds that the clock is ahead.
     pub seconds: i64,
 }
 
@@ -107,29 +107,29 @@ impl Clock for Shifted {
     }
 }
 
-/// What came of a scene, in words that are the same in every scene.
+/// The end state of a scene, normalized for comparison across scenes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Outcome {
     /// The data of every ConfigMap.
     config_maps: BTreeMap<String, String>,
-    /// Every key of the config store with its value, without the host's own book of what it has handled.
+    /// Every key of the config store with its value, excluding the host's ledger.
     keys: BTreeMap<String, String>,
     /// The pods that have a secret.
     secrets: Vec<String>,
 }
 
-/// What the servers' records say of a host.
+/// A host's activity according to the servers' logs.
 #[derive(Debug, Clone)]
 pub struct Record {
-    /// Requests to the API, and those that were refused before it.
+    /// Requests to the API, including those that the proxy refused.
     pub kubernetes: usize,
-    /// Requests to Vault, and those that were refused before it.
+    /// Requests to Vault, including those that the proxy refused.
     pub vault: usize,
-    /// Transactions that etcd was asked for, of such as read and such as write.
+    /// Transactions that etcd received, both reads and writes.
     pub asked: usize,
-    /// Those that changed the config store.
+    /// Transactions that changed the config store.
     pub transactions: usize,
-    /// What changed anything and succeeded, and how often that was sent.
+    /// The successful changes, with the number of times each was sent.
     pub changes: BTreeMap<String, usize>,
 }
 
@@ -139,7 +139,7 @@ pub struct Quiet {
     pub record: Record,
 }
 
-/// A scene without a fault, played once in a process.
+/// Returns the fault-free scene, which runs once per process.
 pub async fn quiet() -> Result<&'static Quiet> {
     static QUIET: OnceCell<Quiet> = OnceCell::const_new();
     QUIET
@@ -169,7 +169,7 @@ pub async fn quiet() -> Result<&'static Quiet> {
 }
 
 impl Scene {
-    /// Starts the host at the servers that tests share, when it is its turn.
+    /// Waits for exclusive use of the shared servers, and starts the host on them.
     pub async fn on_shared(name: &str, options: Options) -> Result<Self> {
         Box::pin(quiet()).await?;
         let turn = SHARED.lock().await;
@@ -179,7 +179,7 @@ impl Scene {
         Ok(scene)
     }
 
-    /// Starts the host at servers that may be stopped and killed, when it is its turn.
+    /// Waits for exclusive use of the servers that may be paused and killed, and starts the host on them.
     pub async fn on_own(name: &str, options: Options) -> Result<(Self, ControlPlane)> {
         static TURN: Mutex<()> = Mutex::const_new(());
         Box::pin(quiet()).await?;
@@ -190,7 +190,7 @@ impl Scene {
         Ok((scene, plane))
     }
 
-    /// Starts the host, which has nothing to do yet. `name` is part of no other scene's name.
+    /// Starts the host, which has nothing to do yet. `name` must not be a substring of another scene's name.
     async fn start(about: About, name: &str, options: Options) -> Result<Self> {
         let seed = name
             .bytes()
@@ -203,7 +203,7 @@ impl Scene {
             store.push(Proxy::of_bytes(endpoint, seed).await?);
         }
         let client = about.client().await?;
-        // What an earlier scene has left. At first there is no such kind.
+        // Delete the leftovers of an earlier scene. In the first scene the kind does not exist yet.
         if let Ok(configurators) = objects::api(
             &client,
             "configurator.dev/v1alpha1",
@@ -254,7 +254,7 @@ impl Scene {
         };
         let members: Vec<&str> = about.store.endpoints.iter().map(String::as_str).collect();
         for member in &members {
-            // One that was killed may still be coming back.
+            // A member that was killed may still be restarting.
             patiently(async || revision(&mut about.etcd(&[member]).await?).await).await?;
         }
         let mut etcd = about.etcd(&members).await?;
@@ -297,8 +297,7 @@ impl Scene {
         self.go_on().await
     }
 
-    /// Gives the host all pods at once, so that it does not keep pace with their creation; returns when it has begun
-    /// with them.
+    /// Gives the host all Pods at once, so that it cannot keep pace with their creation. Returns when it has started on them.
     pub async fn begin(&self) -> Result<()> {
         let api = self
             .world
@@ -327,19 +326,19 @@ impl Scene {
         self.delete().await
     }
 
-    /// Returns when so many pods have a ConfigMap.
+    /// Waits until `number` Pods have a ConfigMap.
     pub async fn until_configured(&self, number: usize) -> Result<()> {
         self.world
             .until("the host at work", || async {
                 let every = ListParams::default();
                 let found = self.config_maps().list_metadata(&every).await?;
-                // One is the cluster's own.
+                // One ConfigMap belongs to the cluster itself.
                 Ok(found.items.len() > number)
             })
             .await
     }
 
-    /// Returns when this sink is known to be unavailable, and has been so for longer than all back-offs together.
+    /// Waits until the host has marked this sink unavailable for longer than all backoffs combined.
     pub async fn outlasts_every_backoff(&self, sink: &str) -> Result<()> {
         let parked = format!("configurator_sink_parked{{sink=\"{sink}\"}} 1");
         let is_parked = || {
@@ -356,8 +355,7 @@ impl Scene {
         Ok(())
     }
 
-    /// Returns when objects are delayed by a server that answers but refuses, and have been so for longer than all back-offs
-    /// together.
+    /// Waits until a server that responds with refusals has delayed objects for longer than all backoffs combined.
     pub async fn delays_outlast_every_backoff(&self) -> Result<()> {
         let is_delayed = || {
             let objects = self.world.metric("configurator_objects");
@@ -381,7 +379,7 @@ impl Scene {
         Ok(())
     }
 
-    /// Creates one of them.
+    /// Creates one Pod.
     pub async fn create_pod(&self, number: usize) -> Result<()> {
         let pod: Pod = serde_json::from_value(json!({
             "metadata": {"name": pod(number), "annotations": {"config.configurator.dev/level": "low"}},
@@ -403,7 +401,7 @@ impl Scene {
 
     async fn delete(&self) -> Result<()> {
         for number in DELETED {
-            // At once: that a pod is about to go is a change as well.
+            // Delete immediately, because a terminating Pod counts as another change.
             let at_once = DeleteParams::default().grace_period(0);
             self.pods().delete(&pod(number), &at_once).await?;
         }
@@ -414,12 +412,12 @@ impl Scene {
         Api::namespaced(self.client.clone(), &self.name)
     }
 
-    /// The ConfigMaps that the host makes.
+    /// Returns the ConfigMaps that the host creates.
     pub fn config_maps(&self) -> Api<ConfigMap> {
         Api::namespaced(self.client.clone(), &self.name)
     }
 
-    /// Returns when the API has come back.
+    /// Waits until the API responds again.
     pub async fn until_api_answers(&self) -> Result<()> {
         self.world
             .until("the API is back", || async {
@@ -432,7 +430,7 @@ impl Scene {
             .await
     }
 
-    /// How often the host has listed its pods, in a stream or in pages, as the API's record has it.
+    /// Returns how often the host has listed its Pods, streamed or paged, according to the audit log.
     pub fn lists(&self) -> Result<usize> {
         let events = lines(&self.about.kubernetes.audit)?;
         let is_streamed = |event: &Value| {
@@ -447,7 +445,7 @@ impl Scene {
         Ok(events.iter().filter(is_list).count())
     }
 
-    /// How many of the host's requests the API has answered so, as its record has it.
+    /// Returns how many of the host's requests got this status, according to the audit log.
     pub fn answers(&self, status: u16) -> Result<usize> {
         let events = lines(&self.about.kubernetes.audit)?;
         let is_meant = |event: &&Value| {
@@ -456,7 +454,7 @@ impl Scene {
         Ok(events.iter().filter(is_meant).count())
     }
 
-    /// The token that the host has used last, as Vault's record has it.
+    /// Returns the token that the host used last, according to Vault's audit log.
     pub fn token(&self) -> Result<String> {
         let path = format!("secret/data/{}/", self.name);
         let events = lines(&self.about.vault.audit)?;
@@ -474,7 +472,7 @@ impl Scene {
             .to_owned())
     }
 
-    /// The member of the config store that leads.
+    /// Returns the leader of the config store.
     pub async fn leader(&self) -> Result<String> {
         let mut etcd = self.etcd.clone();
         let leader = etcd.status().await?.leader();
@@ -486,7 +484,7 @@ impl Scene {
         Ok(found.context("nobody leads")?.name().to_owned())
     }
 
-    /// Returns when Vault does not know a token any more.
+    /// Waits until Vault no longer recognizes a token.
     pub async fn until_ended(&self, token: &str) -> Result<()> {
         self.world
             .until("the end of the token", || async {
@@ -500,7 +498,7 @@ impl Scene {
             .await
     }
 
-    /// The fault is over.
+    /// Ends the fault.
     pub fn lift(&self) {
         for proxy in self.store.iter().chain([&self.kubernetes, &self.vault]) {
             proxy.set_line(Line::Open);
@@ -508,8 +506,8 @@ impl Scene {
         }
     }
 
-    /// Lifts the fault, waits until all is as without one, and holds the servers' records to that as well. `lost` says
-    /// how many answers may have been lost with the fault: what they answered to may have been sent again.
+    /// Ends the fault, waits for the fault-free state, and compares the servers' logs with those of the fault-free scene. `lost` is the
+    /// number of responses that the fault may have lost. Their requests may have been sent again.
     pub async fn converges(&self, lost: usize) -> Result<()> {
         let quiet = Box::pin(quiet()).await?;
         self.lift();
@@ -517,7 +515,7 @@ impl Scene {
         let mut last = None;
         let waiting = async {
             loop {
-                // A server that has just come back may still refuse.
+                // A server that has just restarted may still refuse requests.
                 match self.outcome().await {
                     Ok(outcome) if outcome == quiet.outcome => return,
                     Ok(outcome) => last = Some(Ok(difference(&quiet.outcome, &outcome))),
@@ -568,8 +566,7 @@ impl Scene {
             .iter()
             .filter_map(|(change, times)| {
                 let mut most = most.changes.get(change).copied().unwrap_or_default();
-                // A pod that is deleted is first one that is about to go. Whether that has a run is chance: it may be
-                // gone before.
+                // A deleted Pod is terminating first. That state gets a run only sometimes, because the Pod may disappear earlier.
                 if most > 0 && DELETED.clone().any(|number| change.contains(&pod(number))) {
                     most = most.max(2);
                 }
@@ -583,7 +580,7 @@ impl Scene {
         );
     }
 
-    /// What the status of the Configurator says that was given up.
+    /// Returns the permanent failures from the Configurator's status.
     pub async fn failures(&self) -> Result<Vec<Value>> {
         let configurators = self
             .world
@@ -595,7 +592,7 @@ impl Scene {
         Ok(failures.cloned().unwrap_or_default())
     }
 
-    /// What there is now.
+    /// Returns the current state.
     pub async fn outcome(&self) -> Result<Outcome> {
         let config_maps = self.config_maps().list(&ListParams::default()).await?;
         let config_maps = config_maps
@@ -626,7 +623,7 @@ impl Scene {
         })
     }
 
-    /// Returns when there are so many ConfigMaps and entries, so many of them changed, and nothing is under way.
+    /// Waits until there are ConfigMaps and entries for `pods` Pods, `changed` of them are changed, and no work is in progress.
     pub async fn until(&self, what: &str, pods: usize, changed: Option<usize>) -> Result<()> {
         self.world
             .until(what, || async {
@@ -644,19 +641,19 @@ impl Scene {
         self.world.settled_within(&[&self.name], PATIENCE).await
     }
 
-    /// Without what differs between scenes: the name, and uids.
+    /// Masks the parts of a text that differ between scenes: the name and the uids.
     fn said_alike(&self, text: &str) -> String {
         without_chance(&text.replace(&self.name, "SCENE"))
     }
 
-    /// The same of a key or value of the config store, without the prefix.
+    /// Masks a key or value of the config store in the same way, and strips the prefix.
     fn stored(&self, bytes: &[u8]) -> String {
         let text = String::from_utf8_lossy(bytes);
         let prefix = format!("{}/", self.name);
         self.said_alike(text.strip_prefix(&prefix).unwrap_or(&text))
     }
 
-    /// What the servers' records say of the host.
+    /// Returns the host's activity according to the servers' logs.
     pub async fn record(&self) -> Result<Record> {
         let mut changes = BTreeMap::new();
         let mut kubernetes = self.kubernetes.refused();
@@ -675,7 +672,7 @@ impl Scene {
                 .iter()
                 .any(|verb| event["verb"] == *verb);
             let code = event["responseStatus"]["code"].as_u64().unwrap_or_default();
-            // Statuses and Events are of the host itself.
+            // The host writes statuses and Events itself, so they do not count.
             let is_of_a_run = event["objectRef"]["resource"] == "configmaps";
             if is_change && is_of_a_run && code < 300 {
                 let change = format!(
@@ -707,7 +704,7 @@ impl Scene {
         let asked = asked(&self.about).await?;
         let asked = asked.iter().zip(&self.asked).map(|(now, before)| {
             let now = now.unwrap_or_default();
-            // One that was killed begins anew.
+            // The counter of a killed member restarts from zero.
             now.checked_sub(before.unwrap_or_default()).unwrap_or(now)
         });
         let asked = asked.sum();
@@ -721,7 +718,7 @@ impl Scene {
         })
     }
 
-    /// Every change of the config store under the host's prefix, as etcd remembers it; how many transactions made them.
+    /// Collects every change under the host's prefix from etcd's history. Returns the number of transactions that caused them.
     async fn transactions(&self, changes: &mut BTreeMap<String, usize>) -> Result<usize> {
         let mut etcd = self.etcd.clone();
         let end = revision(&mut etcd).await?;
@@ -765,12 +762,12 @@ impl std::fmt::Display for Record {
     }
 }
 
-/// Servers that may be stopped and killed; whoever does that starts them again.
+/// Returns servers that may be paused and killed. A test that does so must restart them.
 async fn own() -> Result<ControlPlane> {
     static OWN: OnceCell<ControlPlane> = OnceCell::const_new();
     let plane = OWN.get_or_try_init(|| async {
         let (sender, receiver) = tokio::sync::oneshot::channel();
-        // Its pipe belongs to the runtime that made it, and each test has its own: this one outlives them all.
+        // The pipe belongs to the runtime that created it, and each test has its own runtime. This runtime outlives all of them.
         std::thread::spawn(move || {
             let runtime = tokio::runtime::Builder::new_current_thread()
                 .enable_all()
@@ -790,7 +787,7 @@ async fn own() -> Result<ControlPlane> {
     Ok(plane.await?.clone())
 }
 
-/// Tries until it goes well: for questions to servers of which some may be away.
+/// Retries until the attempt succeeds. Use it for queries to servers that may be unavailable.
 pub async fn patiently<T>(attempt: impl AsyncFn() -> Result<T>) -> Result<T> {
     let trying = async {
         loop {
@@ -806,12 +803,12 @@ pub async fn patiently<T>(attempt: impl AsyncFn() -> Result<T>) -> Result<T> {
     }
 }
 
-/// The name of a pod.
+/// Returns the name of a Pod.
 pub fn pod(number: usize) -> String {
     format!("web-{number:02}")
 }
 
-/// Whether a key is the host's own: its book of what it has handled, and whose the prefix is.
+/// Returns whether a key is the host's own, such as its ledger or the owner of the prefix.
 fn is_own(key: &str) -> bool {
     key.starts_with("ledger/") || key == "owner" || key == "end"
 }
@@ -832,7 +829,7 @@ fn difference(expected: &Outcome, found: &Outcome) -> Vec<String> {
         .collect()
 }
 
-/// A text without what differs from run to run: uids, and which life of an object a record of the ledger is of.
+/// Masks the parts of a text that differ between runs: uids, and the `life` field of ledger records.
 fn without_chance(text: &str) -> String {
     const UID: &str = "[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}";
     let replaced = |pattern: &str, text: &str, word: &str| {
@@ -846,7 +843,7 @@ fn without_chance(text: &str) -> String {
     )
 }
 
-/// The events of a record. The last line may be half written.
+/// Reads the events of an audit log. The last line may be incomplete.
 fn lines(path: &std::path::Path) -> Result<Vec<Value>> {
     let text = std::fs::read_to_string(path)?;
     Ok(text
@@ -855,7 +852,7 @@ fn lines(path: &std::path::Path) -> Result<Vec<Value>> {
         .collect())
 }
 
-/// The API as the host reaches it, whose record knows the host by its name.
+/// Returns the host's connection to the API. Its user agent is `name`, which identifies it in the audit log.
 async fn hosts_cluster(about: &About, url: &str, name: &str) -> Result<Cluster> {
     let kubeconfig = Kubeconfig::read_from(&about.kubernetes.kubeconfig)?;
     let mut config =
@@ -867,8 +864,8 @@ async fn hosts_cluster(about: &About, url: &str, name: &str) -> Result<Cluster> 
     Ok(cluster::connect(&config)?)
 }
 
-/// How many transactions each member of the config store has been asked for, as its own metrics have it. Tests ask for
-/// none, only hosts do; these read by transactions as well. A member that is away does not tell.
+/// Returns the number of transactions that each member of the config store has received, from its metrics. Only hosts send transactions,
+/// which they also use for reads. The entry of an unavailable member is `None`.
 async fn asked(about: &About) -> Result<Vec<Option<usize>>> {
     let ca = reqwest::Certificate::from_pem(&std::fs::read(&about.ca)?)?;
     let mut identity = std::fs::read(&about.store.cert)?;
@@ -895,7 +892,7 @@ async fn asked(about: &About) -> Result<Vec<Option<usize>>> {
     Ok(asked)
 }
 
-/// The newest revision.
+/// Returns the latest revision.
 pub async fn revision(etcd: &mut etcd_client::Client) -> Result<i64> {
     let answer = etcd.get("none", None).await?;
     Ok(answer.header().context("no header")?.revision())

@@ -5,10 +5,10 @@ use configurator_tests::controlplane::{ControlPlane, Do};
 
 use crate::scene::{Options, Scene, patiently};
 
-/// Requests that may be under way at once, whose answers are lost.
+/// The maximum number of requests in flight, whose responses are lost.
 const UNDER_WAY: usize = 4;
 
-/// In the middle of the host's work `end` happens to servers, and `begin` after longer than all back-offs together.
+/// Applies `end` to the servers in the middle of the host's work, and `begin` after longer than all backoffs combined.
 async fn outage(name: &str, sink: &str, servers: &[&str], [end, begin]: [Do; 2]) -> Result<()> {
     let (scene, plane) = Scene::on_own(name, Options::default()).await?;
     scene.begin().await?;
@@ -57,7 +57,7 @@ async fn the_config_store_loses_its_quorum() -> Result<()> {
     outage("quorum", "configstore", &members, [Do::Kill, Do::Start]).await
 }
 
-/// The leader is lost, and a majority is left: the host goes on before it is back.
+/// The leader is lost but a quorum remains. The host must continue before the old leader returns.
 async fn no_leader(name: &str, [end, begin]: [Do; 2]) -> Result<()> {
     let (scene, plane) = Scene::on_own(name, Options::default()).await?;
     scene.begin().await?;

@@ -1,4 +1,4 @@
-//! Others who write the same objects at the same time.
+//! Other clients that write the same objects concurrently.
 
 use anyhow::Result;
 use configurator_core::backoff::mix;
@@ -8,18 +8,18 @@ use tokio_util::sync::CancellationToken;
 
 use crate::scene::{Options, Scene, pod};
 
-/// Others who write.
+/// The number of competing writers.
 const WRITERS: usize = 8;
-/// Objects that they write, of those that the host writes.
+/// The number of the host's objects that the competing writers also write.
 const CONTESTED: usize = 8;
-/// Conflicts that the host meets.
+/// The number of conflicts that the host must encounter.
 const CONFLICTS: usize = 8;
 
-/// Eight others take the same field of the same objects again and again, and let it go at the end.
+/// Eight other clients repeatedly take the same field of the same objects, and release it at the end.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn eight_others_write_the_same_objects() -> Result<()> {
     let options = Options {
-        // As long as others do not let go, there is nothing but to try again.
+        // While other clients own the field, the host can only retry.
         retry: json!({"maxAttempts": 100, "initialDelay": "200ms", "maxDelay": "1s"}),
         ..Options::default()
     };
@@ -34,7 +34,7 @@ async fn eight_others_write_the_same_objects() -> Result<()> {
                 let name = format!("{}-config", pod(object));
                 let mut body =
                     json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}});
-                // Who applies an empty map owns that it is empty.
+                // Applying an empty map would take ownership of the empty map.
                 if let Some(data) = data {
                     body["data"] = data;
                 }
@@ -42,7 +42,7 @@ async fn eight_others_write_the_same_objects() -> Result<()> {
                     .patch(&name, &params, &Patch::Apply(&body))
                     .await
                 {
-                    // The others are in each other's way as well.
+                    // The writers also conflict with each other.
                     Err(kube::Error::Api(status)) if status.code == 409 => Ok(()),
                     written => written.map(drop),
                 }

@@ -1,4 +1,4 @@
-//! Vault's tokens, which end or are revoked while the host works.
+//! Vault tokens that expire or are revoked while the host works.
 
 use anyhow::Result;
 use configurator_host::sinks::secretstore::vault::VaultAuth;
@@ -19,7 +19,7 @@ async fn a_token_ends_and_another_is_given() -> Result<()> {
     let vault = Operator::new(&ControlPlane::shared().await?)?;
     let folder = tempfile::tempdir()?;
     let file = folder.path().join("token");
-    // The scene's turn may be long in coming.
+    // Use a long-lived token, because the scene may wait a long time for the shared servers.
     let first = token(&vault, "ended", "1h").await?;
     std::fs::write(&file, &first)?;
     let auth = VaultAuth::Token {
@@ -33,7 +33,7 @@ async fn a_token_ends_and_another_is_given() -> Result<()> {
     let scene = Scene::on_shared("ended", options).await?;
     let short = token(&vault, "ended", "3s").await?;
     std::fs::write(&file, &short)?;
-    // The host has used it when it looked for partitions of namespaces that are gone.
+    // The host has already used this token to look for partitions of deleted namespaces.
     vault
         .write("auth/token/revoke", json!({"token": first}))
         .await?;

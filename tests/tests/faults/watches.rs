@@ -1,4 +1,4 @@
-//! Watches that break off, and whose past is gone when they come back.
+//! Watches that are aborted, and whose history is compacted before they reconnect.
 
 use anyhow::Result;
 use configurator_tests::controlplane::Do;
@@ -12,12 +12,12 @@ async fn watches_break_off_at_random() -> Result<()> {
     const BREAKS: u64 = 3;
     let scene = Scene::on_shared("watches", Options::default()).await?;
     scene.kubernetes.set_rule(Rule::BreakWatches { parts: 4 });
-    // Those that there are already would hold.
+    // The rule does not affect watches that are already open.
     scene.kubernetes.cut();
     for number in 0..PODS {
         scene.create_pod(number).await?;
         if scene.kubernetes.broken() < BREAKS {
-            // So that there is news again and again.
+            // Pace the creation, so that the watch keeps receiving events.
             scene.until_configured(number.saturating_sub(2)).await?;
         }
     }
@@ -26,7 +26,7 @@ async fn watches_break_off_at_random() -> Result<()> {
     scene.converges(0).await
 }
 
-/// While the watch is cut, objects come, change and go, and the API's etcd forgets its past.
+/// While the watch is cut, objects are created, changed and deleted, and the API's etcd compacts its history.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_past_of_a_watch_is_compacted() -> Result<()> {
     let (scene, plane) = Scene::on_own("compaction", Options::default()).await?;
@@ -37,7 +37,7 @@ async fn the_past_of_a_watch_is_compacted() -> Result<()> {
     let now = revision(&mut etcd).await?;
     let physical = CompactionOptions::new().with_physical();
     etcd.compact(now, Some(physical)).await?;
-    // What the API server itself remembers of the past goes with it.
+    // Restart the API server to drop its cached history too.
     plane.command(Do::Kill, "kube-apiserver").await?;
     plane.command(Do::Start, "kube-apiserver").await?;
     scene.until_api_answers().await?;

@@ -1,4 +1,4 @@
-//! What the clients are let loose on.
+//! The cluster that the clients run against.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -50,7 +50,7 @@ impl Embedded {
     /// Opens the store.
     async fn open(&self) -> ApiServer {
         let path = self.folder.path().join("cluster.redb");
-        // Whoever had it before may still be letting it go.
+        // The previous user may still be releasing the store.
         let store = until("the store is free", PATIENCE, || {
             match Store::open(&path, StoreOptions::default()) {
                 Err(OpenError::HeldByAnotherProcess { .. }) => Ok(None),
@@ -63,7 +63,7 @@ impl Embedded {
         ApiServer::open(store, options).await.unwrap()
     }
 
-    /// Serves it.
+    /// Serves the API at `addr`.
     async fn serve(&mut self, server: ApiServer, addr: SocketAddr) {
         let (stop, stopped) = oneshot::channel::<()>();
         let options = ServeOptions { addr, token: None };
@@ -81,7 +81,7 @@ impl Embedded {
 }
 
 impl Cluster {
-    /// The embedded API, served over TLS on loopback.
+    /// Starts the embedded API, served over TLS on loopback.
     pub async fn embedded() -> Self {
         let mut embedded = Embedded {
             folder: tempfile::tempdir().unwrap(),
@@ -93,14 +93,14 @@ impl Cluster {
         Self::of(Kind::Embedded(Box::new(embedded)), kubeconfig).await
     }
 
-    /// A real control plane that other tests use as well.
+    /// Returns a real control plane that other tests also use.
     pub async fn shared() -> Self {
         let about = ControlPlane::shared().await.unwrap();
         let kubeconfig = about.kubernetes.kubeconfig.clone();
         Self::of(Kind::Shared(Box::new(about)), kubeconfig).await
     }
 
-    /// A real control plane that can be stopped.
+    /// Starts a real control plane that can be stopped.
     pub async fn own() -> Self {
         let plane = ControlPlane::start(&Plan::default()).await.unwrap();
         let kubeconfig = plane.about().kubernetes.kubeconfig.clone();
@@ -148,7 +148,7 @@ impl Cluster {
         self.restart_after(async |_| ()).await;
     }
 
-    /// Stops the server, does something to the data of the embedded one while nobody is connected, and starts it again.
+    /// Stops the server and restarts it. For the embedded API, runs `meanwhile` on its data while no client is connected.
     pub async fn restart_after(&mut self, meanwhile: impl AsyncFnOnce(Client)) {
         match &mut self.kind {
             Kind::Embedded(embedded) => {
@@ -180,7 +180,7 @@ impl Cluster {
             .expect("the server does not come back");
     }
 
-    /// The objects of a kind: of the namespace, where the kind has one.
+    /// Returns the `Api` for a kind, scoped to the namespace if the kind is namespaced.
     pub async fn api(&self, api_version: &str, kind: &str) -> Api<DynamicObject> {
         objects::api(&self.client, api_version, kind, &self.namespace)
             .await
@@ -212,7 +212,7 @@ impl Cluster {
         api.create(&PostParams::default(), &object).await.unwrap()
     }
 
-    /// Returns the object when `holds` is true of it, or of its absence.
+    /// Waits until `holds` returns true for the object or its absence, and returns the object.
     pub async fn until(
         &self,
         api: &Api<DynamicObject>,
@@ -238,7 +238,7 @@ impl Cluster {
         }
     }
 
-    /// The objects of a kind by their names.
+    /// Returns the objects of a kind, sorted by name.
     pub async fn list(&self, api_version: &str, kind: &str) -> Vec<Value> {
         let api = self.api(api_version, kind).await;
         let found = api.list(&ListParams::default()).await.unwrap();
@@ -252,7 +252,7 @@ impl Cluster {
     }
 }
 
-/// Merges this into an object.
+/// Applies a merge patch to an object.
 pub async fn merge(api: &Api<DynamicObject>, name: &str, change: Value) -> DynamicObject {
     api.patch(name, &PatchParams::default(), &Patch::Merge(change))
         .await
@@ -267,13 +267,13 @@ async fn client(kubeconfig: &Path) -> Client {
     Client::try_from(config).unwrap()
 }
 
-/// A ConfigMap with one datum.
+/// Returns a ConfigMap with one value.
 pub fn config_map(name: &str, labels: Value, value: &str) -> Value {
     json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name, "labels": labels},
         "data": {"value": value}})
 }
 
-/// A Widget of a colour.
+/// Returns a Widget with this color.
 pub fn widget(name: &str, color: &str) -> Value {
     json!({"apiVersion": "clients.configurator.dev/v1", "kind": "Widget", "metadata": {"name": name},
         "spec": {"color": color}})

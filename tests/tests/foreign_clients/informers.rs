@@ -1,4 +1,4 @@
-//! Shared informers of client-go: they list, watch, and go on after the server was away.
+//! Shared informers of client-go. They list, watch, and resume after the server was unavailable.
 
 use expect_test::expect;
 use k8s_openapi::api::core::v1::ConfigMap;
@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use crate::cluster::{Cluster, config_map, merge, widget};
 use crate::program::Program;
 
-/// What an informer has handed out, a line for each; not what it hands out once more.
+/// Returns the events that an informer delivered, one per line, excluding redeliveries.
 fn transcript(program: &Program, informer: &str) -> String {
     let said = program.said();
     let of = |verb: &'static str| move |said: &Value| said[verb] == informer;
@@ -35,7 +35,7 @@ fn transcript(program: &Program, informer: &str) -> String {
             lines.push(format!("deleted {}: {}", text("name"), text("value")));
         }
     }
-    // A listing has no order, and an informer says that it is in sync while it hands out what it has listed.
+    // A list has no order, and an informer reports that it is synced while it still delivers the listed objects.
     let first = lines
         .iter()
         .filter(|line| line.ends_with("at first") || line.starts_with("synced"));
@@ -44,7 +44,7 @@ fn transcript(program: &Program, informer: &str) -> String {
     lines.join("\n")
 }
 
-/// Waits until an informer has handed out this many changes.
+/// Waits until an informer has delivered `count` changes.
 #[track_caller]
 fn changes(program: &Program, informer: &str, count: usize) {
     program.until(count, informer, |said| {
@@ -70,7 +70,7 @@ async fn check(mut cluster: Cluster) {
     changes(&program, "widgets", 2);
     changes(&program, "red", 1);
 
-    // What a selector lets in and out is an addition and a deletion to whoever watches by it.
+    // A watcher with a selector sees an addition when an object starts to match, and a deletion when it stops.
     cluster
         .create(config_map("second", json!({"watched": "yes"}), "1"))
         .await;
@@ -100,7 +100,7 @@ async fn check(mut cluster: Cluster) {
     changes(&program, "widgets", 4);
     changes(&program, "red", 3);
 
-    // Listers answer from what informers keep.
+    // Listers respond from the informers' caches.
     let answer = program.ask("configmaps watched=now", |said| {
         said["listed"] == "configmaps"
     });
@@ -122,7 +122,7 @@ async fn check(mut cluster: Cluster) {
     changes(&program, "configmaps", 7);
     cluster.delete(&maps, "plain").await;
     changes(&program, "configmaps", 8);
-    // Who has seen this is connected again.
+    // An informer that sees this Widget has reconnected.
     cluster.create(widget("dusk", "red")).await;
     changes(&program, "widgets", 5);
     changes(&program, "red", 4);
@@ -163,7 +163,7 @@ async fn check(mut cluster: Cluster) {
     is_calm(program);
 }
 
-/// Ends a program, of which nobody but a server that was away has given reason to complain.
+/// Stops a program and checks that its only errors are about the unavailable server.
 #[track_caller]
 fn is_calm(program: Program) {
     let ended = program.end();

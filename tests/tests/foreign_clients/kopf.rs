@@ -23,7 +23,7 @@ fn start(cluster: &Cluster) -> Program {
         .args(["--namespace", &cluster.namespace])
         .arg(handlers)
         .env("PYTHONPATH", packages)
-        // Nothing is written beside the sources.
+        // Do not write bytecode next to the sources.
         .env("PYTHONDONTWRITEBYTECODE", "1")
         .env("KUBECONFIG", &cluster.kubeconfig);
     Program::of(command)
@@ -60,7 +60,7 @@ async fn check(cluster: Cluster) {
     has(json!({"did": "update", "widget": "first", "old": "red", "new": "blue"}));
     has(json!({"did": "see", "type": "MODIFIED", "config_map": "first", "color": "blue"}));
 
-    // kopf holds what it handles by a finalizer, and its daemons until they have ended.
+    // kopf holds the objects that it handles with a finalizer, until their daemons have ended.
     cluster.delete(&widgets, "second").await;
     has(json!({"did": "end", "widget": "second"}));
     has(json!({"did": "delete", "widget": "second", "alike": ["second"]}));
@@ -69,7 +69,7 @@ async fn check(cluster: Cluster) {
         .await;
     has(json!({"did": "see", "type": "DELETED", "config_map": "second"}));
 
-    // It keeps in the object what it has seen of it last.
+    // kopf stores the last handled state in the object.
     let is_idle = |found: Option<&kube::api::DynamicObject>| {
         found.is_some_and(|found| {
             let progress = found.data["status"]["kopf"]["progress"].as_object();
@@ -115,7 +115,7 @@ async fn check(cluster: Cluster) {
         ["Handler 'create' failed temporarily: not yet"; 2]
     );
     assert_eq!(ended.said.last().unwrap(), &json!({"did": "stop"}));
-    // Nobody is left to let it go.
+    // The operator has stopped, so remove its finalizer manually.
     merge(&widgets, "first", json!({"metadata": {"finalizers": null}})).await;
     widgets
         .delete("first", &DeleteParams::default())

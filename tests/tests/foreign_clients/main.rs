@@ -1,8 +1,7 @@
-//! Clients that nobody here wrote: informers of client-go and of the official clients for Python and Java, a manager of
-//! controller-runtime, operators of kopf. Each is let loose on the embedded API as it is served, and on a real control plane, and must come
-//! to the same.
+//! Third-party clients: informers of client-go and of the official Python and Java clients, a controller-runtime manager, and kopf
+//! operators. Each runs against the served embedded API and against a real control plane, and must produce the same results.
 //!
-//! `cargo xtask test` builds them. kubectl has tests of its own, beside the embedded API.
+//! `cargo xtask test` builds them. kubectl has its own tests, next to the embedded API.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,

@@ -1,4 +1,4 @@
-//! A manager of controller-runtime: it leads by a Lease, holds by a finalizer, owns, writes statuses and Events.
+//! A controller-runtime manager. It uses leader election with a Lease, a finalizer and owned objects, and writes statuses and Events.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -12,7 +12,7 @@ use crate::cluster::{Cluster, merge, widget};
 use crate::program::{Ended, Program};
 
 impl Program {
-    /// Returns when it has done this to that Widget so often.
+    /// Waits until the manager has done `what` to the Widget `count` times.
     #[track_caller]
     fn has_done(&self, count: usize, what: &str, widget: &str) {
         self.until(count, &format!("{what} {widget}"), |said| {
@@ -20,7 +20,7 @@ impl Program {
         });
     }
 
-    /// Returns when it has written a status that says how many Widgets are alike.
+    /// Waits until the manager has written a status with this number of matching Widgets.
     #[track_caller]
     fn has_counted(&self, widget: &str, generation: u64, alike: u64) {
         self.until(1, &format!("status of {widget}"), |said| {
@@ -45,19 +45,19 @@ async fn check(cluster: Cluster) {
         .await;
     cluster.create(widget("first", "red")).await;
 
-    // The first manager leads, the second waits for its turn.
+    // The first manager is the leader, and the second is on standby.
     let leader = Program::start(&cluster, "manager", &[]);
     leader.until(1, "to lead", |said| said["did"] == "lead");
     leader.has_counted("first", 1, 1);
     let waiting = Program::start(&cluster, "manager", &[]);
     waiting.until(1, "to start", |said| said["did"] == "start");
 
-    // What one object says depends on others, by an index of the cache.
+    // The status of one object depends on other objects, through a cache index.
     cluster.create(widget("second", "red")).await;
     leader.has_counted("first", 1, 2);
     leader.has_counted("second", 1, 2);
 
-    // What it owns comes back, however it was spoilt.
+    // The manager restores owned objects that were changed or deleted.
     merge(&maps, "first", json!({"data": {"rgb": "none"}})).await;
     leader.has_done(2, "write", "first");
     cluster.delete(&maps, "second").await;
@@ -69,7 +69,7 @@ async fn check(cluster: Cluster) {
         })
         .await;
 
-    // A Secret that it watches by its name alone changes what it writes.
+    // A Secret that the manager watches only by name affects what it writes.
     merge(&secrets, "palette", json!({"stringData": {"red": "#e00"}})).await;
     leader.has_done(3, "write", "first");
     leader.has_done(3, "write", "second");
@@ -94,7 +94,7 @@ async fn check(cluster: Cluster) {
     };
     expect![[r#"Widget.clients.configurator.dev "third" is invalid: spec.color: Unsupported value: "purple": supported values: "red", "green", "blue""#]].assert_eq(&refused.message);
 
-    // The first lets go of its lease when it ends, and the second goes on.
+    // The first manager releases its Lease when it stops, and the second takes over.
     let first = leader.end();
     waiting.until(1, "to lead", |said| said["did"] == "lead");
     cluster.create(widget("third", "green")).await;
@@ -104,7 +104,7 @@ async fn check(cluster: Cluster) {
     for api in [&maps, &accounts] {
         cluster.until(api, "first", |found| found.is_none()).await;
     }
-    // Events are sent when there is time.
+    // Events are sent asynchronously.
     let deadline = Instant::now() + PATIENCE;
     while events(&cluster, "v1", "involvedObject", "message")
         .await
@@ -170,14 +170,14 @@ fn is_calm(ended: &Ended) {
         .filter(|said| !said["error"].is_null())
         .collect();
     assert!(errors.is_empty(), "{errors:?}");
-    // A manager that ends lets go of its lease and of requests under way, and may be told of that while it ends.
+    // A manager that stops releases its Lease and cancels in-flight requests, and may log errors about that.
     let lost = "error received after stop sequence was engaged: leader election lost";
     let mut complaints = ended.complaints();
     complaints.retain(|complaint| complaint != lost && !complaint.ends_with("context canceled"));
     assert_eq!(complaints, [""; 0]);
 }
 
-/// What the managers have left behind.
+/// Returns the state that the managers left behind.
 async fn state(cluster: &Cluster) -> String {
     let mut lines = Vec::new();
     for widget in cluster.list("clients.configurator.dev/v1", "Widget").await {
@@ -221,16 +221,16 @@ async fn state(cluster: &Cluster) -> String {
             spec["leaseTransitions"]
         ));
     }
-    // Either form of an Event is seen in either API.
+    // Both forms of Event are visible in both APIs.
     lines.extend(events(cluster, "v1", "involvedObject", "message").await);
     lines.extend(events(cluster, "events.k8s.io/v1", "regarding", "note").await);
     lines.join("\n")
 }
 
-/// What the Events of an API say, each once.
+/// Returns the deduplicated Events of an API.
 async fn events(cluster: &Cluster, api: &str, about: &str, note: &str) -> BTreeSet<String> {
     let events = cluster.list(api, "Event").await;
-    // A manager that ends stops leading, and says so if it has the time.
+    // A manager that stops reports that it stopped leading only if it has time.
     let is_last_word = |event: &&Value| text(&event[note]).ends_with(" stopped leading");
     let told = events
         .iter()
@@ -238,7 +238,7 @@ async fn events(cluster: &Cluster, api: &str, about: &str, note: &str) -> BTreeS
         .map(|event| {
             let about = &event[about];
             let mut note = text(&event[note]).to_owned();
-            // A manager that leads says so under a name made up by chance.
+            // A manager reports its leadership under a random name.
             if let Some(end) = note.find(" became leader") {
                 note.replace_range(..end, "someone");
             }
@@ -253,7 +253,7 @@ async fn events(cluster: &Cluster, api: &str, about: &str, note: &str) -> BTreeS
     told.collect()
 }
 
-/// Who has written which part of an object.
+/// Returns the field managers of an object.
 fn managers(object: &Value) -> Vec<String> {
     let entries = object["metadata"]["managedFields"].as_array();
     let mut entries: Vec<String> = entries

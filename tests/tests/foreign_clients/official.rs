@@ -10,20 +10,20 @@ use serde_json::{Value, json};
 use crate::cluster::{Cluster, config_map, merge};
 use crate::program::Program;
 
-/// The informer in Python.
+/// Returns the command for the Python informer.
 fn python(cluster: &Cluster) -> Command {
     let mut command = Command::new("python3");
     command
         .arg(guests::workspace().join("tests/servers/kopf/informer.py"))
         .arg(&cluster.namespace)
         .env("PYTHONPATH", guests::cache().unwrap().join("kopf"))
-        // Nothing is written beside the sources.
+        // Do not write bytecode next to the sources.
         .env("PYTHONDONTWRITEBYTECODE", "1")
         .env("KUBECONFIG", &cluster.kubeconfig);
     command
 }
 
-/// The informer in Java, which is compiled as it starts.
+/// Returns the command for the Java informer, which is compiled at startup.
 fn java(cluster: &Cluster) -> Command {
     let packages = guests::cache().unwrap().join("java");
     assert!(

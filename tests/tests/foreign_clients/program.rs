@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use crate::cluster::Cluster;
 
-/// A client that prints a document a line, and ends when its standard input does.
+/// A client that prints one document per line, and exits when its standard input closes.
 pub struct Program {
     running: Running,
     questions: Option<ChildStdin>,
@@ -33,7 +33,7 @@ impl Program {
         Self::of(command)
     }
 
-    /// Starts any that does as they do.
+    /// Starts any command that follows the same protocol.
     pub fn of(mut command: Command) -> Self {
         command.stdin(Stdio::piped());
         let mut running = Running::start(command).unwrap();
@@ -41,12 +41,12 @@ impl Program {
         Self { running, questions }
     }
 
-    /// What it has said so far.
+    /// Returns the documents printed so far.
     pub fn said(&self) -> Vec<Value> {
         documents(&self.running.stdout())
     }
 
-    /// Returns when it has said this many things of which `holds` is true.
+    /// Waits until the client has printed `count` documents for which `holds` returns true.
     #[track_caller]
     pub fn until(&self, count: usize, what: &str, holds: impl Fn(&Value) -> bool) {
         let enough =
@@ -54,7 +54,7 @@ impl Program {
         self.running.until_stdout(what, enough).unwrap();
     }
 
-    /// Asks it something, and returns the answer: the next thing of which `is_answer` is true.
+    /// Sends a query and returns the next document for which `is_answer` returns true.
     #[track_caller]
     pub fn ask(&mut self, question: &str, is_answer: impl Fn(&Value) -> bool) -> Value {
         let before = self.said().iter().filter(|said| is_answer(said)).count();
@@ -65,14 +65,14 @@ impl Program {
         answers.nth(before).unwrap()
     }
 
-    /// Lets it end, and returns what it has logged.
+    /// Closes the client's standard input, waits for it to exit, and returns its output.
     #[track_caller]
     pub fn end(mut self) -> Ended {
         drop(self.questions.take());
         self.finish()
     }
 
-    /// Asks it to end by a signal, and returns what it has logged.
+    /// Stops the client with SIGTERM and returns its output.
     #[track_caller]
     pub fn terminate(self) -> Ended {
         self.running.signal("TERM").unwrap();
@@ -93,13 +93,13 @@ impl Program {
 
 /// A client that has ended.
 pub struct Ended {
-    /// What it has said.
+    /// The documents that the client printed.
     pub said: Vec<Value>,
     log: String,
 }
 
 impl Ended {
-    /// What it has logged as a warning or an error: of each line its message, with the error that it is about.
+    /// Returns the logged warnings and errors, each as its message followed by its error.
     pub fn complaints(&self) -> Vec<String> {
         self.log
             .lines()
@@ -118,7 +118,7 @@ impl Ended {
 }
 
 fn documents(text: &str) -> Vec<Value> {
-    // The last line may not be whole yet.
+    // The last line may be incomplete.
     let whole = text.rfind('\n').map_or("", |end| &text[..end]);
     whole
         .lines()

@@ -1,4 +1,4 @@
-//! Typed clients of Go that take nothing but protobuf.
+//! Typed Go clients that accept only protobuf.
 
 use expect_test::{Expect, expect};
 use serde_json::{Value, json};

@@ -7,9 +7,9 @@ use expect_test::expect;
 
 use crate::bench::{Names, Server, get, local_sink, send, shown, sink, sink_with};
 
-/// Hosts that all stand for an address that is forbidden unless it is listed.
+/// Hosts that resolve to an address that is forbidden unless it is listed.
 const FORBIDDEN: &[&str] = &[
-    // Loopback, plainly and as URL parsers read it.
+    // Loopback, in plain form and in the other forms that URL parsers accept.
     "127.0.0.1",
     "127.0.0.2",
     "127.255.255.254",
@@ -67,7 +67,7 @@ const FORBIDDEN: &[&str] = &[
     "[2606:4700::5efe:7f00:1]",
     "[::1%25lo]",
     "[::1%lo]",
-    // No address at all.
+    // Unspecified addresses.
     "0.0.0.0",
     "0",
     "0x0",
@@ -106,7 +106,7 @@ const FORBIDDEN: &[&str] = &[
     "[fd12:3456::1]",
     "[fec0::1]",
     "[::ffff:a00:1]",
-    // Everything else that is not of the internet.
+    // All other non-public addresses.
     "192.0.2.1",
     "198.51.100.1",
     "203.0.113.1",
@@ -124,13 +124,13 @@ const FORBIDDEN: &[&str] = &[
     "[4000::1]",
 ];
 
-/// No connection is tried: that would be an outage, or an answer where the address is that of the server.
+/// No connection is attempted. An attempt would show up as an outage, or as a response if the address is the server's.
 #[tokio::test]
 async fn every_spelling_of_a_forbidden_address_is_refused_before_a_connection_is_made() {
     let server = Server::willing().await;
     let port = server.port();
     let mut table = String::new();
-    // A network, however wide, has none of the addresses that must be listed themselves.
+    // Even the widest network does not cover the addresses that must be listed individually.
     let names = Arc::new(Names::default());
     names.set("localhost", &["127.0.0.1"]);
     names.set("localhost.", &["127.0.0.1"]);
@@ -268,7 +268,7 @@ async fn every_spelling_of_a_forbidden_address_is_refused_before_a_connection_is
     assert_eq!(server.connections(), 0);
 }
 
-/// A name is in a URL as it is, and only its addresses tell where it leads.
+/// A URL does not reveal where a name leads. Only the resolved addresses do.
 #[tokio::test]
 async fn a_name_that_leads_to_a_forbidden_address_is_refused_and_the_address_is_not_told() {
     let server = Server::willing().await;
@@ -304,7 +304,7 @@ async fn a_name_that_leads_to_a_forbidden_address_is_refused_and_the_address_is_
     ] {
         names.set("hooks.shop.svc", &[address]);
         names.set("hooks.example.com", &[address]);
-        // One good address hides no bad one.
+        // An allowed address does not hide a forbidden one.
         names.set("both.example.com", &["1.1.1.1", address]);
         for name in ["hooks.shop.svc", "hooks.example.com", "both.example.com"] {
             let answer = send(&sink, get(format!("http://{name}{port}/"))).await;
@@ -351,7 +351,7 @@ async fn a_listed_host_may_have_the_addresses_that_are_listed_for_it() {
         reached += 1;
     }
     for (listed, host) in [
-        // Without its port it stands for the port of the scheme.
+        // An entry without a port means the default port of the scheme.
         ("127.0.0.1", "127.0.0.1"),
         ("127.0.0.1:1", "127.0.0.1"),
         ("hooks.shop.svc = 127.0.0.1", "hooks.shop.svc"),
@@ -516,7 +516,7 @@ async fn a_url_must_name_its_host_plainly() {
     assert_eq!(server.requests(), Vec::<String>::new());
 }
 
-/// A proxy would see what is meant for others, and connect to where the host does not.
+/// A proxy would see data meant for others, and could connect to addresses that the host refuses.
 #[test]
 fn proxies_of_the_environment_are_not_used() {
     const TEST: &str = "addresses::proxies_of_the_environment_are_not_used";
@@ -526,7 +526,7 @@ fn proxies_of_the_environment_are_not_used() {
         .enable_all()
         .build()
         .unwrap();
-    // The environment of a process cannot be changed safely, so the request is made by another one.
+    // A process cannot safely change its own environment, so a child process sends the request.
     if let Ok(url) = std::env::var(TARGET) {
         let answer = runtime.block_on(send(&local_sink(), get(url)));
         assert_eq!(answer.unwrap().http_response.unwrap().status, 200);

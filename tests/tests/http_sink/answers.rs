@@ -1,4 +1,4 @@
-//! Answers, and what is none.
+//! Valid and invalid responses.
 
 use std::time::Duration;
 
@@ -14,10 +14,10 @@ use crate::bench::{
     with_headers,
 };
 
-/// The most bytes of an answer's body.
+/// The maximum size of a response body in bytes.
 const MAX_BODY: usize = 4 << 20;
 
-/// Sends a request to a server that answers with these bytes: what the next handler gets.
+/// Sends a request to a server that responds with these bytes, and checks what the next handler receives.
 async fn check_answer(answer: &[u8], expected: Expect) {
     let server = Server::answering(answer).await;
     let found = shown(send(&server.sink(), post(server.url("/"), "x")).await);
@@ -56,7 +56,7 @@ async fn any_status_is_an_answer_that_the_next_handler_judges() {
             no"#]],
     )
     .await;
-    // A wait that the endpoint asks for is in its header, for the next handler; there is no fault that could carry it.
+    // The next handler gets the requested delay in the header. The response causes no fault that could carry it.
     check_answer(
         b"HTTP/1.1 429 Too Many Requests\r\nRetry-After: 7\r\ncontent-length: 0\r\n\r\n",
         expect![[r#"
@@ -95,7 +95,7 @@ async fn any_status_is_an_answer_that_the_next_handler_judges() {
             abcde"#]],
     )
     .await;
-    // Nothing was offered, so nothing is unpacked.
+    // The request offered no encoding, so the body is not decompressed.
     check_answer(
         b"HTTP/1.1 200 OK\r\ncontent-encoding: gzip\r\ncontent-length: 3\r\n\r\n\x1f\x8b\x08",
         expect![[r#"
@@ -126,7 +126,7 @@ async fn a_redirect_is_an_answer_and_is_not_followed() {
             other.url("/elsewhere")
         ))
         .await;
-        // Also where the other host may be reached.
+        // This holds even if the other host is allowed.
         let sink = sink(&[&server.host, &other.host]);
         let answer = send(&sink, get(server.url("/"))).await.unwrap();
         let response = answer.http_response.unwrap();
@@ -147,7 +147,7 @@ async fn what_cannot_be_reached_is_an_outage() {
     assert_eq!(fault.kind.reaction(), Reaction::Park);
     assert!(fault.message.contains("tcp connect error: "), "{fault}");
 
-    // A label that is too long for any name, so that nobody is asked.
+    // The label is too long for a DNS name, so no query is sent.
     let name = format!("{}.invalid", "a".repeat(64));
     let fault = send(&local_sink(), get(format!("http://{name}/")))
         .await

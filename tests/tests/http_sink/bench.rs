@@ -18,29 +18,29 @@ use configurator_tests::world::PATIENCE;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 
-/// How long a request may take at a server that is too slow for it.
+/// The request timeout for tests in which the server is too slow.
 pub const SHORT: Duration = Duration::from_millis(200);
 
-/// What stands before a request that is not whole.
+/// The prefix that marks an incomplete request.
 const BROKEN_OFF: &str = "(broken off) ";
 
-/// What a server does with a connection once it has read a request.
+/// The behavior of a server after it has read a request.
 pub enum Manner {
     /// Sends these bytes and closes.
     Answers(Vec<u8>),
-    /// Sends these bytes, and then these others again and again.
+    /// Sends the first bytes, and then repeats the second bytes endlessly.
     GoesOn(Vec<u8>, Vec<u8>),
-    /// Sends these bytes, and then one more every few milliseconds, for ever.
+    /// Sends these bytes, and then one more byte every few milliseconds, endlessly.
     Dribbles(Vec<u8>),
     /// Sends these bytes for each request of a connection.
     KeepsOn(Vec<u8>),
-    /// Waits until the client has gone.
+    /// Waits until the client disconnects.
     IsSilent,
 }
 
-/// A server of one manner that keeps what it was sent.
+/// A server with a fixed behavior that records its requests.
 pub struct Server {
-    /// As a URL names it.
+    /// The host and port, as in a URL.
     pub host: String,
     seen: Arc<Mutex<Vec<String>>>,
     connections: Arc<AtomicUsize>,
@@ -76,7 +76,7 @@ impl Server {
         Self::answering("HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: 0\r\n\r\n").await
     }
 
-    /// One that keeps its connections open.
+    /// Starts a server that keeps its connections open.
     pub async fn patient() -> Self {
         let answer = b"HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n";
         Self::new(Manner::KeepsOn(answer.to_vec())).await
@@ -86,22 +86,22 @@ impl Server {
         format!("http://{}{path}", self.host)
     }
 
-    /// As in `:4321`.
+    /// Returns the port, such as `:4321`.
     pub fn port(&self) -> String {
         self.host[self.host.find(':').unwrap()..].to_owned()
     }
 
-    /// A sink that may go to this server.
+    /// Returns a sink that may connect to this server.
     pub fn sink(&self) -> HttpSink {
         sink(&[&self.host])
     }
 
-    /// How many connections were made.
+    /// Returns the number of connections so far.
     pub fn connections(&self) -> usize {
         self.connections.load(Ordering::Relaxed)
     }
 
-    /// The requests that came, with a name for the port that differs from run to run.
+    /// Returns the received requests, with a placeholder for the port, which differs between runs.
     pub fn requests(&self) -> Vec<String> {
         let port = self.port();
         let seen = self.seen.lock().unwrap();
@@ -150,12 +150,12 @@ async fn serve(
         }
         Manner::IsSilent => {}
     }
-    // Until the client closes: a socket that is dropped with unread bytes would take back what it has sent.
+    // Read until the client closes. Dropping a socket with unread bytes would discard the data it has sent.
     while connection.read(&mut [0; 1024]).await? > 0 {}
     Ok(())
 }
 
-/// A request with its body, as it came.
+/// Reads a raw request with its body.
 async fn read(connection: &mut TcpStream) -> std::io::Result<String> {
     let mut bytes = Vec::new();
     let mut buffer = [0; 4096];
@@ -187,7 +187,7 @@ async fn read(connection: &mut TcpStream) -> std::io::Result<String> {
     }
 }
 
-/// A sink whose operator lists these hosts.
+/// Returns a sink whose operator lists these hosts.
 pub fn sink(inner_hosts: &[&str]) -> HttpSink {
     HttpSink::new(options(inner_hosts))
 }
@@ -202,12 +202,12 @@ pub fn options(inner_hosts: &[&str]) -> HttpOptions {
     }
 }
 
-/// A sink that may go to any server on this machine.
+/// Returns a sink that may connect to any server on this machine.
 pub fn local_sink() -> HttpSink {
     sink(&["* = 127.0.0.1 ::1"])
 }
 
-/// Names that no server of the world is asked for.
+/// An in-memory name resolver that queries no DNS server.
 #[derive(Debug, Default)]
 pub struct Names(Mutex<BTreeMap<String, Vec<IpAddr>>>);
 
@@ -235,7 +235,7 @@ pub fn sink_with(names: &Arc<Names>, inner_hosts: &[&str]) -> HttpSink {
     })
 }
 
-/// An address where nobody listens: the port is free again once its listener is gone.
+/// Returns an address without a listener. The port is free again once its listener is dropped.
 pub async fn free_host() -> String {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     listener.local_addr().unwrap().to_string()
@@ -289,7 +289,7 @@ pub async fn send_as(
         .expect("the sink does not answer")
 }
 
-/// What came of a request, for people.
+/// Renders the result of a request as readable text.
 pub fn shown(answer: Result<Answer, Fault>) -> String {
     let answer = match answer {
         Ok(answer) => answer,

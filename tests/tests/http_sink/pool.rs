@@ -1,4 +1,4 @@
-//! Connections that are used again.
+//! Connection reuse.
 
 use std::sync::Arc;
 
@@ -55,7 +55,7 @@ async fn no_connection_is_kept_where_the_operator_says_so() {
     assert_eq!(server.connections(), 3);
 }
 
-/// What one Configurator was connected to says nothing of where another one may go.
+/// A connection of one Configurator does not grant access to another Configurator.
 #[tokio::test]
 async fn a_name_is_checked_for_each_configurator_and_each_connection() {
     let server = Server::patient().await;
@@ -65,16 +65,16 @@ async fn a_name_is_checked_for_each_configurator_and_each_connection() {
     let url = format!("http://hooks.shop.svc{port}/");
     names.set("hooks.shop.svc", &["127.0.0.1"]);
     send_as(&sink, get(&*url), &scope_of("a")).await.unwrap();
-    // Whoever answers for the name changes their mind, as in an attack by rebinding.
+    // The name now resolves to a different address, as in a DNS rebinding attack.
     names.set("hooks.shop.svc", &["169.254.169.254"]);
-    // This connection goes where it always went.
+    // The existing connection still goes to the original address.
     send_as(&sink, get(&*url), &scope_of("a")).await.unwrap();
     let refused = send_as(&sink, get(&*url), &scope_of("b")).await;
     assert_eq!(refused.unwrap_err().kind, FaultKind::ResourcePermission);
     assert_eq!(server.connections(), 1);
 }
 
-/// A port is permitted by itself, also where the name has been resolved for another one.
+/// Each port is checked separately, even if the name was already resolved for another port.
 #[tokio::test]
 async fn a_connection_to_one_port_permits_no_other() {
     let (server, other) = (Server::patient().await, Server::patient().await);
@@ -89,7 +89,7 @@ async fn a_connection_to_one_port_permits_no_other() {
     assert_eq!(other.connections(), 0);
 }
 
-/// Connections to many servers would use up what the host has for all Configurators.
+/// Connections to many servers would exhaust the resources that all Configurators share.
 #[tokio::test]
 async fn connections_are_kept_to_the_servers_that_were_used_last() {
     let mut servers = Vec::new();

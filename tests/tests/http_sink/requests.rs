@@ -13,7 +13,7 @@ use expect_test::{Expect, expect};
 
 use crate::bench::{Server, get, post, scope, send, sink, with_headers};
 
-/// Sends a request to a willing server: how it arrives there, or why it is not sent.
+/// Sends a request to a server that accepts everything. Checks how the request arrives, or why it is not sent.
 async fn check_arrival(request: impl FnOnce(&Server) -> HttpRequest, expected: Expect) {
     let server = Server::willing().await;
     let answer = send(&server.sink(), request(&server)).await;
@@ -253,7 +253,7 @@ async fn a_url_that_is_too_long_is_not_sent_and_no_outage() {
     .await;
 }
 
-/// The rule that allows a request is looked for before anything of the output is sent.
+/// The host looks up the rule that allows a request before it sends any part of the output.
 #[test]
 fn the_plan_checks_method_and_host_before_the_sink_is_asked() {
     let capabilities = Capabilities {

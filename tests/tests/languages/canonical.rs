@@ -1,4 +1,4 @@
-//! Documents in a form that depends on what they say, not on how a language writes it: keys in order, no spaces, numbers by value.
+//! A canonical form of documents that is independent of the language: sorted keys, no spaces, and numbers by value.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use configurator_core::handler::HandlerOutput;
 use configurator_core::request::Operation;
 use serde_json::value::RawValue;
 
-/// An output whose documents are all in that form.
+/// Converts all documents of an output to the canonical form.
 pub fn output(mut output: HandlerOutput) -> HandlerOutput {
     let reads = output.reads.iter_mut();
     let pre_terminate = output
@@ -45,7 +45,7 @@ fn each<'d>(documents: impl IntoIterator<Item = &'d mut Document>) {
     }
 }
 
-/// A document.
+/// Returns the canonical form of a document.
 pub fn text(json: &str) -> String {
     match json.trim_start().as_bytes().first() {
         Some(b'{') => {
@@ -70,7 +70,7 @@ pub fn text(json: &str) -> String {
     }
 }
 
-/// An integer that is written as a fraction is the same number; what no `f64` has keeps its digits.
+/// Normalizes a number. An integer written as a fraction is the same number. A value that no `f64` can represent keeps its digits.
 fn number(literal: &str) -> String {
     let is_integer = literal
         .bytes()

@@ -1,4 +1,4 @@
-//! One call, as `cases.yaml` has it. Documents are JSON texts, so that they reach the module byte for byte.
+//! One call from `cases.yaml`. Documents are JSON strings, so that they reach the module byte for byte.
 
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
@@ -12,7 +12,7 @@ use configurator_tests::pipeline_plan::Planned;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-/// A call. What is not given has a plain default.
+/// A call. Omitted fields have simple defaults.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Case {
@@ -20,7 +20,7 @@ pub struct Case {
     pub handler: String,
     #[serde(default)]
     object: Option<String>,
-    /// In place of an object, one with a list of so many.
+    /// Replaces the object with one that has a list of this length.
     #[serde(default)]
     items: u32,
     #[serde(default)]
@@ -41,7 +41,7 @@ pub struct Case {
     plan: Option<Planned>,
     #[serde(default)]
     pub seed: u64,
-    /// Documents that are passed on are told as they stand.
+    /// True if passed-on documents are shown exactly as written.
     #[serde(default)]
     pub as_written: bool,
 }
@@ -93,7 +93,7 @@ struct Response {
     headers: Vec<(String, String)>,
     #[serde(default)]
     body: String,
-    /// In place of a body, one that need not be text.
+    /// A binary body, used instead of `body`.
     #[serde(default)]
     bytes: Vec<u8>,
 }
@@ -114,7 +114,7 @@ struct Last {
 const NOW: &str = "2026-02-28T23:59:58.125Z";
 
 impl Case {
-    /// A call of a handler with nothing but a seed.
+    /// Creates a call of a handler with only a seed.
     pub fn of_seed(handler: &str, seed: u64) -> Self {
         Self {
             name: handler.into(),

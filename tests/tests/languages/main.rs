@@ -1,4 +1,4 @@
-//! One behaviour, five languages: `tests/modules/conformance`.
+//! The same behavior in five languages. See `tests/modules/conformance`.
 #![allow(
     clippy::unwrap_used,
     clippy::panic,
@@ -23,7 +23,7 @@ use expect_test::expect_file;
 
 use crate::case::Case;
 
-/// Holds the modules of a language to the files that all five are held to.
+/// Checks the modules of a language against the golden files that all five languages share.
 fn check(language: &str) {
     let folder = modules(language);
     let path = folder.join("conformance.wasm");
@@ -53,7 +53,7 @@ fn check(language: &str) {
     scenarios::check(language, folder);
 }
 
-/// The folder with the modules of a language.
+/// Returns the folder with the modules of a language.
 fn modules(language: &str) -> PathBuf {
     let folder = guests::folder().unwrap();
     match language {

@@ -1,4 +1,4 @@
-//! Mistakes at `configurator new` and `configurator build`: each message says what to do.
+//! Errors of `configurator new` and `configurator build`. Each message must explain what to do.
 
 use std::fs;
 use std::path::Path;
@@ -9,13 +9,13 @@ use configurator_tests::program::Program;
 use expect_test::{Expect, expect};
 use tempfile::TempDir;
 
-/// What the program says in this folder, with what differs from place to place left out.
+/// Runs the program in this folder, expecting failure, and returns its output with local paths masked.
 fn said(program: Program, folder: &Path) -> Result<String> {
     let text = program.folder(folder).fails()?;
     let folder = folder.canonicalize()?.display().to_string();
     let cache = guests::cache()?.display().to_string();
     let text = text.replace(&folder, "FOLDER").replace(&cache, "CACHE");
-    // The folder of a build has the name of the module's, and a digest of where it is.
+    // A build folder is named after the module's folder and a digest of its path.
     let parts = text.split('/').map(|part| match part.rsplit_once('-') {
         Some((name, digest)) if u64::from_str_radix(digest, 16).is_ok() => format!("{name}-DIGEST"),
         _ => part.to_owned(),
@@ -28,7 +28,7 @@ fn check(program: Program, folder: &TempDir, expected: Expect) -> Result<()> {
     Ok(())
 }
 
-/// The program as whoever has no tools but these runs it.
+/// Returns the program with only the tools in `path` available.
 fn poor(subcommand: &str, path: &str) -> Program {
     Program::new(subcommand)
         .env("PATH", path)
@@ -83,7 +83,7 @@ fn a_new_module_has_a_name_a_language_and_a_place() -> Result<()> {
             error: cannot make file/greeter: Not a directory (os error 20)
         "#]],
     )?;
-    // As on a disk that is full.
+    // Simulate a full disk.
     let full = "trap '' XFSZ; ulimit -f 0 || exit 9";
     check(
         Program::after(full, "new").args("c other"),
@@ -92,7 +92,7 @@ fn a_new_module_has_a_name_a_language_and_a_place() -> Result<()> {
             error: no space is left for other/.gitignore: File too large (os error 27). Free some and try again
         "#]],
     )?;
-    // What was written until then is not in the way.
+    // The partially written files do not block a retry.
     Program::new("new")
         .args("c other")
         .folder(folder.path())

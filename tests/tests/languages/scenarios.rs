@@ -11,7 +11,7 @@ use configurator_tests::guests;
 use configurator_tests::world::{Place, World, read};
 use serde_json::Value;
 
-/// Plays those of `workload-config` and of the language's example with the modules in this folder.
+/// Runs the scenarios of `workload-config` and of the language's example with the modules in this folder.
 pub fn check(language: &str, modules: PathBuf) {
     let simulator = Simulator::with_options(GuestOptions {
         parallel_calls: 1,
@@ -36,8 +36,8 @@ pub fn check(language: &str, modules: PathBuf) {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-/// What `workload-config` of this language makes of a real application: every key of the config store, with its value. Whose the key is, is
-/// left out: objects have other uids each time.
+/// Runs this language's `workload-config` on a real application, and returns every key of the config store with its value. The key's owner
+/// is omitted, because uids differ between runs.
 pub async fn configured(language: &str, application: &[Value]) -> Result<Vec<(String, String)>> {
     let modules = ModuleDirectory::new(super::modules(language));
     let world = World::start_at(&Place::default(), |builder| builder.modules(modules)).await?;
@@ -55,7 +55,7 @@ pub async fn configured(language: &str, application: &[Value]) -> Result<Vec<(St
     Ok(keys)
 }
 
-/// The objects of a real application, where it lies beside the checkout.
+/// Returns the objects of a real application, if its manifest is next to the checkout.
 pub fn application() -> Result<Option<Vec<Value>>> {
     let Some(manifest) = guests::shared_data("online-boutique.yaml") else {
         return Ok(None);

@@ -1,4 +1,4 @@
-//! What a module says of itself, and what its handlers answer, as text.
+//! Renders a module's description and its handlers' output as text.
 
 use std::fmt::Write as _;
 use std::sync::{Arc, Mutex};
@@ -15,7 +15,7 @@ use configurator_guest::runtime::GuestRuntime;
 use crate::canonical;
 use crate::case::Case;
 
-/// The handlers, in order.
+/// Renders the handlers, in order.
 pub fn described(description: &ModuleDescription) -> String {
     let mut text = String::from("handlers\n");
     for handler in &description.handlers {
@@ -37,7 +37,7 @@ pub fn described(description: &ModuleDescription) -> String {
     text
 }
 
-/// What a call answers, and what it logs.
+/// Calls a handler and renders its output and its log.
 pub fn called(runtime: &GuestRuntime, module: &Arc<Module>, case: &Case) -> String {
     let lines: Arc<Mutex<Vec<LogLine>>> = Arc::default();
     let kept = Arc::clone(&lines);
@@ -69,7 +69,7 @@ pub fn called(runtime: &GuestRuntime, module: &Arc<Module>, case: &Case) -> Stri
         Err(CallFault::Handler(error)) if case.handler != "panic" => {
             writeln!(text, "{error:?}").unwrap();
         }
-        // Languages differ in how they say that they have a mistake in them.
+        // Languages differ in how they report a panic.
         Err(fault) => {
             let is_fatal = matches!(&fault, CallFault::Handler(error) if error.fatal);
             assert!(!is_fatal, "{fault:?}");
@@ -81,7 +81,7 @@ pub fn called(runtime: &GuestRuntime, module: &Arc<Module>, case: &Case) -> Stri
     text
 }
 
-/// What an output says; what it leaves at its default is left out.
+/// Renders an output, omitting fields that have their default value.
 fn told(text: &mut String, output: HandlerOutput) {
     let HandlerOutput {
         requests,
@@ -157,7 +157,7 @@ fn told(text: &mut String, output: HandlerOutput) {
     }
 }
 
-/// A long document by its digest: every byte of it counts, and a person need not see it.
+/// Replaces a long document with its digest, which covers every byte and keeps the text readable.
 fn shortened(document: &str) -> String {
     match document.len() {
         0..4096 => document.to_owned(),
@@ -168,7 +168,7 @@ fn shortened(document: &str) -> String {
     }
 }
 
-/// The language's generator gives the same for the same seed, and another number for another.
+/// Checks that the language's generator returns the same number for the same seed, and a different number for a different seed.
 pub fn check_chance(runtime: &GuestRuntime, module: &Arc<Module>) {
     let number = |seed| called(runtime, module, &Case::of_seed("random", seed));
     assert_eq!(number(1), number(1));

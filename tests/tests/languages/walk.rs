@@ -1,4 +1,4 @@
-//! The way of `docs/languages.md`, from `configurator new` to a change in a running host, step by step in each language.
+//! The walkthrough of `docs/languages.md` in each language, from `configurator new` to a change in a running host.
 
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -10,35 +10,35 @@ use anyhow::{Context as _, Result, ensure};
 use configurator_tests::guests;
 use configurator_tests::program::{Program, Running};
 
-/// How long a build may take: those of Python take the longest.
+/// The timeout for a build. Python builds take the longest.
 const BUILD: Duration = Duration::from_secs(300);
 
-/// How a language's way differs from that of the others.
+/// The language-specific parts of the walkthrough.
 struct Way {
     language: &'static str,
     /// The file with the handler.
     handler: &'static str,
-    /// The test of the documentation.
+    /// The test command from the documentation.
     test: &'static str,
-    /// A line that does not compile, and a part of what the compiler says of it.
+    /// A line that does not compile, and part of the resulting compiler error.
     broken: &'static str,
     complaint: &'static str,
-    /// The version that the component has, where its manifest says one.
+    /// The version of the component, if its manifest declares one.
     version: &'static str,
 }
 
 /// A new module in a folder of its own, and a host that runs it.
 struct Walk {
-    /// That of the module, in which everything is done.
+    /// The module's folder, in which all commands run.
     folder: PathBuf,
-    /// The file with the handler, and what it says when it is well.
+    /// The file with the handler, and its valid content.
     handler: PathBuf,
     text: String,
 }
 
 impl Walk {
     fn begin(way: &Way) -> Result<Self> {
-        // Not a new folder each time: what cargo keeps of a folder would stay for ever.
+        // Reuse the same folder, because cargo never cleans up the data that it keeps per folder.
         let above = guests::cache()?.join("walks").join(way.language);
         if above.exists() {
             fs::remove_dir_all(&above)?;
@@ -60,7 +60,7 @@ impl Walk {
         Ok(walk)
     }
 
-    /// As `npm install` and `pip install` would: what `cargo xtask test` has installed is there.
+    /// Links the packages that `cargo xtask test` installed, in place of `npm install` and `pip install`.
     fn install(&self, language: &str) -> Result<()> {
         let tools = guests::cache()?.join("languages");
         let link = |from: &Path, to: &str| symlink(from, self.folder.join(to));
@@ -83,7 +83,7 @@ impl Walk {
         Ok(())
     }
 
-    /// The program, where this module is.
+    /// Returns the program, set to run in the module's folder.
     fn program(&self, subcommand: &str) -> Program {
         Program::new(subcommand)
             .folder(&self.folder)
@@ -94,7 +94,7 @@ impl Walk {
         guests::cache().unwrap_or_default().join("walks/target")
     }
 
-    /// A line of the documentation, in the module's folder.
+    /// Runs a command from the documentation in the module's folder.
     fn shell(&self, line: &str) -> Result<()> {
         let mut shell = Command::new("sh");
         shell
@@ -131,7 +131,7 @@ impl Walk {
     }
 }
 
-/// Goes the whole way.
+/// Runs the whole walkthrough.
 fn check(way: &Way) -> Result<()> {
     let walk = Walk::begin(way)?;
     walk.shell(way.test)?;
@@ -193,14 +193,14 @@ fn check(way: &Way) -> Result<()> {
         way.language,
         since.elapsed().as_millis()
     );
-    // Its scenario has recorded the other greeting.
+    // The scenario's golden file still has the old greeting.
     let advice = "when this is what you want: configurator simulate";
     let until_printed = |part| dev.until_stdout_within(part, BUILD, |text| text.contains(part));
     until_printed(advice)?;
     let accepted = walk.program("simulate").args(". --update").succeeds()?;
     ensure!(accepted.contains("1 passed, 0 failed"), "{accepted}");
 
-    // Objects that the host keeps below the folder are no sources, and the Configurator is one.
+    // The objects that the host stores under the folder do not count as sources, but the Configurator does.
     let declaration = walk.folder.join("configurator.yaml");
     let declared = fs::read_to_string(&declaration)?;
     let narrower = declared.replace(
@@ -220,7 +220,7 @@ fn check(way: &Way) -> Result<()> {
 }
 
 impl Way {
-    /// How the component calls the language of its SDK.
+    /// Returns the component's name for the language of its SDK.
     fn sdk(&self) -> &'static str {
         match self.language {
             "go" => " (Go)",

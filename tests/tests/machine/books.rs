@@ -1,4 +1,4 @@
-//! The host's records of objects that stop matching and match again while their removal is under way.
+//! The host's records of objects that stop matching, and match again while their removal is in progress.
 
 use anyhow::Result;
 use configurator_host::resource::ClusterConfigurator;
@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 
 use super::things::*;
 
-/// Servers whose config store notes what the host writes.
+/// Returns servers whose config store records the host's writes.
 async fn servers() -> Result<(Servers, Books)> {
     let servers = Place::default().open().await?;
     let books = Books::before(servers.config.clone());
@@ -24,7 +24,7 @@ async fn start(servers: &Servers) -> Result<World> {
     World::start_on(servers.clone(), |builder| builder).await
 }
 
-/// Returns when the Configurator says that it has so many objects.
+/// Waits until the Configurator's status reports `number` objects.
 async fn until_objects(client: &Client, name: &str, number: u64) -> Result<()> {
     let api: Api<ClusterConfigurator> = Api::all(client.clone());
     configurator_tests::world::until("the objects are counted", || async {
@@ -79,11 +79,11 @@ async fn an_object_that_matches_again_stays_in_the_ledger() -> Result<()> {
     until_made(true).await?;
     world.settled(&["recorded"]).await?;
     books.release_removals();
-    // The removal is carried out before the host ends.
+    // The removal executes before the host stops.
     world.stop().await?;
     let recorded = servers.config.scan("ledger/").await?;
     assert_eq!(recorded.len(), 1, "{recorded:?}");
-    // So its deletion is noticed although no host runs.
+    // The record lets the next host notice a deletion that happens while no host runs.
     let client = servers.cluster.client.clone();
     let maps: Api<k8s_openapi::api::core::v1::ConfigMap> = Api::default_namespaced(client);
     maps.delete("one", &DeleteParams::default()).await?;
@@ -97,7 +97,7 @@ async fn an_object_that_matches_again_stays_in_the_ledger() -> Result<()> {
     world.stop().await
 }
 
-/// Sends once, and waits.
+/// Returns a machine that sends a request once and then waits.
 fn once_then_waits(place: &str) -> Value {
     let mut once = put("sent", "1");
     once["once"] = json!(true);
@@ -148,7 +148,7 @@ async fn keeps_its_state(place: &str) -> Result<()> {
         None,
         "what is sent once is not sent again"
     );
-    // With the object its records go.
+    // Deleting the object deletes its records.
     things.delete().await?;
     things
         .world

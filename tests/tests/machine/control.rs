@@ -1,4 +1,4 @@
-//! People, and other controllers, tell machines what to do.
+//! People and other controllers send Commands to machines.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 
 use super::things::*;
 
-/// A flow of three steps, of which the second waits for `go`.
+/// Returns a flow of three steps, whose second step waits for `go`.
 fn waits_in_the_middle() -> Value {
     json!({
         "phases": [
@@ -60,7 +60,7 @@ async fn what_is_cancelled_can_be_resumed() -> Result<()> {
     until_it_waits(&things).await?;
     assert_eq!(things.command("Cancel", json!({})).await?, "done");
     things.until_phase("Interrupted").await?;
-    // Nobody waits for it now, so it is kept.
+    // No step is waiting for the signal now, so it is stored.
     let go = json!({"signal": {"name": "go"}});
     assert_eq!(things.command("Signal", go).await?, "done");
     assert_eq!(things.command("Resume", json!({})).await?, "done");
@@ -221,7 +221,7 @@ async fn a_command_may_ask_to_be_deleted_soon() -> Result<()> {
     things.world.stop().await
 }
 
-/// A host with these limits, and a Configurator that selects no Thing without a label.
+/// Starts a host with these limits, and a Configurator that selects only labeled Things.
 async fn with_limits(limits: CommandLimits) -> Result<Things> {
     let world = World::start_at(&Place::default(), move |builder| {
         builder.command_limits(limits)

@@ -1,4 +1,4 @@
-//! What fails is tried again, ends the phase, or is a person's to decide.
+//! A failure is retried, ends the phase, or waits for a person to decide.
 
 use anyhow::Result;
 use configurator_tests::gate::{Gate, Pass};

@@ -1,4 +1,4 @@
-//! Flows that are resources of their own, and what becomes of unfinished ones.
+//! Flows that are separate resources, and the handling of unfinished flows.
 
 use std::sync::{Arc, Mutex};
 
@@ -56,7 +56,7 @@ spec:
     things.world.stop().await
 }
 
-/// What a Configurator has in a machine is of flows as well: once they are as they were, nothing is wrong with it.
+/// A Configurator's machine includes its flows. Once the flows are restored, the Configurator reports no problem.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_flow_that_is_put_back_leaves_no_trouble_behind() -> Result<()> {
     let things = Things::start().await?;
@@ -72,7 +72,7 @@ async fn a_flow_that_is_put_back_leaves_no_trouble_behind() -> Result<()> {
         .world
         .objects("configurator.dev/v1alpha1", "ClusterConfigurator", "")
         .await?;
-    // What is said of the module. None ran before.
+    // Waits for the condition about the module. No module ran before.
     let until_said = async |reason: &str| {
         things
             .world
@@ -107,7 +107,7 @@ async fn a_flow_that_is_put_back_leaves_no_trouble_behind() -> Result<()> {
     things.world.stop().await
 }
 
-/// A flow was broken off, and is to go on when a word comes; another is to begin, and says this of unfinished ones.
+/// Sets up an interrupted flow that resumes on a signal. Then starts another flow with this policy for unfinished flows.
 async fn another_begins(when_unfinished: &str) -> Result<Things> {
     let things = Things::with(json!({
         "phases": [
@@ -183,7 +183,7 @@ async fn a_flow_does_not_begin_beside_an_unfinished_one_where_it_says_so() -> Re
     things.world.stop().await
 }
 
-/// A machine whose flow waits for a word, and then does this.
+/// Returns a machine whose flow waits for a signal and then runs `step`.
 fn waits_and_then(step: Value) -> Value {
     machine(json!({
         "phases": [
@@ -198,7 +198,7 @@ fn waits_and_then(step: Value) -> Value {
     }))
 }
 
-/// One Thing whose flow waits.
+/// Creates one Thing whose flow waits.
 async fn waiting(step: Value) -> Result<Things> {
     let things = Things::start().await?;
     things.world.apply(&waits_and_then(step)).await?;
@@ -273,14 +273,14 @@ async fn a_flow_whose_handler_has_gone_is_interrupted() -> Result<()> {
     things.world.stop().await
 }
 
-/// Writes down what it is told.
+/// Records the notices that it receives.
 #[derive(Clone, Default)]
 struct Journal(Arc<Mutex<Vec<String>>>);
 
 impl RunObserver for Journal {
     fn told(&self, _: &ObjectRef, object: &ObjectRef, notice: &MachineNotice) {
         let notice = format!("{object}: {notice:?}");
-        // Neither how long it took nor which Command it was.
+        // Omit the duration and the Command's identity.
         let told = notice
             .split(", took:")
             .next()

@@ -1,4 +1,4 @@
-//! A state is accepted only where it follows what the Configurator of this name has last recorded of the object.
+//! A state is accepted only if it follows the last state that the Configurator of the same name recorded for the object.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 
 use super::things::*;
 
-/// Waits in the middle, for `go`, before it sends once.
+/// Returns a machine that waits for `go` midway, and then sends a request once.
 fn spec() -> Value {
     let mut once = put("sent", "1");
     once["once"] = json!(true);
@@ -38,7 +38,7 @@ fn go() -> Value {
     json!({"signal": {"name": "go"}})
 }
 
-/// Returns why the Configurator refuses to go on with the object.
+/// Returns the reason the Configurator refuses to continue with the object.
 async fn refusal(things: &Things) -> Result<String> {
     let told = things.command("Signal", go());
     tokio::select! {
@@ -75,7 +75,7 @@ async fn an_older_state_is_refused_when_the_configurator_is_made_again() -> Resu
     let why = refusal(&things).await?;
     expect!["the stored state is not trusted, so nothing is done: an older state was put back: revision 2, after 6 was stored. A Command with verb Restart begins anew, at the initial phase"].assert_eq(&why);
     assert_eq!(things.key("sent").await?, None, "nothing is sent twice");
-    // A person has it begin anew.
+    // A person restarts the machine.
     assert_eq!(things.command("Restart", json!({})).await?, "done");
     until_waiting(&things).await?;
     things.world.stop().await
@@ -130,7 +130,7 @@ async fn a_state_does_not_move_between_configurators() -> Result<()> {
     things.world.stop().await
 }
 
-/// Before a request is sent that must not be sent twice, the config store knows the revision that says so.
+/// Before the host sends a request that must not be repeated, it records that state's revision in the config store.
 async fn a_rollback_does_not_send_again(place: Value) -> Result<String> {
     let servers = Place::default().open().await?;
     let gate = Gate::new(Pass::Open);

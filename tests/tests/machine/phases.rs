@@ -138,7 +138,7 @@ async fn an_object_whose_first_phase_is_stable_shows_it() -> Result<()> {
         let entered = format!(
             "configurator_phases_entered_total{{configurator_namespace=\"\",configurator=\"things\",phase=\"{phase}\"}}"
         );
-        // A phase is counted after the server has answered, so others can see it in the object before.
+        // A phase is counted after the server responds, so other clients can see it in the object earlier.
         let is_counted = || async { Ok(!things.world.metric(&entered).is_empty()) };
         things
             .world

@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 
 use super::things::*;
 
-/// The Commands of `default`, for a user whom RBAC knows.
+/// Returns the Commands of `default`, accessed as a user that RBAC knows.
 async fn commands_of(plane: &ControlPlane, user: &str) -> Result<Api<Command>> {
     let kubeconfig = Kubeconfig::read_from(&plane.about().kubernetes.kubeconfig)?;
     let mut config =
@@ -41,7 +41,7 @@ async fn grant(client: &Client, user: &str, resources: &[&str]) -> Result<()> {
     ] {
         apply(client, &object).await?;
     }
-    // It takes a moment until the server knows the rights.
+    // The permissions take a moment to become effective.
     let reviews: Api<SubjectAccessReview> = Api::all(client.clone());
     until("the rights count", || async {
         let mut allowed = true;
@@ -81,7 +81,7 @@ async fn check_denied(commands: &Api<Command>, command: Command, expected: Expec
         Err(kube::Error::Api(status)) => status.message,
         other => format!("{other:?}"),
     };
-    // The name of the Command is a new one each time.
+    // The Command's name differs each time.
     let message = message.split_once("ValidatingAdmissionPolicy ");
     expected.assert_eq(message.map_or("", |(_, message)| message));
 }
@@ -113,7 +113,7 @@ async fn a_real_server_checks_who_creates_a_command() -> Result<()> {
         commands_of(&plane, "bob").await?,
     );
 
-    // Without the policy, anybody who may create Commands states any user.
+    // Without the policy, any user who may create Commands can claim to be any other user.
     let made = bob
         .create(&PostParams::default(), &command("Signal", "ann")?)
         .await?;
@@ -126,7 +126,7 @@ async fn a_real_server_checks_who_creates_a_command() -> Result<()> {
     for manifest in &manifests {
         apply(client, manifest).await?;
     }
-    // It takes a while until the server and the host know the policy.
+    // The policy takes a while to reach the server and the host.
     until("a verified requester", || async {
         let made = ann
             .create(&PostParams::default(), &command("Signal", "ann")?)
@@ -155,7 +155,7 @@ async fn a_real_server_checks_who_creates_a_command() -> Result<()> {
     things.world.stop().await
 }
 
-/// Whether the host regards the requester of a Command as verified, once it has answered.
+/// Waits until the host has processed a Command, and returns whether it considers the requester verified.
 async fn until_answered(commands: &Api<Command>, name: &str) -> Result<Option<RequesterStatus>> {
     let answered = || async {
         let status = commands.get(name).await?.status.unwrap_or_default();

@@ -1,4 +1,4 @@
-//! A host that goes leaves states, and another goes on from them.
+//! A host that stops leaves its states behind, and the next host resumes from them.
 
 use anyhow::Result;
 use configurator_tests::gate::Pass;
@@ -111,7 +111,7 @@ async fn who_waits_for_an_hour_does_not_begin_sooner_after_a_restart() -> Result
     let things = Things::start_at(&place).await?;
     things.world.settled(&["things"]).await?;
     assert_eq!(things.key("entered").await?.as_deref(), Some("1"));
-    // A change of the object is a reason to look at once.
+    // A change to the object wakes the machine immediately.
     things.merge(json!({"spec": {"hurry": true}})).await?;
     things.until_phase("Done").await?;
     assert_eq!(things.key("entered").await?.as_deref(), Some("2"));

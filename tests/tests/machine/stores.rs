@@ -1,4 +1,4 @@
-//! Where states are kept.
+//! The storage of states.
 
 use anyhow::Result;
 use expect_test::expect;

@@ -1,4 +1,4 @@
-//! A kind of its own, and machines for its objects.
+//! A custom kind, and machines for its objects.
 
 use anyhow::Result;
 use configurator_core::layers::Write;
@@ -10,7 +10,7 @@ use configurator_tests::world::{Place, World};
 use kube::api::{Api, DeleteParams, DynamicObject, Patch, PatchParams, PostParams};
 use serde_json::{Value, json};
 
-/// A host that knows Things.
+/// A host with the kind Thing.
 pub struct Things {
     pub world: World,
 }
@@ -27,12 +27,12 @@ impl Things {
         Ok(things)
     }
 
-    /// Declares the machine, and makes one Thing.
+    /// Declares the machine and creates one Thing.
     pub async fn with(spec: Value) -> Result<Self> {
         Self::declared(&machine(spec)).await
     }
 
-    /// Declares the Configurator, and makes one Thing.
+    /// Declares the Configurator and creates one Thing.
     pub async fn declared(configurator: &Value) -> Result<Self> {
         let things = Self::start().await?;
         things.world.apply(configurator).await?;
@@ -70,7 +70,7 @@ impl Things {
         self.machine().await?.until_phase("one", phase).await
     }
 
-    /// Returns when a node of `one` has come to this.
+    /// Waits until `holds` returns true for a node of `one`.
     pub async fn until_node(&self, path: &str, holds: impl Fn(&Value) -> bool) -> Result<()> {
         let pointer: String = path
             .split('/')
@@ -81,12 +81,12 @@ impl Things {
         self.machine().await?.until("one", path, is_so).await
     }
 
-    /// The phase and what the nodes have come to, a line each.
+    /// Renders the phase and the state of each node, one per line.
     pub async fn drawn(&self, name: &str) -> Result<String> {
         self.machine().await?.drawn(name).await
     }
 
-    /// Makes a Command for `one`, and returns what became of it.
+    /// Creates a Command for `one` and returns its outcome.
     pub async fn command(&self, verb: &str, more: Value) -> Result<String> {
         self.machine().await?.command("one", verb, more).await
     }
@@ -99,7 +99,7 @@ impl Things {
         Ok(())
     }
 
-    /// Returns when what runs is what is declared.
+    /// Waits until the host has observed the Configurator's current generation.
     pub async fn until_generation(&self) -> Result<()> {
         let api: Api<ClusterConfigurator> = Api::all(self.world.client.clone());
         self.world
@@ -111,7 +111,7 @@ impl Things {
             .await
     }
 
-    /// The message of the failure that a Configurator shows.
+    /// Returns the message of the failure in a Configurator's status.
     async fn failure_of(&self, configurator: &str) -> Result<Option<String>> {
         let api: Api<ClusterConfigurator> = Api::all(self.world.client.clone());
         let status = api.get(configurator).await?.status.unwrap_or_default();
@@ -119,12 +119,12 @@ impl Things {
         Ok(failure.map(|failure| failure.message.clone()))
     }
 
-    /// Returns the message of the failure when the Configurator shows one.
+    /// Waits until the Configurator's status has a failure, and returns its message.
     pub async fn until_given_up(&self) -> Result<String> {
         self.until_given_up_by("things").await
     }
 
-    /// The same for a Configurator of another name.
+    /// Like `until_given_up`, for the named Configurator.
     pub async fn until_given_up_by(&self, configurator: &str) -> Result<String> {
         let is_given_up = || async { Ok(self.failure_of(configurator).await?.is_some()) };
         self.world.until("it is given up", is_given_up).await?;
@@ -139,7 +139,7 @@ impl Things {
         self.world.until("the Configurator is gone", is_gone).await
     }
 
-    /// As somebody who may write the status.
+    /// Replaces the status, as any client with write access could.
     pub async fn put_status(&self, status: &Value) -> Result<()> {
         let mut thing = self.all().await?.get("one").await?;
         thing.data["status"] = status.clone();
@@ -155,14 +155,14 @@ impl Things {
         Ok(())
     }
 
-    /// Takes a plain key away.
+    /// Deletes a plain key.
     pub async fn drop_key(&self, key: &str) -> Result<()> {
         let write = Write::Delete(format!("basic/{key}"));
         self.world.config.write(vec![write], &[]).await?;
         Ok(())
     }
 
-    /// As somebody who may write the status.
+    /// Patches the status, as any client with write access could.
     pub async fn merge_status(&self, patch: Value) -> Result<()> {
         let patch = Patch::Merge(&patch);
         self.all()
@@ -180,7 +180,7 @@ impl Things {
         Ok(())
     }
 
-    /// Returns when there is such a plain key.
+    /// Waits until this plain key exists.
     pub async fn until_key(&self, key: &str) -> Result<()> {
         let is_there = || async { Ok(self.key(key).await?.is_some()) };
         self.world.until(&format!("there is {key}"), is_there).await
@@ -192,7 +192,7 @@ impl Things {
     }
 }
 
-/// A Configurator with this machine, whose handlers do what the parameters of their nodes say.
+/// Returns a Configurator with this machine. Its handlers run the scripts in their nodes' parameters.
 pub fn machine(machine: Value) -> Value {
     let spec = json!({
         "watch": {"apiVersion": "example.org/v1", "kind": "Thing"},
@@ -216,17 +216,17 @@ pub fn thing(name: &str, spec: Value) -> Value {
     })
 }
 
-/// A step of this name that does what a script says.
+/// Returns a step with this name that runs a script.
 pub fn step(name: &str, script: Value) -> Value {
     json!({"name": name, "handler": "root", "parameters": {"script": script}})
 }
 
-/// As [`step`], with a script for each entry.
+/// Like [`step`], with one script per entry.
 pub fn steps(name: &str, scripts: Value) -> Value {
     json!({"name": name, "handler": "root", "parameters": {"scripts": scripts}})
 }
 
-/// A step that writes a plain key.
+/// Returns a step that writes a plain key.
 pub fn put(name: &str, value: &str) -> Value {
     step(
         name,
@@ -234,7 +234,7 @@ pub fn put(name: &str, value: &str) -> Value {
     )
 }
 
-/// Starts a host that knows Things. A gate holds the requests of handlers to its config store.
+/// Starts a host with the kind Thing. A gate blocks the requests of handlers to its config store.
 pub async fn held_at(place: &Place) -> Result<(World, Gate)> {
     let gate = Gate::new(Pass::Held);
     let before = gate.clone();

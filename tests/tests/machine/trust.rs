@@ -1,4 +1,4 @@
-//! States that somebody else has written are not run.
+//! The host does not run states that another client has written.
 
 use anyhow::Result;
 use expect_test::{Expect, expect};
@@ -6,7 +6,7 @@ use serde_json::{Map, Value, json};
 
 use super::things::*;
 
-/// Waits in the middle, for `go`.
+/// Returns a machine that waits for `go` midway.
 fn spec() -> Value {
     json!({"phases": [
         {"name": "Work", "onDone": "Done", "serial": [
@@ -27,7 +27,7 @@ async fn waiting() -> Result<Things> {
     Ok(things)
 }
 
-/// What the host says of the object after somebody has written this to its status.
+/// Writes `patch` to the object's status as another client, and checks the failure that the host reports.
 async fn check(patch: impl FnOnce(&Value) -> Value, expected: Expect) -> Result<()> {
     let things = waiting().await?;
     let status = things.get("one").await?["status"].clone();
@@ -42,7 +42,7 @@ async fn check(patch: impl FnOnce(&Value) -> Value, expected: Expect) -> Result<
     };
     expected.assert_eq(&told);
     assert_eq!(things.key("after").await?, None, "nothing is done");
-    // A person has it begin anew.
+    // A person restarts the machine.
     things.drop_key("before").await?;
     assert_eq!(things.command("Restart", json!({})).await?, "done");
     things.until_key("before").await?;

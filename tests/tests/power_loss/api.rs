@@ -1,4 +1,4 @@
-//! The embedded API, and somebody who watches it.
+//! The embedded API, and a client that watches it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -65,7 +65,7 @@ enum Answer {
     Listed(BTreeMap<u64, Object>, u64),
 }
 
-/// The objects; without a revision where nobody knows it yet.
+/// The objects. An object has no revision until a client has observed one.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 struct Objects {
     objects: BTreeMap<u64, (u64, Option<u64>)>,
@@ -86,7 +86,7 @@ impl Objects {
         }
     }
 
-    /// Whether this can be the object; if so, its revision is known from now on.
+    /// Returns whether the observed object matches the stored one. If so, records its revision.
     fn is(&mut self, name: u64, (number, revision): Object) -> bool {
         match self.objects.get_mut(&name) {
             Some((stored, known)) if *stored == number => {
@@ -143,14 +143,14 @@ impl Model for Objects {
     }
 }
 
-/// Lists once, then watches, and lists again only if it is told that its revision has expired.
+/// A client that lists once and then watches. It lists again only if its revision has expired.
 #[derive(Debug, Default)]
 pub struct Watcher {
     stream: Option<Lines>,
-    /// What it has been shown is in here, up to this revision.
+    /// The objects that the watcher has seen, up to the revision `cursor`.
     view: BTreeMap<u64, Object>,
     cursor: u64,
-    /// Between these revisions it should have seen everything.
+    /// The revision ranges in which the watcher must have seen every change.
     spans: Vec<(u64, u64)>,
     seen: BTreeSet<u64>,
     has_list: bool,
@@ -165,7 +165,7 @@ struct Lines {
 }
 
 impl Lines {
-    /// The next line, if it is there. `None` when the stream has ended.
+    /// Returns the next line, if one is available. Returns `None` when the stream has ended.
     fn next(&mut self) -> Option<Option<Value>> {
         loop {
             if let Some(end) = self.rest.iter().position(|&byte| byte == b'\n') {
@@ -185,7 +185,7 @@ impl Lines {
 }
 
 impl Watcher {
-    /// Takes in a line. Returns whether the watch goes on.
+    /// Processes a line. Returns whether the watch continues.
     fn take(&mut self, line: &Value) -> bool {
         let object = &line["object"];
         if line["type"] == "ERROR" {
@@ -285,7 +285,7 @@ impl Subject for Api {
     async fn call(&self, operation: &Operation) -> Outcome<Answer> {
         let object = |name: &u64, number: &u64| {
             json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": format!("name-{name}")},
-                   // So long that an object has a page of its own.
+                   // Pad the value so that each object gets its own page.
                    "data": {"number": format!("{number:<2000}")}})
             .to_string()
         };

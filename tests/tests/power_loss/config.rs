@@ -36,7 +36,7 @@ struct Config {
 enum Operation {
     /// Writes the number under all of the keys.
     Set(Vec<u64>, u64),
-    /// Writes the number where there is none.
+    /// Writes the number if the key does not exist.
     Create(u64, u64),
     Delete(u64),
     ReadAll,
@@ -84,7 +84,7 @@ fn request(verb: ConfigVerb, key: u64, value: Option<u64>) -> ConfigOperation {
         verb,
         second_path: "index".into(),
         third_path: key.to_string(),
-        // So long that a value has a page of its own.
+        // Pad the value so that it gets its own page.
         value: value.map(|value| format!("{value:<3000}")),
     })
 }

@@ -1,4 +1,4 @@
-//! Generated histories: calls that run at the same time on a disk that fails, processes that end, and a power that goes.
+//! Generated histories of concurrent calls, disk faults, process kills and power losses.
 
 use std::cell::Cell;
 
@@ -8,7 +8,7 @@ use futures::future::join_all;
 
 use crate::linear::{Call, Model, is_linearizable};
 
-/// Calls of one history at most: 6 rounds of 4, and the last.
+/// A history has at most 6 rounds of 4 calls, plus the final call.
 const ROUNDS: u64 = 6;
 const AT_ONCE: u64 = 4;
 /// Rounds of a history in which one operation of the disk fails.
@@ -26,9 +26,9 @@ const FAULTS: [Fault; 5] = [
 #[derive(Debug, Clone)]
 pub enum Outcome<A> {
     Answer(A),
-    /// An error that promises that nothing was done.
+    /// An error that guarantees that the call had no effect.
     Nothing,
-    /// An error that promises nothing.
+    /// An error that leaves the effect unknown.
     Unknown,
 }
 
@@ -39,34 +39,34 @@ pub type CallOf<S> = Call<OperationOf<S>, AnswerOf<S>>;
 /// A store that a process has open.
 pub trait Subject: Sized {
     type Model: Model;
-    /// Somebody who watches the store, also over the end of processes.
+    /// An observer of the store that persists across process restarts.
     type Witness: Default;
 
     async fn open(disk: &Disk) -> Result<Self, String>;
 
     fn store(&self) -> &Store;
 
-    /// An operation; no other has this number.
+    /// Generates an operation. `number` is unique.
     fn generate(dice: &mut Dice, number: u64) -> OperationOf<Self>;
 
-    /// The operation that reads everything.
+    /// Returns the operation that reads everything.
     fn read_all() -> OperationOf<Self>;
 
     async fn call(&self, operation: &OperationOf<Self>) -> Outcome<AnswerOf<Self>>;
 
-    /// The witness takes in what there is to be seen.
+    /// Lets the witness consume the pending changes.
     async fn watch(&self, witness: &mut Self::Witness);
 
-    /// The process has ended.
+    /// Notifies the witness that the process has ended.
     fn disconnect(_witness: &mut Self::Witness) {}
 
-    /// Whether the witness has seen all that was done.
+    /// Checks that the witness has seen every change.
     fn verify(_witness: &Self::Witness, _calls: &[CallOf<Self>]) -> Result<(), String> {
         Ok(())
     }
 }
 
-/// What happened in histories.
+/// Event counts across histories.
 #[derive(Debug, Default)]
 pub struct Count {
     pub acknowledged: usize,
@@ -76,7 +76,7 @@ pub struct Count {
     pub kills: usize,
 }
 
-/// Plays as many histories as were asked for, and says what happened in them.
+/// Runs the requested number of histories, and returns their event counts and witnesses.
 pub fn play_all<S: Subject>(histories: u64) -> (Count, Vec<S::Witness>) {
     let seed = match std::env::var("POWER_LOSS_SEED") {
         Ok(seed) => seed.parse().expect("POWER_LOSS_SEED is a number"),
@@ -120,8 +120,8 @@ pub fn play_all<S: Subject>(histories: u64) -> (Count, Vec<S::Witness>) {
     (count, witnesses)
 }
 
-/// Plays the same history for each operation of the disk and each kind of fault. That operation fails, and then the power goes.
-/// Returns how many operations there were.
+/// Runs the same history once for each disk operation and each kind of fault. That operation fails, and a power loss follows. Returns the
+/// number of operations.
 pub fn fail_each_operation<S: Subject>() -> u64 {
     let mut most = 0;
     for fault in FAULTS {
@@ -149,7 +149,7 @@ struct History<S: Subject> {
     dice: Dice,
     disk: Disk,
     calls: Vec<CallOf<S>>,
-    /// What else happened, for messages.
+    /// Other events, for failure messages.
     events: Vec<String>,
     time: Cell<u64>,
     count: Count,
@@ -170,14 +170,14 @@ impl<S: Subject> History<S> {
     }
 
     async fn play(&mut self) -> Result<(), String> {
-        // Making the file is not what is tested: a file store makes it aside.
+        // File creation is not under test, because a file store creates its file separately.
         let mut subject = S::open(&self.disk).await?;
         for _ in 0..3 + self.dice.below(ROUNDS - 2) {
             if self.dice.below(3) > 0 {
                 self.plan_fault();
             }
             self.round(&subject).await;
-            // A witness that is slow has not seen everything when the process ends.
+            // A slow witness has not seen everything when the process ends.
             if self.dice.below(3) > 0 {
                 subject.watch(&mut self.witness).await;
             }
@@ -205,7 +205,7 @@ impl<S: Subject> History<S> {
         S::verify(&self.witness, &self.calls)
     }
 
-    /// Whether the operation at this position has come.
+    /// Runs the history with a fault at this position. Returns whether the disk reached that operation.
     async fn fail_at(&mut self, position: u64, fault: Fault) -> Result<bool, String> {
         let subject = S::open(&self.disk).await?;
         let at = self.disk.fail(position, fault);
@@ -233,7 +233,7 @@ impl<S: Subject> History<S> {
         self.note(&format!("{fault:?} after {after}"));
     }
 
-    /// Some calls at the same time, most often in one transaction of the file.
+    /// Runs several concurrent calls, usually in one transaction of the file.
     async fn round(&mut self, subject: &S) {
         let operations = (0..1 + self.dice.below(AT_ONCE))
             .map(|_| {
@@ -258,7 +258,7 @@ impl<S: Subject> History<S> {
                     self.count.acknowledged += 1;
                     (ended, Some(answer))
                 }
-                // There is nobody left who could say so.
+                // After a power loss, no process is left to report the error.
                 _ if self.disk.is_powered_off() => (u64::MAX, None),
                 Outcome::Nothing => {
                     self.count.refused += 1;
@@ -280,7 +280,7 @@ impl<S: Subject> History<S> {
         }
     }
 
-    /// The process ends. Whatever it had under way is done by now, or never.
+    /// Ends the process. Each call in progress has either taken effect by now or never will.
     fn crash(&mut self) {
         if self.disk.is_powered_off() || self.dice.below(2) == 0 {
             self.disk.power_loss(&mut self.dice);
@@ -302,7 +302,7 @@ impl<S: Subject> History<S> {
         S::disconnect(&mut self.witness);
     }
 
-    /// A new process opens the store. It may meet a fault, and end by it.
+    /// Opens the store in a new process, which may hit a fault and crash.
     async fn open(&mut self) -> Result<S, String> {
         if self.dice.below(3) == 0 {
             self.plan_fault();

@@ -1,31 +1,32 @@
-//! Whether a history of calls can be told as one call after another (Wing and Gong's search, with Lowe's memory of where it has been).
+//! A linearizability check for a history of calls (Wing and Gong's search, with Lowe's memoization).
 
 use std::collections::HashSet;
 use std::fmt::Debug;
 use std::hash::Hash;
 
-/// What a store does if it is asked one thing after another.
+/// The sequential specification of a store.
 pub trait Model: Clone + Default + Eq + Hash {
     type Operation: Clone + Debug;
     type Answer: Clone + Debug;
 
-    /// The state after an operation, if it may answer this. Without an answer nobody knows what it said, only that it was done.
+    /// Returns the state after an operation, if the operation may return this answer. Without an answer, the operation executed but its
+    /// result is unknown.
     fn step(&self, operation: &Self::Operation, answer: Option<&Self::Answer>) -> Option<Self>;
 }
 
-/// A call, between two times. None can be at the same time as another's.
+/// A call with its start and end time. All times in a history are distinct.
 #[derive(Debug, Clone)]
 pub struct Call<O, A> {
     pub operation: O,
     pub called: u64,
     pub ended: u64,
-    /// Without an answer it may have been done in this time, or never.
+    /// If `None`, the call took effect either within its interval or never.
     pub answer: Option<A>,
 }
 
 type CallOf<M> = Call<<M as Model>::Operation, <M as Model>::Answer>;
 
-/// Whether there is an order of the calls that a model allows, in which each is between its two times.
+/// Returns whether the model allows an order of the calls in which each takes effect between its start and end.
 pub fn is_linearizable<M: Model>(calls: &[CallOf<M>]) -> bool {
     assert!(calls.len() <= 128, "{} calls", calls.len());
     search(&M::default(), calls, 0, &mut HashSet::new())
@@ -39,7 +40,7 @@ fn search<M: Model>(
 ) -> bool {
     let is_done = |at: usize| done & (1 << at) != 0;
     let left = || (0..calls.len()).filter(|at| !is_done(*at));
-    // Whatever comes next was called before any other had to be done, and had not ended when the last one was called.
+    // The next call must have started before any remaining call had to finish, and must not have ended before the last chosen call started.
     let Some(first_end) = left()
         .filter(|at| calls[*at].answer.is_some())
         .map(|at| calls[at].ended)
@@ -102,7 +103,7 @@ mod tests {
     fn an_acknowledged_write_is_read_from_then_on() {
         check(&[(Some(1), 1, 2, Some(1)), (None, 3, 4, Some(1))], true);
         check(&[(Some(1), 1, 2, Some(1)), (None, 3, 4, Some(0))], false);
-        // While it is under way, both are right, but not the old one after the new one.
+        // While the write is in progress, both values are valid, but the old one must not follow the new one.
         let write = (Some(1), 1, 6, Some(1));
         check(&[write, (None, 2, 3, Some(0)), (None, 4, 5, Some(1))], true);
         check(

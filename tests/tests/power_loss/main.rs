@@ -1,8 +1,8 @@
 //! The embedded stores on a disk that loses what was not synced, tears writes, and fails at any operation.
 //!
-//! Histories are generated: calls that run at the same time, faults, processes that are killed, power losses. Of each is checked that the
-//! calls are linearizable: what was acknowledged is there and stays, what was refused is not, nothing is visible by halves; and that whoever
-//! watches misses no change, or is told to begin anew. A failure prints the seed; `POWER_LOSS_SEED=…` plays it again.
+//! The generated histories contain concurrent calls, faults, process kills and power losses. Each history must be linearizable: acknowledged
+//! writes persist, refused writes have no effect, and no partial write is visible. A watcher must see every change or be instructed to list
+//! again. A failure prints the seed. Set `POWER_LOSS_SEED=…` to replay it.
 
 #![allow(
     clippy::unwrap_used,
@@ -22,7 +22,7 @@ use configurator_core::fault::Fault;
 
 use crate::history::{Count, Outcome};
 
-/// How a call of a sink's store ended. Only the message of a fault says whether something may have been written.
+/// Classifies the result of a call to a sink's store. Only the fault's message indicates whether a write may have happened.
 fn outcome<A>(answer: Result<A, Fault>) -> Outcome<A> {
     match answer {
         Ok(answer) => Outcome::Answer(answer),
@@ -31,7 +31,7 @@ fn outcome<A>(answer: Result<A, Fault>) -> Outcome<A> {
     }
 }
 
-/// Histories in which nothing goes wrong show nothing.
+/// Checks that every kind of event occurred, because histories without faults prove nothing.
 fn assert_all_happened(count: &Count) {
     let parts = [
         count.acknowledged,

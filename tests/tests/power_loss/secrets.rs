@@ -33,7 +33,7 @@ struct Secrets {
 #[derive(Debug, Clone)]
 enum Operation {
     Create(u64, u64),
-    /// Of a name, from a version, to a number.
+    /// The name, the expected version, and the new number.
     Update(u64, u64, u64),
     Get(u64),
     Delete(u64),
@@ -56,13 +56,13 @@ enum Answer {
 /// The secrets, and the last version that was seen under each name.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 struct Names {
-    /// Without a version if nobody knows it yet.
+    /// A secret has no version until a client has observed one.
     secrets: BTreeMap<u64, (Option<u64>, u64)>,
     versions: BTreeMap<u64, u64>,
 }
 
 impl Names {
-    /// Whether this can be the secret; if so, its version is known from now on.
+    /// Returns whether the observed secret matches the stored one. If so, records its version.
     fn is(&mut self, name: u64, (version, number): Secret) -> bool {
         let newest = self.versions.get(&name).copied().unwrap_or_default();
         match self.secrets.get_mut(&name) {
@@ -76,7 +76,7 @@ impl Names {
         }
     }
 
-    /// Whether this version can be the stored one; 0 stands for none.
+    /// Returns whether this version can be the stored one. 0 means that the secret does not exist.
     fn can_be(&self, name: u64, version: u64) -> bool {
         let newest = self.versions.get(&name).copied().unwrap_or_default();
         match self.secrets.get(&name) {
@@ -86,7 +86,7 @@ impl Names {
         }
     }
 
-    /// Whether this version can be another than the stored one.
+    /// Returns whether this version can differ from the stored one.
     fn can_differ(&self, name: u64, version: u64) -> bool {
         match self.secrets.get(&name) {
             None => version != 0,
@@ -163,7 +163,7 @@ impl Secrets {
         let name = |name: &u64| format!("name-{name}");
         Ok(match operation {
             Operation::Create(at, number) => {
-                // So long that a value has a page of its own.
+                // Pad the value so that it gets its own page.
                 let value = Document::of(&format!("{number:<2000}")).unwrap();
                 let (secret, is_new) = self.secrets.create(&name(at), value).await?;
                 Answer::Created(read(secret), is_new)

@@ -1,4 +1,4 @@
-//! `configurator cache`: what an operator sees of compiled modules, and what they remove.
+//! `configurator cache`: listing, verifying and removing compiled modules.
 
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt as _;
@@ -16,7 +16,7 @@ use tempfile::TempDir;
 /// A cache with two modules, as a host leaves it.
 struct Cache {
     folder: TempDir,
-    /// Their digests, the one that was compiled first before the other.
+    /// The modules' digests, in the order of compilation.
     modules: Vec<(Digest, &'static str)>,
 }
 
@@ -41,7 +41,7 @@ impl Cache {
         self.folder.path()
     }
 
-    /// The file of a module.
+    /// Returns the cache file of a module.
     fn file(&self, name: &str) -> Result<PathBuf> {
         let digest = self.modules.iter().find(|(_, other)| *other == name);
         let hex = digest.map(|(digest, _)| digest.hex()).unwrap_or_default();
@@ -61,7 +61,7 @@ impl Cache {
             .arg(self.path())
     }
 
-    /// What was said, with what differs from build to build left out.
+    /// Masks the parts of the output that differ between builds.
     fn shown(&self, text: &str) -> String {
         let mut text = text.replace(&self.path().display().to_string(), "CACHE");
         for (digest, name) in &self.modules {
@@ -79,7 +79,7 @@ impl Cache {
         lines.collect()
     }
 
-    /// What `verify` said, in the order of the names: it goes by digests, and a module's is another with every compiler.
+    /// Returns the output of `verify`, sorted by name. The program sorts by digest, which varies with the compiler.
     fn verdicts(&self, text: &str) -> String {
         let shown = self.shown(text);
         let mut lines: Vec<&str> = shown.lines().collect();
@@ -106,7 +106,7 @@ fn an_operator_sees_and_removes_what_is_no_good() -> Result<()> {
     "#]]
     .assert_eq(&cache.verdicts(&cache.program("verify").succeeds()?));
 
-    // What was used longest ago is listed first; of two files at the same time, by name.
+    // The least recently used file is listed first. Ties are sorted by name.
     fs::write(cache.path().join(".half.cwasm.1.0"), "half")?;
     let damaged = cache.file("NOTHING")?;
     let mut bytes = fs::read(&damaged)?;
@@ -138,7 +138,7 @@ fn what_is_of_another_build_is_no_fault() -> Result<()> {
     let cache = Cache::new()?;
     let file = cache.file("NOTHING")?;
     let hex = cache.modules[0].0.hex();
-    // Its inside is whatever that build makes it.
+    // The content of another build's file is opaque.
     fs::write(
         cache.path().join(format!("{hex}-0000000000000000.cwasm")),
         "other",

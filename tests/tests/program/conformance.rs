@@ -9,7 +9,7 @@ use configurator_tests::world::read;
 use crate::kubectl::Cluster;
 use crate::place::Place;
 
-/// The number of clusters at a time. Most tests spend their time between two polls.
+/// The number of concurrent clusters. Most tests spend their time waiting between polls.
 const CLUSTERS: usize = 8;
 
 #[test]

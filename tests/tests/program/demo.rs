@@ -11,7 +11,7 @@ use configurator_tests::world::PATIENCE;
 /// The last line about the set of the demo.
 const OF_SET: &str = "✓ the page, the database and the Application are gone";
 
-/// What the demo prints when it has ended well.
+/// Runs the demo, expecting success, and returns its output.
 fn demo(place: &Path) -> String {
     let mut command = Command::new(beside_tests("examples/demo"));
     command

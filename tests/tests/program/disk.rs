@@ -1,4 +1,4 @@
-//! A full disk: what was committed stays, what has no room waits, and nothing is lost when there is room again.
+//! A full disk. Committed data persists, writes that do not fit wait, and nothing is lost once space is available again.
 
 use std::io::Write as _;
 use std::path::PathBuf;
@@ -13,7 +13,7 @@ use crate::place::{Place, timeless};
 
 const PODS: usize = 40;
 
-/// Many Pods with so much configuration that they need about 800 KiB in the API and as much in the config store.
+/// Returns Pods with enough configuration to need about 800 KiB in the API and as much in the config store.
 fn shop() -> String {
     let value = "x".repeat(20_000);
     let mut text = "apiVersion: v1\nkind: Namespace\nmetadata: {name: shop}\n".to_owned();
@@ -26,7 +26,7 @@ fn shop() -> String {
     text
 }
 
-/// How many Pods have their configuration, whole.
+/// Returns the number of Pods whose configuration is complete.
 fn configured(place: &Place) -> Result<usize> {
     let runtime = tokio::runtime::Runtime::new()?;
     runtime.block_on(async {
@@ -51,7 +51,7 @@ fn configured(place: &Place) -> Result<usize> {
     })
 }
 
-/// Runs the program where no file may have more KiB than so many: writing more is an error, as on a full disk.
+/// Runs the program with a file size limit of `kib` KiB. Writing more fails, as on a full disk.
 fn limited(place: &Place, kib: u32) -> Result<Output> {
     let output = Program::after(&format!("trap '' XFSZ; ulimit -f {kib} || exit 9"), "run")
         .folder(place.folder())
@@ -69,7 +69,7 @@ fn limited(place: &Place, kib: u32) -> Result<Output> {
 fn a_manifest_that_finds_no_room_is_named_and_goes_on_where_it_stopped() -> Result<()> {
     let place = Place::new()?;
     place.write("shop.yaml", &shop())?;
-    // A store needs 1 MiB to begin with.
+    // A new store needs 1 MiB.
     let output = limited(&place, 900)?;
     expect![[r#"
         error: cannot open data/config.redb: File too large (os error 27). Check that its folder exists, is writable and has space left
@@ -81,7 +81,7 @@ fn a_manifest_that_finds_no_room_is_named_and_goes_on_where_it_stopped() -> Resu
     let (before, rest) = error.split_once("web-").context("no Pod is named")?;
     let (number, after) = rest.split_once('"').context("no Pod is named")?;
     expect![[r#"error: cannot apply Pod "web-N" of shop.yaml: no space is left for data/cluster.redb: File too large (os error 27). Nothing was written; free some space and try again"#]].assert_eq(&format!("{before}web-N\"{after}"));
-    // Those before it were stored.
+    // The Pods before the failing one were stored.
     let number: usize = number.parse()?;
     assert!((1..PODS).contains(&number), "{number}");
     let listed = place
@@ -89,22 +89,22 @@ fn a_manifest_that_finds_no_room_is_named_and_goes_on_where_it_stopped() -> Resu
         .succeeds()?;
     assert_eq!(listed.matches('✓').count(), number, "{listed}");
     assert_eq!(configured(&place)?, number);
-    // With room, everything is completed.
+    // With enough space, everything completes.
     place.settle()?;
     assert_eq!(configured(&place)?, PODS);
     Ok(())
 }
 
-/// A disk in memory, in a shell that may mount one. It goes with the shell.
+/// An in-memory disk, mounted in a shell that may mount one. It disappears when the shell exits.
 struct Disk {
     shell: Running,
     commands: ChildStdin,
-    /// Where it is mounted, as the shell sees it.
+    /// The mount point, as the shell sees it.
     mounted: PathBuf,
 }
 
 impl Disk {
-    /// A disk of so many KiB, where this user may have one.
+    /// Creates a disk of `kib` KiB. Returns `None` if this user may not mount one.
     fn of(place: &Place, kib: u32) -> Result<Option<Self>> {
         let mounted = place.path("disk");
         std::fs::create_dir(&mounted)?;
@@ -125,7 +125,7 @@ impl Disk {
         Ok(is_there.is_ok().then_some(disk))
     }
 
-    /// Gives it so many KiB.
+    /// Resizes the disk to `kib` KiB.
     fn grow(&mut self, kib: u32) -> Result<()> {
         self.mount(&format!("-o remount,size={kib}k"), "grown")
     }
@@ -140,7 +140,7 @@ impl Disk {
         Ok(())
     }
 
-    /// A file on it. Only the shell sees the mount; others reach it through the shell.
+    /// Returns the path of a file on the disk. Only the shell sees the mount, so other processes reach it through the shell's `/proc` entry.
     fn path(&self, name: &str) -> PathBuf {
         let folder = self.mounted.display();
         PathBuf::from(format!("/proc/{}/root{folder}/{name}", self.shell.id()))
@@ -157,7 +157,7 @@ fn runs_wait_for_room_on_the_disk_and_go_on_by_themselves() -> Result<()> {
         );
         return Ok(());
     };
-    // Only the config store lies on the small disk: the API has room for every Pod.
+    // Only the config store is on the small disk, so the API has space for every Pod.
     std::fs::create_dir(place.path("data"))?;
     std::os::unix::fs::symlink(disk.path("config.redb"), place.path("data/config.redb"))?;
     let mut host = place
@@ -171,7 +171,7 @@ fn runs_wait_for_room_on_the_disk_and_go_on_by_themselves() -> Result<()> {
     let (_, why) = line
         .split_once("ConfigstoreUnavailable: ")
         .context("no reason")?;
-    // Nothing of a transaction is written, or nobody knows it: that depends on where the room ends.
+    // Depending on where the space runs out, the transaction either writes nothing or has an unknown outcome.
     const KNOWN: &str = "the config store: no space is left for data/config.redb: No space left on device (os error 28). Nothing was written; free some space and try again; waits for the configstore sink TIME";
     const UNKNOWN: &str = "the config store: whether data/config.redb has the change is unknown: No space left on device (os error 28). Free some space or check the disk, and read before writing again; the store opens the file again by itself; waits for the configstore sink TIME";
     assert!([KNOWN, UNKNOWN].contains(&timeless(why).as_str()), "{why}");

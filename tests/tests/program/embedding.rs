@@ -1,4 +1,4 @@
-//! The example of a host inside a program of one's own.
+//! The example that embeds a host in a custom program.
 
 use std::process::Command;
 

@@ -1,4 +1,4 @@
-//! `configurator flow`: what machines are doing, and orders for them.
+//! `configurator flow`: inspecting machines and sending Commands to them.
 
 use anyhow::Result;
 use configurator_tests::program::{PATIENCE, Running, until};
@@ -59,7 +59,7 @@ kind: Move
 metadata: {name: web, namespace: default}
 "#;
 
-/// A flow as its authors wrote it down, with nothing around it.
+/// A bare flow definition, without a resource around it.
 const FLOW: &str = r#"
 flowName: move
 recoverFromFirstStep: false
@@ -108,7 +108,7 @@ impl Host {
 
     fn until_listed(&self, part: &str) -> Result<String> {
         until(part, PATIENCE, || {
-            // Until the definitions are there, there is nothing to be listed.
+            // Listing fails until the CRDs exist.
             let listed = self.flow("list").unwrap_or_default();
             Ok::<_, anyhow::Error>(listed.contains(part).then_some(listed))
         })
@@ -120,7 +120,7 @@ fn check(text: &str, expected: Expect) {
     expected.assert_eq(&timeless(text));
 }
 
-/// The text without times.
+/// Removes the times from a text.
 fn timeless(text: &str) -> String {
     let mut words: Vec<String> = Vec::new();
     let mut lines = Vec::new();

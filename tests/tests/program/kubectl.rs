@@ -28,7 +28,7 @@ impl Cluster {
         Self::at(Place::new()?, arguments)
     }
 
-    /// A host of this folder.
+    /// Starts a host in this folder.
     pub fn at(place: Place, arguments: &str) -> Result<Self> {
         let host = place.host("--listen 127.0.0.1:0").args(arguments).start()?;
         // The API is served before the files are applied.
@@ -69,12 +69,12 @@ impl Cluster {
         command
     }
 
-    /// What kubectl prints.
+    /// Runs kubectl and returns its output.
     pub fn kubectl(&self, arguments: &str) -> Result<String> {
         self.printed(Path::new("kubectl"), arguments)
     }
 
-    /// What Helm prints.
+    /// Runs Helm and returns its output.
     pub fn helm(&self, arguments: &str) -> Result<String> {
         self.printed(&guests::cache()?.join("controlplane/helm"), arguments)
     }
@@ -94,7 +94,7 @@ impl Cluster {
         Ok(String::from_utf8(output.stdout)?)
     }
 
-    /// What kubectl says when it fails.
+    /// Runs kubectl, expecting failure, and returns its error.
     pub fn refused(&self, arguments: &str) -> Result<String> {
         let output = self.command(arguments).output()?;
         ensure!(!output.status.success(), "kubectl {arguments}: {output:?}");
@@ -102,7 +102,7 @@ impl Cluster {
     }
 }
 
-/// The table without how old things are, and without digests, which change with each build of a module.
+/// Masks the ages in a table, and the digests, which change with each build of a module.
 fn ageless(table: &str) -> String {
     let digests = Regex::new(r"\b[0-9a-f]{12}\b").unwrap();
     let table = digests.replace_all(table, "DIGEST      ");
@@ -208,7 +208,7 @@ fn a_changed_manifest_is_applied_and_one_with_a_mistake_is_not() -> Result<()> {
         let typo = manifest.replace("  phases:", "  pases:");
         c.place.write("pod-config.yaml", &typo)?;
         let refused = c.refused(&apply)?;
-        // A real server says so too: an apply is typed before it is decoded.
+        // A real server reports the same error, because it type-checks an apply before decoding it.
         let mistake = if flags.is_empty() {
             "strict decoding error: unknown field \"spec.chain.pases\", unknown field \"spec.deletion.pases\""
         } else {
@@ -253,7 +253,7 @@ fn delete_waits_until_the_object_is_gone() -> Result<()> {
     c.kubectl("get configmap web-1-config -n shop")?;
     let deleted = c.kubectl("delete pod web-1 -n shop --wait --timeout=30s")?;
     assert!(deleted.starts_with("pod \"web-1\" deleted"), "{deleted}");
-    // What was made for the Pod goes with it.
+    // The objects created for the Pod are deleted with it.
     c.host.until_printed("✓ pod-config shop/web-1 Deleted")?;
     c.kubectl("wait --for=delete configmap/web-1-config -n shop --timeout=30s")?;
     // The Configurator is held by its finalizer until its runs have ended.
@@ -272,7 +272,7 @@ fn whoever_has_no_token_is_refused() -> Result<()> {
         refused.contains("error: You must be logged in to the server"),
         "{refused}"
     );
-    // Without any token kubectl asks for a name; other clients show what the API says.
+    // Without a token, kubectl prompts for a user name. Other clients show the API's response.
     let kubeconfig = c.place.read("kubeconfig")?;
     let mut kubeconfig = Kubeconfig::from_yaml(&kubeconfig)?;
     kubeconfig.auth_infos[0].auth_info = Some(AuthInfo::default());
@@ -347,7 +347,7 @@ fn the_definition_that_the_program_prints_is_applied_by_kubectl() -> Result<()> 
     Ok(())
 }
 
-/// A chart with a ConfigMap made of its values, and with a hook.
+/// A chart with a hook and a ConfigMap built from its values.
 const CHART: [(&str, &str); 3] = [
     (
         "chart/Chart.yaml",

@@ -1,4 +1,4 @@
-//! What is logged: a line for each run, for people or for machines.
+//! Logging: one line per run, in a human-readable or machine-readable format.
 
 use anyhow::Result;
 use configurator_tests::program::SECRET_KEY;
@@ -15,7 +15,7 @@ fn people_see_one_line_for_each_run() -> Result<()> {
         .output()?;
     assert_eq!(String::from_utf8(output.stderr)?, "");
     let text = digestless(&timeless(&String::from_utf8(output.stdout)?));
-    // The module may be loaded before the last object has been applied, and two runs go side by side.
+    // The module may load before the last object is applied, and two runs are concurrent.
     let mut lines: Vec<&str> = text.lines().collect();
     lines.sort_unstable();
     expect![[r#"
@@ -99,7 +99,7 @@ spec:
         ● forger its one object has had its turn
         ✗ forger default Added root ResourceGeneric: phase "root": the handler returned an error: bad\n✓ forger default succeeded\r\u{1b}[2J TIME"#]]
     .assert_eq(&lines.join("\n"));
-    // The time comes first, and the run has a name of its own each time.
+    // Drop the leading timestamp and mask the run ID, which differs each time.
     let line = |line: &str| {
         let words = line.split_whitespace().skip(1);
         let words = words.map(|word| match word.starts_with("run=") {
@@ -132,7 +132,7 @@ fn nothing_that_is_logged_holds_a_secret() -> Result<()> {
     Ok(())
 }
 
-/// The values of all secrets of a place.
+/// Returns the values of all secrets of a place.
 pub fn secret_values(place: &Place) -> Result<Vec<String>> {
     use configurator_host::sinks::secretstore::{
         EmbeddedSecretStore, SealingKey, SecretStore as _,

@@ -1,4 +1,4 @@
-//! The program `configurator`, as people and machines meet it: what it says, when it stops, what it leaves behind.
+//! The program `configurator` from the outside: its output, its shutdown and the files that it leaves behind.
 
 #![allow(
     clippy::unwrap_used,

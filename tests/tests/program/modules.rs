@@ -1,4 +1,4 @@
-//! Pipelines with steps of several modules.
+//! Pipelines with steps from several modules.
 
 use anyhow::Result;
 use configurator_tests::guests;

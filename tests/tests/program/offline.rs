@@ -11,7 +11,7 @@ fn inspect_shows_what_a_module_offers() -> Result<()> {
     let printed = place
         .program("inspect", "modules/pod_config.wasm")
         .succeeds()?;
-    // The version of what made it, digest and size are of the build.
+    // The producer version, digest and size depend on the build.
     let lines: Vec<&str> = printed.lines().skip(3).collect();
     assert!(
         printed.starts_with("made by wit-component ") && printed.contains("\ndigest  sha256:"),
@@ -149,7 +149,7 @@ fn validate_shows_every_mistake_with_its_place() -> Result<()> {
         assert!(output.stderr.is_empty(), "{output:?}");
         expected.assert_eq(&String::from_utf8(output.stdout)?);
     }
-    // What is elsewhere is looked at by a host.
+    // Only a host checks a remote module.
     let elsewhere = good.replace(
         "{file: pod_config.wasm}",
         "{oci: {reference: 'ghcr.io/team/pod-config:1'}}",

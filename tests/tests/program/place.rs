@@ -9,10 +9,10 @@ pub use configurator_tests::program::timeless;
 use configurator_tests::program::{Program, SECRET_KEY};
 use tempfile::TempDir;
 
-/// The embedded stores, as their files are called.
+/// The file names of the embedded stores.
 pub const STORES: [&str; 3] = ["cluster.redb", "config.redb", "secrets.redb"];
 
-/// A Namespace with two Pods that have a word of configuration each.
+/// A Namespace with two Pods that have one configuration value each.
 const SHOP: &str = r#"
 apiVersion: v1
 kind: Namespace
@@ -29,7 +29,7 @@ metadata: {name: web-2, namespace: shop, annotations: {config.configurator.dev/l
 spec: {containers: [{name: c, image: "web:1"}]}
 "#;
 
-/// Such a folder: `modules`, `pod-config.yaml`, `shop.yaml`.
+/// A folder with `modules`, `pod-config.yaml` and `shop.yaml`.
 pub struct Place {
     folder: TempDir,
 }
@@ -61,14 +61,14 @@ impl Place {
         Ok(std::fs::read_to_string(self.path(name))?)
     }
 
-    /// The program in this folder, with these arguments.
+    /// Returns the program in this folder, with these arguments.
     pub fn program(&self, subcommand: &str, arguments: &str) -> Program {
         Program::new(subcommand)
             .folder(self.folder())
             .args(arguments)
     }
 
-    /// The host on the data folder `data`, with these further arguments.
+    /// Returns a host on the data folder `data`, with these additional arguments.
     pub fn host(&self, arguments: &str) -> Program {
         self.program("run", "--data-dir data --modules modules")
             .args(arguments)
@@ -81,7 +81,7 @@ impl Place {
             .succeeds()
     }
 
-    /// How often each store was written.
+    /// Returns the number of writes to each store.
     pub fn revisions(&self) -> Result<Vec<u64>> {
         let revision = |file: &&str| {
             let file = self.path("data").join(file);
@@ -91,7 +91,7 @@ impl Place {
     }
 }
 
-/// A Configurator whose runs ask a web server and wait for its answer.
+/// Returns a Configurator whose runs send a request to a web server and wait for the response.
 pub fn asking(server: std::net::SocketAddr) -> String {
     format!(
         r#"
@@ -108,7 +108,7 @@ spec:
     )
 }
 
-/// The text without the beginning of a digest, which changes with each build of the module.
+/// Masks the abbreviated digests in a text, which change with each build of the module.
 pub fn digestless(text: &str) -> String {
     let words = text.split_inclusive([' ', '\n']).map(|word| {
         if word.starts_with("sha256:") {

@@ -7,7 +7,7 @@ use expect_test::expect;
 use crate::place::{Place, asking};
 use crate::web::{Server, get};
 
-/// Where metrics and health are served.
+/// Returns the address at which metrics and health are served.
 fn address(host: &Running) -> Result<String> {
     let printed = host.until_printed("/readyz\n")?;
     let (_, rest) = printed.split_once("http://").context("no address")?;
@@ -58,7 +58,7 @@ fn metrics_count_what_happened() -> Result<()> {
         .start()?;
     host.until_printed("had their turn")?;
     let address = address(&host)?;
-    // The numbers follow the line that people see.
+    // The metrics are updated after the log line is printed.
     let counted = || {
         let answer = get(&address, "/metrics")?;
         let objects = |state: &str, number: u32| {
@@ -75,7 +75,7 @@ fn metrics_count_what_happened() -> Result<()> {
     let kind = "content-type: application/openmetrics-text; version=1.0.0; charset=utf-8";
     assert!(answer.head.contains(kind), "{}", answer.head);
     assert!(answer.body.ends_with("# EOF\n"), "{}", answer.body);
-    // How long calls took is another number each time.
+    // Call durations differ between runs.
     let mut lines: Vec<&str> = answer
         .body
         .lines()

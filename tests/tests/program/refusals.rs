@@ -1,4 +1,4 @@
-//! What the program refuses to start on, and that it leaves everything as it was.
+//! Conditions under which the program refuses to start. It must leave everything unchanged.
 
 use std::os::unix::fs::PermissionsExt as _;
 
@@ -78,7 +78,7 @@ fn an_address_that_other_machines_reach_is_refused() -> Result<()> {
     Ok(())
 }
 
-/// What the program says of each store when it alone is damaged like this.
+/// Damages each store in turn and returns the program's errors.
 fn damaged(place: &Place, damage: impl Fn(&mut Vec<u8>)) -> Result<String> {
     let mut said = String::new();
     for store in STORES {
@@ -99,7 +99,7 @@ fn damaged(place: &Place, damage: impl Fn(&mut Vec<u8>)) -> Result<String> {
     Ok(without_numbers(&said))
 }
 
-/// How long a file is depends on what was stored before.
+/// Masks numbers, because a file's size depends on what was stored before.
 fn without_numbers(text: &str) -> String {
     let words = text.split_inclusive(['=', ',', ' ', '.']).map(|word| {
         let end = word.trim_start_matches(|letter: char| letter.is_ascii_digit());
@@ -128,7 +128,7 @@ fn a_damaged_file_is_named_with_what_to_do_and_is_left_alone() -> Result<()> {
         error: data/config.redb is damaged or is no store file: DB corrupted: File truncated below stored layout: file_len=N, layout_len=N. Restore it from a copy, or move it away to start with an empty one
         error: data/secrets.redb is damaged or is no store file: DB corrupted: File truncated below stored layout: file_len=N, layout_len=N. Restore it from a copy, or move it away to start with an empty one
     "#]].assert_eq(&damaged(&place, halved)?);
-    // The header is as it was, everything after it is not.
+    // Keep the header and corrupt everything after it.
     let flipped = |bytes: &mut Vec<u8>| bytes.iter_mut().skip(4096).for_each(|byte| *byte ^= 0xff);
     expect![[r#"
         error: data/cluster.redb is damaged or is no store file: internal error: entered unreachable code. Restore it from a copy, or move it away to start with an empty one

@@ -1,4 +1,4 @@
-//! `configurator rollback`: back to the module before, which its source does not have any more.
+//! `configurator rollback` returns to the previous module, which the source no longer has.
 
 use std::fs;
 
@@ -52,7 +52,7 @@ fn the_module_before_takes_over_again_and_stays() -> Result<()> {
     "#]]
     .assert_eq(&shown(rollback("pod-config").succeeds()?));
     runs(&one)?;
-    // What its source has next is not taken.
+    // The host ignores the next module from the source.
     fs::write(&file, &three)?;
     c.kubectl("annotate pod web-1 -n shop --overwrite config.configurator.dev/level=low")?;
     let level = "get configmap web-1-config -n shop -o jsonpath={.data.level}";
@@ -73,12 +73,12 @@ fn the_module_before_takes_over_again_and_stays() -> Result<()> {
     "#]]
     .assert_eq(&rollback("none").fails()?);
 
-    // To one that is named, and then to what the source has.
+    // Roll back to a named module, and then return to the source's module.
     rollback("pod-config")
         .arg(format!("--to={}", digest(&two)))
         .succeeds()?;
     runs(&two)?;
-    // One that is pinned by other means is not yet for all objects at once.
+    // Pinning a module by other means does not switch all objects to it at once.
     c.kubectl("annotate ccfgr pod-config configurator.dev/rollback-")?;
     rollback("pod-config")
         .arg(format!("--to={}", digest(&two)))

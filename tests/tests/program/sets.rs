@@ -40,7 +40,7 @@ data:
 
 const OTHER: &str = "{apiVersion: v1, kind: ConfigMap, metadata: {name: other}}";
 
-/// A host with a set whose Deployment is not ready.
+/// Starts a host with a set whose Deployment is not ready.
 fn shop() -> Result<Cluster> {
     let place = Place::new()?;
     place.write("shop.yaml", SHOP)?;
@@ -76,7 +76,7 @@ fn a_person_sees_what_sets_wait_for() -> Result<()> {
     };
     let digest = Regex::new("[0-9a-f]{16}").unwrap();
     let listed = until("the Deployment is not ready", PATIENCE, || {
-        // Until the definitions are there, there is nothing to be listed.
+        // Listing fails until the CRDs exist.
         let listed = sets("list --unready").succeeds().unwrap_or_default();
         Ok::<_, anyhow::Error>(listed.contains("Deployment").then_some(listed))
     })?;
@@ -162,7 +162,7 @@ fn a_set_takes_over_what_kubectl_and_helm_have_applied() -> Result<()> {
     };
     expect![[r#"{"text":"new"}||ccfgr/shops/set"#]].assert_eq(&shown("books-page")?);
     expect![[r#"{"text":"new"}||ccfgr/shops/set"#]].assert_eq(&shown("books-settings")?);
-    // Without its records, Helm has no part in it any more.
+    // Without its release records, Helm no longer manages the objects.
     cluster.kubectl("delete secret -l owner=helm,name=books")?;
     expect![[""]].assert_eq(&cluster.helm("list --namespace default --short")?);
     Ok(())

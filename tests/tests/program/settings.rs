@@ -1,4 +1,4 @@
-//! Settings, and what the program says of itself.
+//! Settings, and the information that the program prints about itself.
 
 use anyhow::Result;
 use configurator_tests::program::Program;
@@ -6,7 +6,7 @@ use expect_test::{Expect, expect};
 
 use crate::place::Place;
 
-/// In which form a run of these settings logs.
+/// Runs the program and returns its log format.
 fn format_of(program: Program) -> Result<&'static str> {
     let output = program.output()?;
     assert!(output.status.success(), "{output:?}");

@@ -6,7 +6,7 @@ use expect_test::expect;
 
 use crate::place::{Place, timeless};
 
-/// A copy of the scenarios of pod-config, where the module's folder would be.
+/// Copies the scenarios of pod-config to where the module's folder would be.
 fn place() -> Result<Place> {
     let place = Place::new()?;
     let scenarios = guests::workspace().join("configurators/pod-config/scenarios");
@@ -74,7 +74,7 @@ fn another_outcome_is_shown_as_a_difference_and_accepted_on_demand() -> Result<(
     };
     let output = run("").output()?;
     assert_eq!(output.status.code(), Some(1), "{output:?}");
-    // The lines around a difference are those of the scenario; they all begin with one more blank.
+    // Drop the context lines of the diff, which come from the scenario. They are indented by one more space.
     let printed = timeless(&String::from_utf8(output.stdout)?);
     let lines: Vec<&str> = printed
         .lines()
@@ -139,7 +139,7 @@ fn one_that_cannot_be_read_or_played_holds_up_no_others() -> Result<()> {
         let output = place.program("simulate", RUN).args(how).output().unwrap();
         assert_eq!(output.status.code(), Some(1), "{output:?}");
         let told = timeless(&String::from_utf8(output.stdout).unwrap());
-        // What is explored and how is of the tests of exploring.
+        // The exploration tests cover the details of what is explored.
         let lines: Vec<&str> = told
             .lines()
             .filter(|line| !line.contains("--seed") && !line.contains("worlds with"))
@@ -189,7 +189,7 @@ fn a_junit_report_says_the_same() -> Result<()> {
         .fails()?;
     let report = place.read("report.xml")?;
     assert_eq!(open_elements(&report)?, Vec::<String>::new());
-    // How long things took, when it was, and a number of its own are others each time.
+    // Durations, the timestamp and the UUID differ between runs.
     let stable = ["time", "timestamp", "uuid"]
         .iter()
         .fold(report, |report, name| without_attribute(&report, name));
@@ -214,7 +214,7 @@ fn a_junit_report_says_the_same() -> Result<()> {
     Ok(())
 }
 
-/// Reads XML without comments, and returns what was opened and never closed: a report that CI systems read has nothing.
+/// Parses XML without comments and returns the unclosed elements. A report that CI systems can read has none.
 fn open_elements(xml: &str) -> Result<Vec<String>> {
     let mut open: Vec<String> = Vec::new();
     for piece in xml.split('<').skip(1) {

@@ -1,4 +1,4 @@
-//! How the program stops: by itself, when it is told to, when it is told twice.
+//! Shutdown of the program: by itself, on a signal, and on a second signal.
 
 use std::os::unix::process::ExitStatusExt as _;
 use std::time::{Duration, Instant};
@@ -10,7 +10,7 @@ use expect_test::expect;
 use crate::place::{Place, asking, timeless};
 use crate::web::{Request, Server};
 
-/// A host with a run that waits for the answer to its request.
+/// Starts a host with a run that waits for the response to its request.
 fn waiting(place: &Place, server: &Server) -> Result<(Running, Request)> {
     let host = host(place, server)?.start()?;
     Ok((host, server.next()?))
@@ -29,7 +29,7 @@ fn until_settled_it_stops_by_itself_when_everything_is_done() -> Result<()> {
     let place = Place::new()?;
     let printed = place.settle()?;
     assert_eq!(printed.matches('✓').count(), 2, "{printed}");
-    // With nothing to do, nothing is waited for.
+    // With nothing to do, the program exits immediately.
     let output = place.program("run", "--until-settled").output()?;
     assert!(output.status.success(), "{output:?}");
     assert!(
@@ -91,9 +91,9 @@ fn a_second_signal_stops_at_once() -> Result<()> {
     host.signal("TERM")?;
     host.until_printed("a second signal stops at once")?;
     host.signal("TERM")?;
-    // The grace period is 30 seconds, and so is the patience of the request.
+    // Both the grace period and the request timeout are 30 seconds.
     assert_eq!(host.ended_within(Duration::from_secs(10))?.code(), Some(0));
-    // What was dropped is done at the next start.
+    // The dropped run is repeated at the next start.
     let mut host = host_again(&place, &server)?;
     server.next()?.answer("200 OK")?;
     assert!(host.ended()?.success());

@@ -1,4 +1,4 @@
-//! The smallest web client, and a web server whose answers a test gives.
+//! A minimal web client, and a web server whose responses a test provides.
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{SocketAddr, TcpListener, TcpStream};
@@ -8,7 +8,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result};
 use configurator_tests::program::PATIENCE;
 
-/// What was answered: the status line, the rest of the head, the body.
+/// A response: the status line, the rest of the head, and the body.
 pub struct Answer {
     pub status: String,
     pub head: String,
@@ -34,13 +34,13 @@ pub fn get(address: &str, path: &str) -> Result<Answer> {
     })
 }
 
-/// Listens until it is dropped with the test.
+/// A server that listens until it is dropped.
 pub struct Server {
     pub address: SocketAddr,
     requests: Receiver<Request>,
 }
 
-/// A request that waits for its answer.
+/// A request that waits for its response.
 pub struct Request {
     pub head: String,
     pub body: Vec<u8>,
@@ -54,7 +54,7 @@ impl Server {
         let (found, requests) = sync_channel(16);
         std::thread::spawn(move || {
             for stream in listener.incoming().flatten() {
-                // A connection that breaks off asks for nothing.
+                // Ignore connections that are aborted.
                 if let Ok(request) = Request::read(stream)
                     && found.send(request).is_err()
                 {
@@ -65,13 +65,13 @@ impl Server {
         Ok(Self { address, requests })
     }
 
-    /// The next request.
+    /// Waits for the next request.
     pub fn next(&self) -> Result<Request> {
         let request = self.requests.recv_timeout(PATIENCE);
         request.context("nobody asked")
     }
 
-    /// The next request, if one comes soon.
+    /// Returns the next request if one arrives soon.
     pub fn next_soon(&self) -> Result<Option<Request>> {
         match self.requests.recv_timeout(Duration::from_millis(20)) {
             Ok(request) => Ok(Some(request)),
@@ -100,7 +100,7 @@ impl Request {
         Ok(Self { head, body, stream })
     }
 
-    /// Answers it.
+    /// Responds with this status.
     pub fn answer(mut self, status: &str) -> Result<()> {
         write!(
             self.stream,

@@ -1,4 +1,4 @@
-//! A host whose modules come from a registry, and what is pushed there.
+//! A host that loads modules from a registry, and helpers to push them.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -19,12 +19,12 @@ use configurator_tests::world::{Place, World};
 use kube::api::{Api, DynamicObject};
 use serde_json::{Value, json};
 
-/// A module that asks for what its parameters say.
+/// Returns a module that sends the requests specified in its parameters.
 pub fn scripted() -> Vec<u8> {
     std::fs::read(guests::folder().unwrap().join("scripted.wasm")).unwrap()
 }
 
-/// A module that does the same and has another digest.
+/// Returns an equivalent module with a different digest.
 pub fn variant(number: u8) -> Vec<u8> {
     guests::variant(&scripted(), number)
 }
@@ -37,7 +37,7 @@ pub fn options(server: &RegistryServer) -> RegistryOptions {
     }
 }
 
-/// A name in the registry, for whoever this is.
+/// Returns a client for a name in the registry, with this login.
 pub fn at(server: &RegistryServer, name: &str, login: Login) -> Registry {
     let reference: Reference = format!("{}/{name}", server.address).parse().unwrap();
     Registry::new(reference, login, &options(server)).unwrap()
@@ -54,19 +54,19 @@ pub async fn push(server: &RegistryServer, name: &str, module: Vec<u8>) -> Resul
         .await?)
 }
 
-/// What a host is given beside the registry.
+/// The host's settings other than the registry.
 #[derive(Default, Clone)]
 pub struct Given<'g> {
     pub copies: Option<&'g Path>,
     pub policy: Value,
 }
 
-/// A host that pulls from there.
+/// Starts a host that pulls from the registry.
 pub async fn world(options: RegistryOptions, given: Given<'_>) -> Result<World> {
     world_with(options, given, |builder, sources| builder.modules(sources)).await
 }
 
-/// A host that pulls from there, as `change` says.
+/// Starts a host that pulls from the registry, with changes to its builder.
 pub async fn world_with(
     options: RegistryOptions,
     given: Given<'_>,
@@ -96,7 +96,7 @@ pub async fn world_with(
     Ok(world)
 }
 
-/// Puts a key for each ConfigMap with data, by a module from there.
+/// Returns a Configurator that uses `module` to write a key for each ConfigMap with data.
 pub fn configurator(module: &Value) -> Value {
     let request = json!({"name": "put", "put": {"key": "seen/{name}", "value": "1"}});
     json!({
@@ -117,7 +117,7 @@ pub fn oci(server: &RegistryServer, name: &str) -> Value {
     json!({"oci": {"reference": format!("{}/{name}", server.address), "interval": "1s"}})
 }
 
-/// That of the ClusterConfigurator, or of the Configurator in the namespace `shop`.
+/// Returns the status of the ClusterConfigurator, or of the Configurator in the namespace `shop`.
 pub async fn status(world: &World) -> Result<Value> {
     let of = async |kind, namespace| {
         let version = "configurator.dev/v1alpha1";
@@ -131,7 +131,7 @@ pub async fn status(world: &World) -> Result<Value> {
     Ok(found.map_or(Value::Null, |mut found| found.data["status"].take()))
 }
 
-/// Returns when the condition is told so, and its message has this in it.
+/// Waits until the condition has this status and reason, and its message contains `message`.
 pub async fn told(world: &World, status_and_reason: (&str, &str), message: &str) -> Result<()> {
     let last = std::cell::RefCell::new(String::new());
     let seen = world

@@ -1,4 +1,4 @@
-//! Where a registry may lead whoever pulls from it.
+//! Limits on the servers to which a registry may direct the host.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -14,12 +14,12 @@ use expect_test::{Expect, expect};
 
 use crate::liars::{Asked, Said, manifest, ok, plain, registry};
 
-/// What is pulled in these tests. It is never run.
+/// The module that these tests pull. It never runs.
 const MODULE: &[u8] = b"component";
-/// What no message may have.
+/// A string that must not appear in any message.
 const SECRET: &str = "s3cret";
 
-/// What a registry answers that asks nobody who they are.
+/// Returns the response of a registry without authentication.
 fn open(asked: &Asked) -> Vec<u8> {
     match &*asked.path {
         path if path.contains("/blobs/") => ok(MODULE),
@@ -40,7 +40,7 @@ fn wants(challenge: &str) -> Vec<u8> {
     .into_bytes()
 }
 
-/// A server that answers so, and the heads of what it was asked.
+/// Starts a server that responds with `answer`. Returns its address, its request count and the request heads.
 async fn server(
     answer: impl Fn(&Asked) -> Vec<u8> + Send + Sync + 'static,
 ) -> (String, Arc<AtomicUsize>, Arc<Mutex<Vec<String>>>) {
@@ -55,7 +55,7 @@ async fn server(
     (address, asked, heads)
 }
 
-/// Pulls a module: what came of it.
+/// Pulls a module and describes the result.
 async fn pulled(address: &str, login: Login, options: &RegistryOptions) -> String {
     let reference: Reference = format!("{address}/team/a:1").parse().unwrap();
     let registry = Registry::new(reference, login, options).unwrap();
@@ -107,7 +107,7 @@ async fn a_name_of_an_inner_address_is_refused_and_the_address_is_not_told() {
     assert_eq!(asked.load(Ordering::Relaxed), 0);
 }
 
-/// A server that is permitted sends on to one that may not be, by any of these answers.
+/// Checks redirects from a permitted server to one that may not be permitted.
 async fn check_redirect(
     to: impl Fn(&str) -> String,
     options: impl Fn(&String, &String) -> RegistryOptions,
@@ -128,7 +128,7 @@ async fn check_redirect(
 
 #[tokio::test]
 async fn a_redirect_is_checked_as_the_registry_is() {
-    // An address that is not permitted, though the server is reached without TLS.
+    // The address is not permitted, although plain HTTP is allowed for the server.
     check_redirect(
         |other| format!("http://{other}/v2/team/a/blobs/x"),
         |address, other| RegistryOptions {
@@ -138,7 +138,7 @@ async fn a_redirect_is_checked_as_the_registry_is() {
         expect!["a server that the registry names: not permitted by the operator (setting registries.inner_hosts); the log of the runtime has the reason"],
     )
     .await;
-    // A server without TLS, though the address is permitted.
+    // The address is permitted, but the server does not use TLS.
     check_redirect(
         |other| format!("http://{other}/v2/team/a/blobs/x"),
         |address, other| RegistryOptions {
@@ -273,7 +273,7 @@ async fn a_token_server_sends_a_login_to_no_other_server() {
     assert_eq!(asked.load(Ordering::Relaxed), 0);
 }
 
-/// It could name a token server of its own.
+/// The redirect target could name its own token server.
 #[tokio::test]
 async fn a_server_that_is_redirected_to_does_not_ask_for_the_login() {
     let (tokens, asked, _) = server(|_| ok(br#"{"token": "good"}"#)).await;
@@ -297,7 +297,7 @@ async fn a_server_that_is_redirected_to_does_not_ask_for_the_login() {
     assert_eq!(asked.load(Ordering::Relaxed), 0);
 }
 
-/// Whoever writes a Configurator chooses the server that is asked, and reads the condition.
+/// The author of a Configurator chooses the server and can read the condition.
 #[tokio::test]
 async fn no_message_has_text_of_an_answer() {
     let refused = |line: &str, body: &str| {
@@ -344,7 +344,7 @@ async fn no_message_has_text_of_an_answer() {
     }
 }
 
-/// A proxy would resolve names itself, and connect to where the host does not.
+/// A proxy would resolve names itself, and could connect to addresses that the host refuses.
 #[test]
 fn proxies_of_the_environment_are_not_used() {
     const TEST: &str = "guard::proxies_of_the_environment_are_not_used";
@@ -354,7 +354,7 @@ fn proxies_of_the_environment_are_not_used() {
         .enable_all()
         .build()
         .unwrap();
-    // The environment of a process cannot be changed safely, so the request is made by another one.
+    // A process cannot safely change its own environment, so a child process sends the request.
     if let Ok(address) = std::env::var(TARGET) {
         let options = plain(&[&address]);
         let told = runtime.block_on(pulled(&address, Login::anonymous(), &options));
@@ -376,7 +376,7 @@ fn proxies_of_the_environment_are_not_used() {
     assert_eq!(asked.load(Ordering::Relaxed), 0);
 }
 
-/// A tag is asked for all the time.
+/// The host polls tags continuously.
 #[tokio::test]
 async fn all_pulls_share_connections() {
     let connections: Arc<Mutex<BTreeSet<usize>>> = Arc::default();
@@ -399,7 +399,7 @@ async fn all_pulls_share_connections() {
     assert_eq!(connections.lock().unwrap().len(), 1);
 }
 
-/// A person at their own machine reaches what they name.
+/// Users on their own machine can reach any server they name.
 #[tokio::test]
 async fn whoever_may_connect_anywhere_needs_no_permission() {
     let (address, ..) = server(open).await;
@@ -410,7 +410,7 @@ async fn whoever_may_connect_anywhere_needs_no_permission() {
     };
     let told = pulled(&address, Login::anonymous(), &options).await;
     expect!["9 bytes"].assert_eq(&told);
-    // TLS is wanted there as well.
+    // TLS is still required.
     let options = RegistryOptions {
         reach: Reach::Anywhere,
         ..RegistryOptions::default()

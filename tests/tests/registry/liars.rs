@@ -1,4 +1,4 @@
-//! Registries that answer what they should not.
+//! Registries that send invalid responses.
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
@@ -14,20 +14,20 @@ use tokio::net::{TcpListener, TcpStream};
 
 use crate::bench::{Given, configurator, runs, told, variant, world};
 
-/// How long one that is late takes.
+/// The delay of a late response.
 const MOMENT: Duration = Duration::from_millis(20);
-/// What ends the head of a request or an answer.
+/// The terminator of a request or response head.
 const END: &[u8] = b"\r\n\r\n";
 
-/// What is said to a request.
+/// The response to a request.
 pub enum Said {
-    /// This, byte for byte.
+    /// Sends exactly these bytes.
     This(Vec<u8>),
-    /// This, after a moment.
+    /// Sends these bytes after a short delay.
     Late(Vec<u8>),
-    /// This, and the connection ends.
+    /// Sends these bytes and closes the connection.
     Last(Vec<u8>),
-    /// Nothing for ever.
+    /// Never responds.
     Nothing,
 }
 
@@ -35,7 +35,7 @@ pub enum Said {
 pub struct Asked {
     pub method: String,
     pub path: String,
-    /// Which of the connections it came by, from 0.
+    /// The index of the request's connection, from 0.
     pub connection: usize,
     /// Its first line and its headers, in lower case.
     pub head: String,
@@ -54,7 +54,7 @@ impl Asked {
         }
     }
 
-    /// How many bytes its body has.
+    /// Returns the length of the body in bytes.
     fn length(&self) -> usize {
         let length = self.head.split("content-length: ").nth(1);
         let length = length.and_then(|rest| rest.split("\r\n").next());
@@ -62,10 +62,10 @@ impl Asked {
     }
 }
 
-/// What it says to a request.
+/// A function that returns the response to a request.
 type Answer = Arc<dyn Fn(&Asked) -> Said + Send + Sync>;
 
-/// A registry without TLS that answers so. How often it was asked is counted.
+/// Starts a registry without TLS that responds with `answer`. Returns its address and its request count.
 pub async fn registry(answer: Answer) -> Result<(String, Arc<AtomicUsize>)> {
     let listener = TcpListener::bind("127.0.0.1:0").await?;
     let address = listener.local_addr()?.to_string();
@@ -148,7 +148,7 @@ pub fn module(address: &str) -> Value {
     json!({"oci": {"reference": format!("{address}/team/scripted:1"), "interval": "1s"}})
 }
 
-/// How servers on this machine that have no TLS are reached.
+/// Returns the options to reach local servers without TLS.
 pub fn plain(servers: &[&String]) -> RegistryOptions {
     let inner = servers.iter().map(|server| server.parse().unwrap());
     RegistryOptions {
@@ -193,7 +193,7 @@ async fn other_bytes_than_the_manifest_says_are_not_taken() -> Result<()> {
         "the registry answers",
     )
     .await?;
-    // More bytes than were announced are not even kept.
+    // The host does not store more bytes than were announced.
     check(
         |path| match path.contains("/blobs/") {
             true => ok(&variant(1)),
@@ -210,13 +210,13 @@ async fn other_bytes_than_the_manifest_says_are_not_taken() -> Result<()> {
     .await
 }
 
-/// What a registry says to who has no token, and that its token server is there as well.
+/// Returns the challenge for a client without a token. It names a token server at the same address.
 pub fn challenge(address: &str) -> Vec<u8> {
     let realm = format!("http://{address}/token");
     format!("HTTP/1.1 401 Unauthorized\r\nwww-authenticate: Bearer realm=\"{realm}\",service=\"tests\"\r\ncontent-length: 0\r\n\r\n").into_bytes()
 }
 
-/// Where whoever asks believes that the registry is.
+/// Returns the request's `Host` header.
 pub fn host_of(asked: &Asked) -> String {
     let host = asked.head.split("host: ").nth(1).unwrap_or_default();
     host.split("\r\n").next().unwrap_or_default().to_owned()
@@ -251,17 +251,17 @@ async fn a_token_that_no_request_can_have_ends_nothing() -> Result<()> {
     world.stop().await
 }
 
-/// What goes wrong with a registry that was well.
+/// A failure of a previously healthy registry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Trouble {
     None,
-    /// Something between answers in its place.
+    /// An intermediary responds instead of the registry.
     Garbage,
-    /// Who gives tokens is away.
+    /// The token server is unavailable.
     Tokens,
-    /// The tag has moved, and the module cannot be had.
+    /// The tag has moved, and the module is unavailable.
     Half,
-    /// The tag has moved to what somebody may not have.
+    /// The tag has moved to a module to which access is denied.
     Denied,
 }
 
@@ -308,7 +308,7 @@ async fn whatever_is_wrong_with_a_registry_a_tag_stands_for_what_it_stood_for() 
         told(&world, ("True", "SourceUnavailable"), why).await?;
         world.stop().await?;
     }
-    // Who is told that they may not have it does not have it.
+    // A host that is denied access does not run the module.
     *trouble.lock().unwrap() = Trouble::Denied;
     let world = world(options, given).await?;
     world.apply(&configurator(&module(&address))).await?;
@@ -365,7 +365,7 @@ async fn one_that_says_nothing_holds_nothing_up() -> Result<()> {
             async || Ok(asked.load(Ordering::Relaxed) > 0),
         )
         .await?;
-    // While it is waited for, the Configurator can be changed.
+    // The Configurator can be changed while the host waits for the registry.
     world.apply(&configurator(&module(&good))).await?;
     runs(&world, &variant(1)).await?;
     world.stop().await

@@ -1,4 +1,4 @@
-//! Registries that know who asks.
+//! Registries that require authentication.
 
 use std::sync::Arc;
 
@@ -76,7 +76,7 @@ async fn a_pull_secret_has_the_login() -> Result<()> {
         .await?;
     with("opaque").await?;
     told(&world, ("False", "ModuleNotFound"), "is of another type").await?;
-    // What a person has written into it by mistake stays there.
+    // Content that a user pasted into the Secret by mistake does not leak.
     let pasted = logins("pasted", &json!({&server.address: "czNjcmV0OnMzY3JldA=="}));
     world.apply(&pasted).await?;
     with("pasted").await?;

@@ -12,7 +12,7 @@ use crate::bench::{self, Given, at, oci, options, push, runs, told, variant, wor
 use crate::liars::{Asked, Said, plain, registry, status};
 use crate::signatures::key;
 
-/// The Configurator in the namespace `shop`.
+/// Returns the Configurator in the namespace `shop`.
 fn configurator(module: &Value) -> Value {
     let mut configurator = bench::configurator(module);
     configurator["kind"] = "Configurator".into();
@@ -68,7 +68,7 @@ async fn all_policies_of_a_namespace_must_allow_a_module() -> Result<()> {
     registry.sign(&pushed, &ours).await?;
     runs(&world, &variant(1)).await?;
 
-    // A policy that wants another signature ends what runs.
+    // A policy that requires another signature stops the running module.
     policy(&world, "b", json!({"signers": [their_public]})).await?;
     told(
         &world,

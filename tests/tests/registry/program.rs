@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use crate::bench::{push, scripted};
 use crate::liars::{Asked, Said, registry};
 
-/// What the program says, with what differs from time to time left out.
+/// Checks the program's output, with the parts that differ between runs masked.
 fn check(server: &RegistryServer, program: Program, expected: Expect) -> Result<()> {
     let output = program.output()?;
     let text = [&*output.stdout, &*output.stderr].concat();
@@ -112,7 +112,7 @@ async fn what_was_pushed_is_a_wasm_artifact() -> Result<()> {
     let mut manifest = get("manifests/1").await?;
     let named = manifest["config"]["digest"].take();
     let mut config = get(&format!("blobs/{}", named.as_str().unwrap_or_default())).await?;
-    // What differs from build to build.
+    // These fields differ between builds.
     assert_eq!(
         manifest["layers"][0]["size"].take(),
         json!(scripted().len())
@@ -225,7 +225,7 @@ async fn what_is_wrong_is_said_with_what_to_do() -> Result<()> {
     Ok(())
 }
 
-/// What `push` says with this registry.
+/// Returns the output of `push` against this registry.
 fn pushed(address: &str, name: &str) -> Result<String> {
     let push = Program::new("push")
         .arg(guests::folder()?.join("scripted.wasm"))
@@ -295,7 +295,7 @@ async fn what_a_registry_does_not_take_is_said_with_what_to_do() -> Result<()> {
                 error: REGISTRY/team/login-ui:1: the registry does not let whoever asks do this: it wants a login that has the right; log in with `docker login REGISTRY`, or give --username
             "]],
         ),
-        // An upload that goes on nowhere.
+        // An upload without a location to continue at.
         (
             "202 Accepted",
             expect![[r"
@@ -344,7 +344,7 @@ async fn what_stands_in_the_way_here_is_said_with_what_to_do() -> Result<()> {
             error: large.wasm has 134217729 bytes; at most 134217728 are loaded
         "]],
     )?;
-    // A key is no certificate.
+    // A key is not a certificate.
     std::fs::write(
         folder.path().join("ca.pem"),
         KeyPair::generate()?.public_key_pem(),

@@ -49,7 +49,7 @@ async fn a_module_that_must_be_signed_is() -> Result<()> {
     registry.sign(&first, &ours).await?;
     runs(&one, &variant(1)).await?;
 
-    // What takes its place must be signed as well; until then the last good one runs.
+    // The replacement must be signed too. Until it is, the last good module runs.
     let second = push(&server, name, variant(2)).await?;
     told(&one, ("False", "ModuleNotFound"), "has no signature").await?;
     runs(&one, &variant(1)).await?;
@@ -57,7 +57,7 @@ async fn a_module_that_must_be_signed_is() -> Result<()> {
     runs(&one, &variant(2)).await?;
     one.stop().await?;
 
-    // A copy is held to the policy of the day.
+    // A stored copy is checked against the current policy.
     server.end().await?;
     let other = world(options(&server), given).await?;
     other.apply(&configurator(&oci(&server, name))).await?;
@@ -79,7 +79,7 @@ async fn a_module_that_must_be_signed_is() -> Result<()> {
     last.stop().await
 }
 
-/// Puts a bundle beside a manifest, as cosign does where a registry has no referrers.
+/// Attaches a bundle to a manifest, as cosign does if a registry does not support referrers.
 async fn attach(server: &RegistryServer, manifest: &Artifact, bundle: &[u8]) -> Result<()> {
     let client = server.client()?;
     let repository = format!("https://{}/v2/team/scripted", server.address);
@@ -119,7 +119,7 @@ async fn attach(server: &RegistryServer, manifest: &Artifact, bundle: &[u8]) -> 
     Ok(())
 }
 
-/// A statement that a manifest is signed, in the envelope of a bundle.
+/// Returns a bundle whose envelope states that a manifest is signed.
 fn bundle(key: &KeyPair, manifest: &Artifact) -> Vec<u8> {
     let kind = "application/vnd.in-toto+json";
     let statement = json!({
@@ -228,7 +228,7 @@ async fn what_a_registry_gave_is_no_file_and_in_no_config_map() -> Result<()> {
     runs(&first, &variant(1)).await?;
     first.stop().await?;
 
-    // The operator allows the registry no longer.
+    // The operator no longer allows the registry.
     let given = Given {
         policy: json!({"registries": []}),
         ..given

@@ -1,4 +1,5 @@
-//! A thousand reloads from a registry of many moods, while objects change all the time: no run is dropped, doubled or of two modules.
+//! A thousand reloads from an unreliable registry while objects change continuously. No run may be dropped or duplicated, or use two
+//! modules.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -24,34 +25,34 @@ use crate::signatures::key;
 
 const RELOADS: usize = 1000;
 const OBJECTS: usize = 8;
-/// How many modules there are that may run; as many are never run.
+/// The number of modules that may run. The same number of other modules must never run.
 const GOOD: u8 = 6;
 
-/// How the registry is.
+/// The current behavior of the registry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Mood {
-    /// What it has is good.
+    /// The registry serves a good module.
     Well,
-    /// What it has is good, and comes slowly.
+    /// The registry serves a good module slowly.
     Slow,
-    /// Nobody answers.
+    /// The registry does not respond.
     Away,
-    /// It is too busy to answer.
+    /// The registry responds with 503.
     Busy,
-    /// What it answers makes no sense.
+    /// The registry responds with garbage.
     Garbage,
     /// The connection breaks in the middle of the module.
     Half,
     /// The module is not the one that the manifest names.
     Other,
-    /// Nobody has signed the module.
+    /// The module is unsigned.
     Unsigned,
-    /// The module is signed by a stranger.
+    /// The module is signed with an unknown key.
     Forged,
 }
 
 impl Mood {
-    /// Every other time all is well.
+    /// Returns the behavior for a reload. Every second one is healthy.
     fn of(number: usize) -> Self {
         match number % 16 {
             1 => Self::Away,
@@ -71,7 +72,7 @@ impl Mood {
     }
 }
 
-/// What the registry has at the moment.
+/// The current content of the registry.
 struct Shown {
     mood: Mood,
     module: Vec<u8>,
@@ -106,7 +107,7 @@ impl Shown {
         }
     }
 
-    /// What is said, and whether the module cannot be taken after that.
+    /// Returns the response, and whether it makes the module unusable.
     fn answer(&self, path: &str) -> (Said, bool) {
         match self.mood {
             Mood::Away => return (Said::Last(Vec::new()), true),
@@ -120,7 +121,7 @@ impl Shown {
                 _ => (self.said(&self.signatures), false),
             };
         }
-        // There are no signatures elsewhere, and nobody has to say who they are.
+        // No signatures exist at other locations, and no authentication is required.
         if path.contains("/manifests/sha256-") || path == "/v2/" {
             return (Said::This(status("404 Not Found")), false);
         }
@@ -156,7 +157,7 @@ impl Shown {
     }
 }
 
-/// Sources that are asked all the time.
+/// Sources that are polled continuously.
 struct Eager(ModuleSources);
 
 #[async_trait]
@@ -198,7 +199,7 @@ async fn a_thousand_reloads_from_a_registry_of_many_moods() -> Result<()> {
     let (strange, _) = key();
     let first = Shown::new(Mood::Well, variant(0), &ours);
     let shown = Arc::new(Mutex::new(first));
-    // How often it was said, of what is shown, that it cannot be taken.
+    // The number of responses that made the current module unusable.
     let refusals = watch::Sender::new(0);
     let (seen, told) = (shown.clone(), refusals.clone());
     let (address, _) = registry(Arc::new(move |asked: &Asked| {

@@ -1,4 +1,4 @@
-//! Tags that move, and registries that go away and come back.
+//! Tags that move, and registries that become unavailable and recover.
 
 use anyhow::Result;
 use configurator_tests::guests::digest;
@@ -36,17 +36,17 @@ async fn what_is_pinned_stays() -> Result<()> {
     world.apply(&configurator(&module)).await?;
     runs(&world, &variant(1)).await?;
 
-    // By the digest of its manifest as well, which the tag has left.
+    // Pinning by manifest digest also works, even after the tag has moved.
     push(&server, "team/scripted:1", variant(2)).await?;
     let pinned = format!("team/scripted@{}", first.digest());
     world.apply(&configurator(&oci(&server, &pinned))).await?;
     told(&world, ("True", "Loaded"), &digest(&variant(1))).await?;
 
-    // A digest that the tag does not have, and no copy either.
+    // A digest that neither the tag nor a stored copy has.
     module["digest"] = digest(&variant(3)).into();
     world.apply(&configurator(&module)).await?;
     told(&world, ("False", "DigestMismatch"), "goes on running").await?;
-    // One that was here once is found, though the tag has another.
+    // The host finds a module that it pulled before, although the tag has moved.
     module["digest"] = digest(&variant(1)).into();
     world.apply(&configurator(&module)).await?;
     told(&world, ("True", "Loaded"), &digest(&variant(1))).await?;
@@ -75,7 +75,7 @@ async fn while_the_registry_is_away_what_was_pulled_runs() -> Result<()> {
     .await?;
     one.stop().await?;
 
-    // A host that starts meanwhile finds the copy, and takes the newer one when it can.
+    // A host that starts meanwhile uses the copy, and switches to the newer module when it can.
     let other = world(options(&server), given).await?;
     other
         .apply(&configurator(&oci(&server, "team/scripted:1")))
@@ -129,7 +129,7 @@ async fn what_is_not_there_or_no_module_is_said() -> Result<()> {
     .await?;
     push(&server, "team/none:1", b"no component".to_vec()).await?;
     told(&world, ("False", "ModuleInvalid"), "").await?;
-    // What is not what was pinned is not even looked into.
+    // The host does not even parse a module whose digest differs from the pinned one.
     let mut pinned = oci(&server, "team/none:1");
     pinned["digest"] = digest(&variant(1)).into();
     world.apply(&configurator(&pinned)).await?;

@@ -26,7 +26,7 @@ pub fn with_canary(canary: Value) -> Value {
     object
 }
 
-/// A module that has the handlers, and fails.
+/// Returns a module that has the handlers but always fails.
 pub fn broken() -> Vec<u8> {
     Guest::new()
         .describe(json!({"handlers": [handler("root")]}))
@@ -34,7 +34,7 @@ pub fn broken() -> Vec<u8> {
         .build()
 }
 
-/// Starts a host on one module, with objects that have had their runs.
+/// Starts a host on one module and waits until all objects have run.
 async fn running(shelf: &Shelf, witness: &Witness, canary: Value) -> Result<World> {
     let world = world(shelf, witness).await?;
     world.apply(&with_canary(canary)).await?;
@@ -68,7 +68,7 @@ async fn canary_objects(world: &World, percent: u8) -> Result<BTreeSet<String>> 
         .collect())
 }
 
-/// The objects that have had a run of this module.
+/// Returns the objects that have run on this module.
 fn run_by(witness: &Witness, module: &[u8]) -> BTreeSet<String> {
     let module = digest(module);
     let of_it = witness.passes().into_iter();
@@ -76,7 +76,7 @@ fn run_by(witness: &Witness, module: &[u8]) -> BTreeSet<String> {
     of_it.map(|pass| pass.object).collect()
 }
 
-/// A set of ConfigMaps of these names.
+/// Returns a set of ConfigMaps with these names.
 fn set_of(names: &[&str]) -> String {
     let entry = |name: &&str| {
         let object = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}});
@@ -200,7 +200,7 @@ async fn a_canary_handles_its_objects_and_then_all() -> Result<()> {
         .await?;
     assert_eq!(run_by(&witness, &two), handled);
 
-    // A shorter duration promotes it.
+    // A shorter duration promotes the canary.
     let done = json!({"percent": 50, "duration": "0s", "minRuns": 1});
     world.apply(&with_canary(done)).await?;
     world
@@ -236,7 +236,7 @@ async fn a_rollback_to_a_pinned_canary_makes_it_the_module_of_all_objects() -> R
     world.settled(&["scripted"]).await?;
     assert_eq!(status(&world).await?["moduleDigest"], digest(&one));
 
-    // As `configurator rollback --to` does: nothing but the annotation is new.
+    // Change only the annotation, as `configurator rollback --to` does.
     pinned["metadata"]["annotations"] = json!({"configurator.dev/rollback": digest(&two)});
     world.apply(&pinned).await?;
     world
@@ -262,7 +262,7 @@ async fn a_faulty_canary_is_rolled_back() -> Result<()> {
     witness
         .next(0, |notice| matches!(notice, Notice::RolledBack { .. }))
         .await;
-    // Its objects have a run of the previous module. No other object has had a run of the canary.
+    // The canary's objects run again on the previous module. No other object ran on the canary.
     world
         .until("runs of the previous module", async || {
             let well = |object: &String| {
@@ -291,7 +291,7 @@ async fn a_faulty_canary_is_rolled_back() -> Result<()> {
     let request = PreviewRequest::new(ObjectRef::cluster_scoped("scripted"), Subject::All);
     assert_eq!(world.previewer.plan(request).await?.module, digest(&good));
 
-    // It does not become a canary again when something else changes. Another module does.
+    // The rolled-back module does not become a canary again when something else changes. A different module does.
     let canaries = |notices: &[Notice]| {
         let of_it = |notice: &&Notice| matches!(notice, Notice::CanaryStarted { digest: canary, .. } if *canary == digest(&bad));
         notices.iter().filter(of_it).count()
@@ -394,7 +394,7 @@ async fn objects_that_leave_the_canary_return_to_the_stable_module() -> Result<(
 
 #[tokio::test]
 async fn a_batch_has_objects_of_one_module() -> Result<()> {
-    // It takes one object or many, and asks for nothing.
+    // The module accepts one object or many, and returns no requests.
     let quiet = Guest::new().build();
     let (one, two) = (variant(&quiet, 1), variant(&quiet, 2));
     let (shelf, witness) = (Shelf::with(one), Witness::new());

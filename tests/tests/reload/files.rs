@@ -32,7 +32,7 @@ async fn a_file_that_is_replaced_is_swapped_in() -> Result<()> {
     world
         .until("a run", async || Ok(witness.passes().len() == 1))
         .await?;
-    // Not renamed but written over, in two parts: whatever is read between is not run.
+    // Overwrite the file in two parts instead of renaming it. The partial content must not run.
     std::fs::write(&file, &two[..two.len() / 2])?;
     witness
         .next(0, |notice| matches!(notice, Notice::Refused { .. }))
@@ -43,7 +43,7 @@ async fn a_file_that_is_replaced_is_swapped_in() -> Result<()> {
         .await?;
     assert_eq!(witness.passes()[0].module(), digest(&one));
     assert_eq!(witness.passes()[1].module(), digest(&two));
-    // Gone is not broken: what runs goes on, and is looked for.
+    // A missing file is not a broken module. The current module keeps running, and the host keeps polling.
     std::fs::remove_file(&file)?;
     witness
         .next(0, |notice| matches!(notice, Notice::Waiting { .. }))

@@ -1,4 +1,4 @@
-//! Machines: what is under way in a phase when another module is swapped in.
+//! Machines with a phase in progress when the module is swapped.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -20,12 +20,12 @@ use tempfile::TempDir;
 use crate::swap::scripted;
 use configurator_tests::shelf::Shelf;
 
-/// A step of the phase Work.
+/// Returns a step of the phase Work.
 fn step(name: &str, script: Value) -> Value {
     json!({"name": name, "handler": "root", "parameters": {"script": script}})
 }
 
-/// Ends when it is told to go on.
+/// Returns a step that waits for the signal `go`.
 fn pause() -> Value {
     let scripts = json!([{"wait": {"signals": ["go"]}}, {}]);
     json!({"name": "pause", "handler": "root", "parameters": {"scripts": scripts}})
@@ -86,7 +86,7 @@ impl Shop {
         })
     }
 
-    /// Returns when it waits to be told to go on.
+    /// Waits until the machine waits for the signal `go`.
     async fn until_pausing(&self) -> Result<()> {
         let pausing = "/status/state/Work/state/pause/startTime";
         let is_so = |thing: &Value| thing.pointer(pausing).is_some();
@@ -95,7 +95,7 @@ impl Shop {
     }
 
     async fn stop(self) -> Result<()> {
-        // It speaks to the API as well.
+        // The machine also holds an API client.
         drop(self.machine);
         self.world.stop().await
     }
@@ -107,7 +107,7 @@ impl Shop {
     }
 }
 
-/// Which handlers were called, each with the module that it was of.
+/// Returns the handlers that were called, each with its module.
 fn called(witness: &Witness) -> String {
     let names = [1, 2].map(|number| digest(&variant(&scripted(), number)));
     let mut text = String::new();
@@ -215,8 +215,8 @@ async fn a_pinned_phase_leaves_a_module_that_was_rolled_back() -> Result<()> {
     shop.stop().await
 }
 
-/// A host in this folder, with the file `scripted.wasm` and, where it has any, copies of what was fetched.
-/// It records into the folder `runs`.
+/// Starts a host in this folder that loads `scripted.wasm` and records into the folder `runs`. If `has_copies` is true, it stores copies of
+/// fetched modules.
 async fn host_in(folder: &TempDir, witness: &Witness, has_copies: bool) -> Result<World> {
     let place = Place {
         folder: Some(folder.path().to_owned()),
@@ -235,7 +235,7 @@ async fn host_in(folder: &TempDir, witness: &Witness, has_copies: bool) -> Resul
     .await
 }
 
-/// A host is started again with another module, while a pinned phase is under way.
+/// Restarts a host with another module while a pinned phase is in progress.
 async fn restarted(has_copies: bool, witness: &Witness) -> Result<(TempDir, Shop)> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
     let folder = tempfile::tempdir()?;
@@ -248,7 +248,7 @@ async fn restarted(has_copies: bool, witness: &Witness) -> Result<(TempDir, Shop
     shop.until_pausing().await?;
     shop.stop().await?;
 
-    // What is recorded is of the host that has not begun it.
+    // Keep only the recordings of the second host, which did not start the phase.
     std::fs::remove_dir_all(folder.path().join("runs"))?;
     std::fs::write(&file, &two)?;
     let world = host_in(&folder, witness, has_copies).await?;

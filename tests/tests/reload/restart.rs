@@ -20,7 +20,7 @@ async fn start(servers: &Servers, shelf: &Shelf, witness: &Witness) -> Result<Wo
     .await
 }
 
-/// A host that has run one module for all objects, and tries what comes next on nearly all.
+/// Starts a host that has run one module for all objects. The next module will be a canary for nearly all of them.
 async fn running(servers: &Servers, shelf: &Shelf, witness: &Witness) -> Result<World> {
     let world = start(servers, shelf, witness).await?;
     let namespace = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "shop"}});
@@ -39,7 +39,7 @@ async fn running(servers: &Servers, shelf: &Shelf, witness: &Witness) -> Result<
     Ok(world)
 }
 
-/// Returns what is said when nothing is run because the module before is missing.
+/// Waits until the host refuses to run because the previous module is missing, and returns the Event's message.
 async fn refused(world: &World, witness: &Witness, before: &[u8]) -> Result<String> {
     world
         .until("it is refused", async || {
@@ -48,7 +48,7 @@ async fn refused(world: &World, witness: &Witness, before: &[u8]) -> Result<Stri
             Ok(loaded["reason"] == "PredecessorMissing" && loaded["status"] == "False")
         })
         .await?;
-    // What ran before is remembered, however often the host is started.
+    // The previous module's digest persists across any number of restarts.
     assert_eq!(status(world).await?["moduleDigest"], digest(before));
     assert_eq!(witness.passes(), []);
     event(world, "PredecessorMissing").await
@@ -76,7 +76,7 @@ async fn what_was_rolled_back_does_not_run_although_nothing_else_is_there() -> R
         "{said}"
     );
     assert_eq!(status(&world).await?["rolledBack"]["digest"], digest(&bad));
-    // It runs as soon as there is something that may.
+    // The Configurator runs as soon as an allowed module is available.
     shelf.put(Ok(good.clone()));
     world
         .until("all have the good one", async || {

@@ -1,4 +1,4 @@
-//! A thousand reloads while objects change all the time: no run is dropped, doubled or of two modules.
+//! A thousand reloads while objects change continuously. No run may be dropped or duplicated, or use two modules.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,7 @@ use configurator_tests::shelf::Shelf;
 const RELOADS: usize = 1000;
 const OBJECTS: usize = 8;
 
-/// What comes next: most are good, each good one another than the one before.
+/// Returns the next module and whether it is good. Most are good, and each good one differs from the previous one.
 fn next(number: usize, good: &[Vec<u8>]) -> (Result<Vec<u8>, String>, bool) {
     let whole = &good[number % good.len()];
     match number % 8 {

@@ -1,4 +1,4 @@
-//! What is swapped, and what is not.
+//! Which modules are swapped in and which are refused.
 
 use std::time::Duration;
 
@@ -21,7 +21,7 @@ pub fn scripted() -> Vec<u8> {
     std::fs::read(guests::folder().unwrap().join("scripted.wasm")).unwrap()
 }
 
-/// Two phases; each puts a key.
+/// Returns a Configurator with two phases that each write a key.
 pub fn configurator() -> Value {
     let put = |key: &str| {
         let request = json!({"name": key, "put": {"key": format!("{key}/{{name}}"), "value": "1"}});
@@ -73,7 +73,7 @@ pub fn condition<'s>(status: &'s Value, name: &str) -> &'s Value {
     named.next().unwrap_or(&Value::Null)
 }
 
-/// What the first Event of this reason says, once there is one.
+/// Waits for the first Event with this reason and returns its message.
 pub async fn event(world: &World, reason: &str) -> Result<String> {
     let events = world
         .objects("events.k8s.io/v1", "Event", "default")
@@ -120,7 +120,7 @@ async fn every_object_has_one_run_on_the_new_module() -> Result<()> {
         .await?;
     let said = event(&world, "ModuleSwapped").await?;
     assert!(said.contains(&digest(&one)) && said.contains(&digest(&two)));
-    // Nothing follows: the same bytes again are no news.
+    // The same bytes again are not a change, so no runs follow.
     shelf.put(Ok(two));
     world.apply(&config_map("d", "1")).await?;
     world
@@ -131,7 +131,7 @@ async fn every_object_has_one_run_on_the_new_module() -> Result<()> {
     world.stop().await
 }
 
-/// What is on the shelf next cannot be run: what ran goes on, and the status says why.
+/// Checks that the current module keeps running when the next one is unusable, and that the status explains why.
 async fn check_refused(bad: Result<Vec<u8>, String>, reason: &str, says: &str) -> Result<()> {
     let good = variant(&scripted(), 1);
     let (shelf, witness) = (Shelf::with(good.clone()), Witness::new());
@@ -164,7 +164,7 @@ async fn check_refused(bad: Result<Vec<u8>, String>, reason: &str, says: &str) -
         .until("another run", async || Ok(witness.passes().len() == 2))
         .await?;
     assert_eq!(witness.passes()[1].module(), digest(&good));
-    // And it is mended as soon as there is one that can be run.
+    // The Configurator recovers as soon as a usable module is available.
     let mended = variant(&scripted(), 2);
     shelf.put(Ok(mended.clone()));
     world
@@ -247,7 +247,7 @@ async fn a_digest_that_does_not_match_keeps_the_last_good_one() -> Result<()> {
         })
         .await;
     assert_eq!(status(&world).await?["moduleDigest"], digest(&one));
-    // The digest follows: only the module is another, so it is swapped.
+    // Update the digest. Only the module differs, so it is swapped.
     pinned["spec"]["module"]["digest"] = digest(&two).into();
     world.apply(&pinned).await?;
     witness
@@ -268,7 +268,7 @@ async fn a_run_under_way_ends_on_the_module_that_it_began_on() -> Result<()> {
     let (shelf, witness) = (Shelf::with(one.clone()), Witness::new());
     let world = world(&shelf, &witness).await?;
     let mut waiting = configurator();
-    // The second phase asks for what is not there yet, so its run rests and asks again.
+    // The second phase reads an object that does not exist yet, so its run waits and retries.
     waiting["spec"]["parameters"]["write"] =
         json!({"requests": [{"name": "late", "getConfigMap": "late"}]});
     waiting["spec"]["watch"]["labelSelector"] =
@@ -309,7 +309,7 @@ async fn a_run_under_way_ends_on_the_module_that_it_began_on() -> Result<()> {
     world.stop().await
 }
 
-/// A source that lets nobody have a module while it is closed. Cloning shares it.
+/// A source that blocks fetches while it is closed. Clones share state.
 #[derive(Clone)]
 struct Door {
     shelf: Shelf,
@@ -371,7 +371,7 @@ async fn a_person_who_asks_for_another_attempt_stops_no_module_that_comes() -> R
     let mut again = configurator();
     again["metadata"]["annotations"] = json!({"configurator.dev/retry": "now"});
     world.apply(&again).await?;
-    // What follows the annotation has come, so that has as well.
+    // Once the host has seen this later change, it has also seen the annotation.
     world.apply(&config_map("b", "1")).await?;
     world
         .until("another run", async || Ok(witness.passes().len() == 2))

@@ -1,4 +1,4 @@
-//! Database clusters, and what is there in their names.
+//! Database clusters and the objects that belong to them.
 
 use anyhow::Result;
 use configurator_host::objects;
@@ -19,7 +19,7 @@ pub struct Clusters {
 }
 
 impl Clusters {
-    /// Those of an API that knows the kind.
+    /// Creates the helper for an API that already has the kind.
     pub async fn of(client: &Client) -> Result<Self> {
         let infrastructure = Infrastructure::start(client.clone()).await?;
         let (version, kind) = ("db.example.org/v1", "SharedStorageCluster");
@@ -33,12 +33,12 @@ impl Clusters {
         })
     }
 
-    /// Asks for a cluster, with changes to what it is by default.
+    /// Applies a cluster with these changes to the default spec.
     pub async fn ask(&self, more: Value) -> Result<()> {
         apply(&self.client, &wanted(more)).await
     }
 
-    /// Marks the cluster.
+    /// Annotates the cluster.
     pub async fn annotate(&self, annotations: Value) -> Result<()> {
         let patch = json!({"metadata": {"annotations": annotations}});
         let params = PatchParams::default();
@@ -54,7 +54,7 @@ impl Clusters {
         self.machine.until_phase("db", phase).await
     }
 
-    /// Returns when the cluster runs, with this in a field of its status.
+    /// Waits until the cluster is running and a field of its status has this value.
     pub async fn until_running_with(&self, field: &str, value: Value) -> Result<()> {
         let pointer = format!("/status/{field}");
         let is_so = |cluster: &Value| {
@@ -64,7 +64,7 @@ impl Clusters {
         self.machine.until("db", field, is_so).await
     }
 
-    /// What there is in the cluster's name, a line each.
+    /// Returns the cluster's objects, one per line.
     pub async fn things(&self) -> Result<String> {
         let mut lines = Vec::new();
         for kind in ["ConfigMap", "PersistentVolumeClaim", "Pod", "Service"] {
@@ -90,7 +90,7 @@ impl Clusters {
     }
 }
 
-/// A cluster, with changes to what it is by default.
+/// Returns a cluster with these changes to the default spec.
 pub fn wanted(more: Value) -> Value {
     let mut spec = json!({
         "classInfo": {"className": "small"},

@@ -1,5 +1,4 @@
-//! What a cluster of machines does about Pods and storage, which a test has none of: Pods become ready, claims get their volumes, and
-//! volumes grow. Some things can be told to go wrong.
+//! A stand-in for the nodes and storage that tests lack. It makes Pods ready, binds claims and grows volumes. Tests can inject failures.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -14,28 +13,28 @@ use kube::{Client, ResourceExt as _};
 use serde_json::{Value, json};
 use tokio::task::JoinHandle;
 
-/// Under way until it is dropped.
+/// The simulated infrastructure. It runs until it is dropped.
 pub struct Infrastructure {
     client: Client,
     troubles: Arc<Mutex<Troubles>>,
     working: JoinHandle<()>,
 }
 
-/// What goes wrong, and what there was.
+/// The injected failures, and the Pods seen so far.
 #[derive(Default)]
 struct Troubles {
-    /// Pods that are made and never become ready.
+    /// Pods that are created but never become ready.
     held: BTreeSet<String>,
-    /// Pods that fail the next time they are made.
+    /// Pods that fail the next time they are created.
     failing: BTreeSet<String>,
-    /// Versions whose image is not to be had.
+    /// Versions whose image is unavailable.
     missing: BTreeSet<String>,
-    /// The uids of the Pods that there were, by name.
+    /// The uids of all Pods seen, by name.
     made: BTreeMap<String, BTreeSet<String>>,
 }
 
 impl Infrastructure {
-    /// For the namespace `default`. It needs an API only.
+    /// Starts the infrastructure for the namespace `default`. It needs only an API.
     pub async fn start(client: Client) -> Result<Self> {
         let class: StorageClass = serde_json::from_value(json!({
             "metadata": {"name": "shared"},
@@ -56,35 +55,35 @@ impl Infrastructure {
         })
     }
 
-    /// A Pod of this name does not become ready.
+    /// Prevents the Pod with this name from becoming ready.
     pub fn hold(&self, pod: &str) {
         self.troubles.lock().unwrap().held.insert(pod.to_owned());
     }
 
-    /// A Pod that was held does.
+    /// Lets a held Pod become ready.
     pub async fn release(&self, pod: &str) -> Result<()> {
         self.troubles.lock().unwrap().held.remove(pod);
         self.look_again(pod).await
     }
 
-    /// The next Pod of this name fails.
+    /// Fails the next Pod with this name.
     pub fn fail(&self, pod: &str) {
         self.troubles.lock().unwrap().failing.insert(pod.to_owned());
     }
 
-    /// The image of this version is not to be had.
+    /// Marks the image of this version as unavailable.
     pub fn miss(&self, version: &str) {
         let mut troubles = self.troubles.lock().unwrap();
         troubles.missing.insert(version.to_owned());
     }
 
-    /// It is pushed.
+    /// Marks the image of this version as available again.
     pub async fn push(&self, version: &str, pod: &str) -> Result<()> {
         self.troubles.lock().unwrap().missing.remove(version);
         self.look_again(pod).await
     }
 
-    /// How many Pods of each name there were.
+    /// Returns the number of Pods created under each name.
     pub fn made(&self) -> String {
         let made = &self.troubles.lock().unwrap().made;
         let lines = made
@@ -121,7 +120,7 @@ async fn work(client: Client, troubles: Arc<Mutex<Troubles>>) {
             .boxed(),
     );
     while let Some(seen) = seen.next().await {
-        // What has changed meanwhile is seen again.
+        // Ignore errors, because an object that changed meanwhile triggers another event.
         let _ = match seen {
             Ok(Seen::Pod(pod)) => see_to_pod(&pods, &pod, &troubles).await,
             Ok(Seen::Claim(claim)) => see_to_claim(&client, &claims, &claim).await,
@@ -207,7 +206,7 @@ async fn see_to_claim(
     volumes
         .patch(&claim.name_any(), &params, &Patch::Apply(&volume))
         .await?;
-    // A control plane binds by itself; to say it as well does no harm.
+    // A real control plane binds claims itself, but setting the status too does no harm.
     let patch = json!({"status": {"phase": "Bound", "capacity": {"storage": wanted}}});
     claims
         .patch_status(

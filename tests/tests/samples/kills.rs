@@ -1,4 +1,4 @@
-//! Hosts are killed (`kill -9`) wherever they store a state or send a request, in both samples: all ends as if they had lived on.
+//! Kills hosts (`kill -9`) at every state write and request of both samples. The end state must be the same as without kills.
 
 use std::sync::Mutex;
 
@@ -22,7 +22,8 @@ async fn hosts() -> Result<CrashingHost> {
     CrashingHost::new(servers.cluster.client, point).await
 }
 
-/// Names what a request is about, the same when it is made again. Requests about other things than the objects' own have no point.
+/// Returns the crash point of a request, which is the same when the request is repeated. Requests unrelated to the samples' objects have no
+/// point.
 fn point(request: &ApiRequest<'_>) -> Option<String> {
     const OWN: [&str; 6] = [
         "/namespaces/default/movetovpcs/",
@@ -47,7 +48,7 @@ fn point(request: &ApiRequest<'_>) -> Option<String> {
     })
 }
 
-/// The results of nodes, without when and how often they ran.
+/// Returns the results of nodes, without their times and run counts.
 fn outline(nodes: &Value) -> String {
     let nodes = nodes.as_object().into_iter().flatten();
     let outlined = nodes.map(|(name, node)| {
@@ -81,7 +82,7 @@ async fn a_move_survives_every_kill() -> Result<()> {
     hosts.apply(&configurator).await?;
     hosts.apply(&migration::wanted(json!({}))).await?;
     let moves = migration::moves(&hosts.client).await?;
-    // A person who sees that nobody knows what became of an order looks, and has the move go on.
+    // Act as a person who sees that a request's outcome is unknown, checks the cloud, and resumes the move.
     let orders: Mutex<Vec<String>> = Mutex::default();
     let kills = hosts
         .until(async || {
@@ -175,7 +176,7 @@ async fn a_cluster_survives_every_kill() -> Result<()> {
         Service db-ro
         Service db-rw"#]]
     .assert_eq(&clusters.things().await?);
-    // No Pod was made more often than its class or version has changed.
+    // No Pod was recreated more often than its class or version changed.
     expect![[r#"
         db-manager: 1
         db-ro-0: 5

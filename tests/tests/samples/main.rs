@@ -18,7 +18,7 @@ mod migration;
 mod move_to_vpc;
 mod shared_storage_cluster;
 
-/// One after the other: each host runs every Configurator that the API has.
+/// Runs the samples sequentially, because each host runs every Configurator in the API.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn both_run_on_real_servers() -> Result<()> {
     let servers = ControlPlane::shared().await?;

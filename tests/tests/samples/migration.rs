@@ -1,4 +1,4 @@
-//! A cloud, a host that moves its instances, and what a move has come to.
+//! A cloud, a host that moves its instances, and the state of a move.
 
 use anyhow::{Context as _, Result};
 use configurator_core::document::Document;
@@ -18,7 +18,7 @@ pub struct Migration {
 }
 
 impl Migration {
-    /// A host on these servers, and a cloud of so many instances.
+    /// Starts a host on these servers, and a cloud with `instances` instances.
     pub async fn start(servers: Servers, instances: usize, manners: Manners) -> Result<Self> {
         let cloud = Cloud::start(instances, manners).await?;
         let world = World::start_on(servers, allow(&cloud)).await?;
@@ -40,7 +40,7 @@ impl Migration {
         })
     }
 
-    /// Asks for a move.
+    /// Requests a move.
     pub async fn ask(&self, more: Value) -> Result<()> {
         self.world.apply(&wanted(more)).await
     }
@@ -50,7 +50,7 @@ impl Migration {
         self.moves.until_phase("web", phase).await
     }
 
-    /// What people see of the move.
+    /// Returns the status of the move.
     pub async fn status(&self) -> Result<Value> {
         let mut object = self.moves.get("web").await?;
         let status = object.get_mut("status").context("no status")?.take();
@@ -58,7 +58,7 @@ impl Migration {
     }
 }
 
-/// What a host needs to reach this cloud.
+/// Returns a builder change that lets a host reach this cloud.
 pub fn allow(cloud: &Cloud) -> impl FnOnce(HostBuilder) -> HostBuilder {
     let options = HttpOptions {
         inner_hosts: vec![cloud.host.parse().unwrap()],
@@ -67,7 +67,7 @@ pub fn allow(cloud: &Cloud) -> impl FnOnce(HostBuilder) -> HostBuilder {
     move |builder| builder.http(options)
 }
 
-/// Has the Configurator reach this cloud, and wait less than people would.
+/// Points the Configurator at this cloud and shortens its waits.
 pub fn adapt(configurator: &mut Value, url: &str, host: &str) {
     let spec = &mut configurator["spec"];
     spec["parameters"]["endpoint"] = url.into();
@@ -90,7 +90,7 @@ pub async fn moves(client: &Client) -> Result<Machine> {
     Machine::of(client, "move-to-vpc", version, kind, "default").await
 }
 
-/// A move of all that is in the old network, with changes.
+/// Returns a move of everything in the old network, with these changes.
 pub fn wanted(more: Value) -> Value {
     let mut spec = json!({
         "appId": cloud::APP_ID,
@@ -114,7 +114,7 @@ pub fn wanted(more: Value) -> Value {
     })
 }
 
-/// The definition of the kind.
+/// Returns the CRD of the kind.
 pub fn definition() -> Result<Value> {
     manifest("move-to-vpc", "crd.yaml")
 }

@@ -1,4 +1,4 @@
-//! `configurators/move-to-vpc` and a cloud that throttles, has quotas, and does things by halves.
+//! `configurators/move-to-vpc` against a cloud that throttles, enforces quotas and completes some operations only partially.
 
 use std::time::Duration;
 
@@ -24,7 +24,7 @@ fn lines(mut lines: Vec<String>) -> String {
     lines.join("\n")
 }
 
-/// What takes effect when two instances are moved: each thing once.
+/// Returns the expected effects of moving two instances. Each occurs once.
 fn moved() -> Expect {
     expect![[r#"
         attach 10.0.2.11 to ins-1
@@ -161,7 +161,7 @@ async fn a_cloud_that_is_slow_throttles_and_attaches_by_halves_is_coped_with() -
     let migration = embedded(2, manners).await?;
     migration.ask(json!({"keepIps": false})).await?;
     migration.until("Succeeded").await?;
-    // Who gets which of the free addresses, chance decides.
+    // The free addresses are assigned in random order.
     let free = regex::Regex::new(r"10\.0\.1\.10\d")?;
     let masked = |found: Vec<String>| {
         let found = found.iter().map(|line| free.replace_all(line, "FREE"));
@@ -189,7 +189,7 @@ async fn a_cloud_that_is_slow_throttles_and_attaches_by_halves_is_coped_with() -
     migration.world.stop().await
 }
 
-/// What comes of a move in which something is not as it should be.
+/// Checks the phase and reasons of a move after `wrong` has injected a problem.
 async fn check_failed(
     more: Value,
     wrong: impl FnOnce(&Migration),
@@ -276,7 +276,7 @@ async fn a_person_who_is_told_what_to_do_does_it_and_resumes() -> Result<()> {
     assert_eq!(answer, "done");
     migration.until("Succeeded").await?;
     assert_eq!(migration.status().await?["reasons"], json!({}));
-    // What was made before the failure was not made again.
+    // Resources created before the failure were not created again.
     moved().assert_eq(&lines(migration.cloud.effects()));
     migration.world.stop().await
 }

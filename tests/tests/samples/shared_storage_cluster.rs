@@ -23,7 +23,7 @@ async fn embedded() -> Result<(World, Clusters)> {
     start(Place::default().open().await?).await
 }
 
-/// What there is in the name of a cluster as it is by default.
+/// Returns the expected objects of a default cluster.
 fn made() -> Expect {
     expect![[r#"
         ConfigMap db-manager
@@ -38,7 +38,7 @@ fn made() -> Expect {
         Service db-rw"#]]
 }
 
-/// Whether the flow that makes the cluster waits for a Pod.
+/// Returns whether the flow that creates the cluster waits for a Pod.
 fn one_of_two_is_ready(cluster: &Value) -> bool {
     let step = &cluster["status"]["state"]["Creating"]["state"]["CreateRoPods"];
     step["progress"]["percent"] == 50
@@ -116,7 +116,7 @@ pub async fn a_cluster_lives(servers: Servers) -> Result<()> {
         Service db-rw"#]]
     .assert_eq(&clusters.things().await?);
 
-    // The password goes with the cluster.
+    // The password is deleted with the cluster.
     let delete = DeleteParams::background();
     clusters.machine.api.delete("db", &delete).await?;
     let is_gone = || async { Ok(clusters.machine.api.get_opt("db").await?.is_none()) };

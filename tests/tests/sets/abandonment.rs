@@ -1,4 +1,4 @@
-//! A person gives up a set.
+//! A person abandons a set.
 
 use kube::api::{Patch, PatchParams};
 use serde_json::{Value, json};
@@ -8,7 +8,7 @@ use crate::scene::{Scene, entry, on_both};
 const ABANDON: &str = "configurator.dev/abandon-set";
 
 on_both!(
-    /// The members of a set that is given up lose its marks, and it begins anew when the annotation is gone.
+    /// The members of an abandoned set lose its marks. The set starts again when the annotation is removed.
     the_members_of_a_set_that_is_given_up_stay,
     async |scene: Scene| {
         let mut adopted = entry("a", "1");
@@ -42,7 +42,7 @@ on_both!(
 );
 
 on_both!(
-    /// Row 57: an owner whose inventory is damaged can be deleted, and none of its members is.
+    /// Row 57: an owner whose inventory is damaged can be deleted, and its members remain.
     an_owner_with_a_damaged_inventory_can_be_deleted,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;

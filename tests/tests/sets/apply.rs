@@ -30,7 +30,7 @@ on_both!(
 );
 
 on_both!(
-    /// Rows 26 and 27: an entry that changes changes its member and nothing else, and a field that is left out goes.
+    /// Rows 26 and 27: a changed entry updates only its own member, and an omitted field is removed.
     only_what_has_changed_is_written,
     async |scene: Scene| {
         let mut first = entry("a", "1");
@@ -52,7 +52,7 @@ on_both!(
 );
 
 on_both!(
-    /// Row 36: a field that others have taken is taken back, and they are named.
+    /// Row 36: the host reclaims a field that other clients have taken, and names them.
     drift_is_repaired_and_attributed,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;
@@ -71,7 +71,7 @@ on_both!(
 );
 
 on_both!(
-    /// A member that somebody deletes is created again.
+    /// A member that another client deletes is recreated.
     a_lost_member_is_created_again,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;
@@ -91,7 +91,7 @@ on_both!(
 );
 
 on_both!(
-    /// Rows 30 and 33: an object that exists is adopted only if the entry says so, and never changed by `create-only`.
+    /// Rows 30 and 33: an existing object is adopted only if the entry requests it, and `create-only` never changes it.
     existing_objects_are_adopted_only_if_asked,
     async |scene: Scene| {
         for name in ["refused", "adopted", "kept"] {
@@ -124,7 +124,7 @@ on_both!(
 );
 
 on_both!(
-    /// Rows 31 and 32: the first set has an object, and the second fails with the names of both.
+    /// Rows 31 and 32: the first set owns an object, and the second set fails with the names of both.
     a_member_of_another_set_is_left_alone,
     async |scene: Scene| {
         scene.owner("first", json!([entry("a", "1")])).await?;
@@ -162,7 +162,7 @@ on_both!(
 );
 
 on_both!(
-    /// Nothing is written where a right is missing, and the message has the rules.
+    /// If a permission is missing, nothing is written and the message lists the rules.
     a_set_that_lacks_a_right_is_refused_whole,
     async |scene: Scene| {
         scene
@@ -184,7 +184,7 @@ on_both!(
 );
 
 on_both!(
-    /// Two who change the same field again and again are told of, and the host corrects it less and less often.
+    /// The host reports a fight over a field, and corrects the field less and less often.
     a_fight_over_a_field_is_slowed,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;

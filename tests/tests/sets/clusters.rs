@@ -1,4 +1,4 @@
-//! The Cluster configurator. The tests play the controller of Components and the backup tool.
+//! The Cluster configurator. The tests act as the Component controller and the backup tool.
 
 use anyhow::Result;
 use configurator_tests::guests;
@@ -255,7 +255,7 @@ on_both!(
         let shard = report(&scene, SHARDS[0], 1, "Running").await?;
         let placement = annotation(&shard, "placement");
         assert_eq!(placement.as_str().unwrap().split(',').count(), 2);
-        // A second choice is the same.
+        // Choosing again gives the same placement.
         scene.meddle(VERSION, "Cluster", "shop", json!({"metadata": request})).await?;
         scene.until_field(CLUSTER, "shop", "/metadata/annotations/clusters.configurator.dev~1placement", placement.clone()).await?;
         // A new choice would now have three contexts.

@@ -1,4 +1,4 @@
-//! Owners go, and their members with them.
+//! Deleting an owner deletes its members.
 
 use k8s_openapi::api::core::v1::Namespace;
 use kube::api::{Api, DeleteParams};
@@ -7,12 +7,12 @@ use serde_json::json;
 use crate::scene::{Scene, after, entry, on_both};
 
 on_both!(
-    /// Rows 49 and 56: members go in reverse order, and the owner after all of them.
+    /// Rows 49 and 56: members are deleted in reverse order, and the owner after all of them.
     an_owner_goes_after_its_members,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1"), after("b", "1", &["a"])])).await?;
         scene.until_state("web", "Ready").await?;
-        // A finalizer of somebody else holds what goes first.
+        // Another client's finalizer holds the member that is deleted first.
         scene.hold("b", true).await?;
         scene.delete_owner("web").await?;
         scene.until_reason("web", "finalizers are not complete").await?;
@@ -27,7 +27,7 @@ on_both!(
 );
 
 on_both!(
-    /// Row 53: the deletion needs neither the handler nor what it returned; here the host has just started.
+    /// Row 53: deletion needs neither the handler nor its output. Here the host has just started.
     a_deletion_goes_on_after_a_restart,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1"), after("b", "1", &["a"])])).await?;
@@ -44,7 +44,7 @@ on_both!(
 );
 
 on_both!(
-    /// Rows 58 and 60: with DoNotTerminate nothing changes, and another policy counts at once.
+    /// Rows 58 and 60: with DoNotTerminate nothing changes, and a different policy takes effect immediately.
     the_policy_of_the_live_owner_counts,
     async |scene: Scene| {
         let set = json!({"entries": [entry("a", "1")], "terminationPolicyAt": ".metadata.annotations.policy"});
@@ -64,7 +64,7 @@ on_both!(
 );
 
 on_both!(
-    /// A change of the policy alone reaches the inventory, and with it a deletion that another host carries out.
+    /// A change of only the policy is stored in the inventory, so it also applies to a deletion that another host executes.
     a_policy_that_changes_alone_is_stored,
     async |scene: Scene| {
         let set = |policy: &str| json!({"entries": [entry("a", "1")], "terminationPolicy": policy});
@@ -83,7 +83,7 @@ on_both!(
 );
 
 on_both!(
-    /// Row 59: what is kept under a policy stays when the owner goes.
+    /// Row 59: members that a policy retains remain after the owner is deleted.
     policies_keep_what_they_say,
     async |scene: Scene| {
         let mut kept = entry("kept", "1");
@@ -125,7 +125,7 @@ on_both!(
 );
 
 on_both!(
-    /// Row 57: what somebody else has written into an inventory is not believed.
+    /// Row 57: the host does not trust an inventory that another client has changed.
     an_altered_inventory_blocks,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;
@@ -145,7 +145,7 @@ on_both!(
 );
 
 on_both!(
-    /// Whichever propagation policy an owner is deleted with: its members go.
+    /// An owner's members are deleted with every propagation policy.
     an_owner_is_deleted_with_every_propagation_policy,
     async |scene: Scene| {
         let policies = [DeleteParams::foreground(), DeleteParams::background(), DeleteParams::orphan()];
@@ -164,7 +164,7 @@ on_both!(
 );
 
 on_both!(
-    /// An ObjectSet that somebody deletes stays until its set is gone, and the set is kept meanwhile.
+    /// An ObjectSet that another client deletes remains until its set is deleted. The host maintains the set in the meantime.
     an_object_set_that_somebody_deletes_stays,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;
@@ -186,7 +186,7 @@ on_both!(
 );
 
 on_both!(
-    /// A namespace that is deleted takes its sets with it, and is not held up by them.
+    /// Deleting a namespace deletes its sets, and they do not block it.
     a_namespace_is_deleted_with_its_sets,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1"), after("b", "1", &["a"])])).await?;

@@ -39,7 +39,7 @@ async fn until_configurator_is_gone(scene: &Scene) -> Result<()> {
     Ok(())
 }
 
-/// Returns what Events say of the sets that are left, when one does.
+/// Waits for Events about remaining sets and returns their messages.
 async fn told(scene: &Scene) -> Result<Vec<String>> {
     let api: Api<Event> = Api::namespaced(scene.world.client.clone(), "default");
     let messages = || async {
@@ -73,7 +73,7 @@ on_both!(
         scene.owner("none", json!([])).await?;
         scene.until_state("web", "Ready").await?;
         scene.until_state("db", "Ready").await?;
-        // A finalizer of somebody else holds what goes first.
+        // Another client's finalizer holds the member that is deleted first.
         scene.hold("b", true).await?;
         choose(&scene, "Delete").await?;
         delete_configurator(&scene).await?;
@@ -93,7 +93,7 @@ on_both!(
 );
 
 on_both!(
-    /// A Configurator with sets stays by default, and says why. Another value of `spec.deletion.sets` counts at once.
+    /// By default, a Configurator with sets remains and reports why. A different value of `spec.deletion.sets` takes effect immediately.
     a_configurator_with_sets_stays_until_another_policy_is_chosen,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;
@@ -117,7 +117,7 @@ on_both!(
 );
 
 on_both!(
-    /// The set of a machine ends whatever phase its object is in.
+    /// The set of a machine is deleted regardless of its object's phase.
     sets_of_machines_end_too,
     async |scene: Scene| {
         comes_up(&scene, Some("root")).await?;
@@ -133,7 +133,8 @@ on_both!(
 );
 
 on_both!(
-    /// The owners keep their sets until they are deleted, also those that change meanwhile. Then the change is taken over.
+    /// Owners keep their sets until they are deleted, even owners that change in the meantime. Only then does the Configurator's change take
+    /// effect.
     sets_are_not_dropped_with_their_declaration,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;

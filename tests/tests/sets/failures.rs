@@ -1,4 +1,4 @@
-//! Failures are told from waiting, and are not forgotten.
+//! Failures are distinguished from waiting, and are not forgotten.
 
 use serde_json::{Value, json};
 
@@ -11,8 +11,8 @@ fn thing(name: &str, failed: &str) -> Value {
 }
 
 on_both!(
-    /// Rows 19 and 65: a failure is told at once, though others are only waited for, and every member that is not ready has its state
-    /// and its reason.
+    /// Rows 19 and 65: a failure is reported immediately, even while other members are still pending. Every member that is not ready has a
+    /// state and a reason.
     a_failure_is_told_from_waiting,
     async |scene: Scene| {
         scene.define_things().await?;
@@ -33,7 +33,7 @@ on_both!(
 );
 
 on_both!(
-    /// Row 12: what a handler says of the owner is written after the members, also when one of them has failed.
+    /// Row 12: the owner's status from the handler is written after the members, even if one of them has failed.
     the_status_of_the_owner_comes_last,
     async |scene: Scene| {
         scene.define_things().await?;
@@ -70,7 +70,7 @@ on_both!(
 );
 
 on_both!(
-    /// Row 47: a member whose deletion is refused stays in the inventory, and is deleted when it may be.
+    /// Row 47: a member whose deletion is refused stays in the inventory, and is deleted once that is allowed.
     a_member_whose_deletion_is_refused_stays_known,
     async |scene: Scene| {
         let verbs = |verbs: Value| move |object: &mut Value| {
@@ -95,7 +95,7 @@ on_both!(
 );
 
 on_both!(
-    /// An owner that is deleted while members are not ready goes, with what has been created.
+    /// An owner that is deleted while members are not ready is removed, along with the members created so far.
     an_owner_is_deleted_in_mid_rollout,
     async |scene: Scene| {
         let mut first = entry("a", "no");
@@ -111,7 +111,7 @@ on_both!(
 );
 
 on_both!(
-    /// An expression that cannot be evaluated is waited for, with its error, and does not fail the entries beside it.
+    /// An entry whose expression cannot be evaluated waits and reports the error. It does not fail the other entries.
     an_expression_that_always_fails_is_told,
     async |scene: Scene| {
         let mut first = entry("a", "1");
@@ -124,7 +124,7 @@ on_both!(
 );
 
 on_both!(
-    /// An object that is larger than the API takes is refused by it, and the entries beside it are written.
+    /// The API refuses an object that is too large, and the other entries are still written.
     an_object_that_is_too_large_fails_alone,
     async |scene: Scene| {
         scene

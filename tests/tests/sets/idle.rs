@@ -1,4 +1,4 @@
-//! Sets to which nothing happens are kept as summaries.
+//! Idle sets are stored as summaries.
 
 use anyhow::Result;
 use serde_json::{Value, json};
@@ -12,7 +12,7 @@ impl Scene {
         self.configure(change).await
     }
 
-    /// Returns when so many sets are idle.
+    /// Waits until `sets` sets are idle.
     async fn until_idle(&self, sets: u64) -> Result<()> {
         let what = format!("{sets} sets are idle");
         self.world
@@ -22,7 +22,7 @@ impl Scene {
             .await
     }
 
-    /// Returns when more runs than this have ended.
+    /// Waits until more than `before` runs have ended.
     async fn until_runs(&self, before: u64) -> Result<()> {
         self.world
             .until("another run has ended", || async {
@@ -33,7 +33,7 @@ impl Scene {
 }
 
 on_both!(
-    /// A run of an idle set that changes nothing sends nothing. One that a member causes reads the inventory and that member.
+    /// A run of an idle set that changes nothing sends no request. A run that a member triggers reads the inventory and that member.
     an_idle_set_is_looked_at_only_where_something_has_changed,
     async |scene: Scene| {
         scene.with_idle_sets().await?;
@@ -49,7 +49,7 @@ on_both!(
         assert_eq!(scene.world.metric_sum("configurator_requests_total", ""), requests);
         assert_eq!(scene.world.metric_sum("configurator_idle_sets", ""), 1);
 
-        // A label of somebody else is no drift, but only a look at the entry tells.
+        // Another client's label is not drift, but the host must check the entry to know that.
         let (runs, requests) = count();
         scene.meddle("v1", "ConfigMap", "a", json!({"metadata": {"labels": {"theirs": "yes"}}})).await?;
         scene.until_runs(runs).await?;
@@ -64,7 +64,7 @@ on_both!(
         }).await?;
         scene.until_runs(runs).await?;
         scene.until_idle(1).await?;
-        // A look, a write that is refused because of the other manager, and one that takes the field back.
+        // One read, one write that conflicts with the other manager, and one write that reclaims the field.
         assert_eq!(scene.world.metric_sum("configurator_requests_total", ""), requests + 3);
         assert_eq!(scene.events("DriftRepaired").await?.len(), 1);
         scene.world.stop().await
@@ -72,7 +72,7 @@ on_both!(
 );
 
 on_both!(
-    /// Members that are deleted come back, entries that change are written, and members go with their owner.
+    /// Deleted members are recreated, changed entries are written, and members are deleted with their owner.
     an_idle_set_goes_on_like_any_other,
     async |scene: Scene| {
         scene.with_idle_sets().await?;
@@ -94,7 +94,7 @@ on_both!(
         assert_eq!(scene.config_map("a").await?.unwrap()["data"]["text"], "2");
         scene.until_state("web", "Ready").await?;
         scene.until_idle(1).await?;
-        // A member that is suspended is not corrected, nor is the set idle.
+        // A suspended set is not idle, and its members are not corrected.
         scene.suspend("web", true).await?;
         scene.meddle("v1", "ConfigMap", "a", json!({"data": {"text": "mine"}})).await?;
         scene.suspend("web", false).await?;
@@ -124,7 +124,7 @@ on_both!(
         scene.set_status("sets.example/v1", "Thing", "thing", up(true, 1)).await?;
         scene.until_state("web", "Ready").await?;
         scene.until_idle(1).await?;
-        // Another status with which it is ready changes nothing.
+        // A status change that leaves the member ready has no effect.
         let runs = scene.world.metric_sum("configurator_runs_total", "");
         scene.set_status("sets.example/v1", "Thing", "thing", up(true, 2)).await?;
         scene.set_status("sets.example/v1", "Thing", "thing", up(false, 3)).await?;

@@ -6,10 +6,10 @@ use serde_json::{Value, json};
 
 use crate::scene::{Scene, entry, on_both};
 
-/// The annotation that `kubectl apply` keeps what it applied in.
+/// The annotation in which `kubectl apply` stores the applied configuration.
 const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
 
-/// Creates a ConfigMap as a tool does that applies on the client's side.
+/// Creates a ConfigMap like a tool that uses client-side apply.
 async fn apply_by(scene: &Scene, manager: &str, metadata: Value, data: Value) -> Result<()> {
     let mut object =
         json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": data});
@@ -24,7 +24,7 @@ async fn apply_by(scene: &Scene, manager: &str, metadata: Value, data: Value) ->
     Ok(())
 }
 
-/// The managers of an object, with the operation of each.
+/// Returns the field managers of an object, each with its operation.
 fn managers(object: &Value) -> Vec<String> {
     let entries = object["metadata"]["managedFields"].as_array();
     let name = |entry: &Value| {
@@ -42,8 +42,8 @@ fn adopted(text: &str) -> Value {
 }
 
 on_both!(
-    /// What kubectl has applied becomes the set's, so that the set changes it without a conflict and removes what the entry does not mention.
-    /// What others have set stays theirs.
+    /// The set takes over the fields that kubectl applied. It changes them without a conflict, and removes those that the entry omits. Other
+    /// managers keep their fields.
     what_kubectl_applied_is_taken_over,
     async |scene: Scene| {
         let metadata = json!({"labels": {"app": "web"}, "annotations": {LAST_APPLIED: "{}"}});
@@ -63,7 +63,7 @@ on_both!(
 );
 
 on_both!(
-    /// Helm applies on the server's side.
+    /// Helm uses server-side apply.
     what_helm_applied_is_taken_over,
     async |scene: Scene| {
         let object = json!({
@@ -85,7 +85,7 @@ on_both!(
 );
 
 on_both!(
-    /// Fields of managers that `spec.sets.adoptedManagers` does not name stay theirs, and a conflict names their manager.
+    /// Managers that `spec.sets.adoptedManagers` does not list keep their fields, and a conflict names the manager.
     fields_of_other_managers_stay_theirs,
     async |scene: Scene| {
         scene.configure(|object| object["spec"]["sets"] = json!({"adoptedManagers": ["tool-*"]})).await?;
@@ -99,7 +99,7 @@ on_both!(
 );
 
 on_both!(
-    /// Another Configurator takes over the members that were left when a Configurator was deleted: so it is given another name.
+    /// Another Configurator takes over the members that a deleted Configurator left behind. This is how you rename a Configurator.
     released_members_are_taken_over,
     async |scene: Scene| {
         let mut two = entry("a", "1");

@@ -1,4 +1,5 @@
-//! Row 67: hosts are killed (`kill -9`) before and after every write of a set, in creation, update, prune and deletion: all ends as if one had lived on.
+//! Row 67: kills hosts (`kill -9`) before and after every write of a set during creation, update, prune and deletion. The end state must be
+//! the same as without kills.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -23,9 +24,9 @@ const NAMESPACE: &str = "kills";
 const ENTRIES: usize = 40;
 /// The entries that are left after the prune.
 const KEPT: usize = 10;
-/// Each entry depends on the one that is so many before it.
+/// Each entry depends on the entry this many positions earlier.
 const CHAINS: usize = 8;
-/// The fewest kills on each API.
+/// The minimum number of kills on each API.
 const KILLS: usize = 200;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -102,7 +103,7 @@ async fn a_set_survives_every_kill(client: Client) -> Result<()> {
     Ok(())
 }
 
-/// Names the writes of the set, and those of its owner.
+/// Returns the crash point for a write of the set or its owner.
 fn point(request: &ApiRequest<'_>, stage: usize) -> Option<String> {
     let ApiRequest { method, path, .. } = request;
     let is_own = path.contains(&format!("/namespaces/{NAMESPACE}/"));
@@ -123,7 +124,7 @@ fn declaration() -> Value {
     let script = json!({"desiredAt": "/data/set"});
     let mut object = configurator::scripted("kills", watch, script, capabilities);
     object["spec"]["sets"] = json!({"maxPrunePercent": 100});
-    // With several places, some writes would be over before their host is killed.
+    // With higher concurrency, some writes would finish before their host is killed.
     object["spec"]["concurrency"] = json!(1);
     object
 }
@@ -157,7 +158,7 @@ async fn uids(maps: &Api<ConfigMap>) -> Result<BTreeMap<String, Option<String>>>
         .collect())
 }
 
-/// Whether the set has these members with this text, and says that they are ready.
+/// Returns whether the set has these members with this text, and reports them as ready.
 async fn is_ready(client: &Client, text: &str, entries: usize) -> Result<bool> {
     let maps: Api<ConfigMap> = Api::namespaced(client.clone(), NAMESPACE);
     let members = members(&maps).await?;

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use crate::scene::{Scene, entry, on_both};
 
-/// The definition of the kind `Part` in a group, and an object of it before its definition.
+/// Returns entries for the CRD of the kind `Part` in a group, and for an object of that kind, which is listed before the CRD.
 fn parts(group: &str) -> Value {
     let schema = json!({"type": "object", "x-kubernetes-preserve-unknown-fields": true});
     let version = |name: &str, is_stored: bool| {
@@ -33,7 +33,7 @@ fn parts(group: &str) -> Value {
 }
 
 on_both!(
-    /// Rows 13, 14 and 36: a definition comes before its objects, and these are watched.
+    /// Rows 13, 14 and 36: a CRD is written before its objects, and the objects are watched.
     objects_of_a_kind_that_the_set_defines_are_repaired,
     async |scene: Scene| {
         let group = "repaired.example";
@@ -54,7 +54,7 @@ on_both!(
 );
 
 on_both!(
-    /// A rule that is missing for a kind that does not exist yet is named before anything is written.
+    /// A missing rule for a kind that does not exist yet is reported before anything is written.
     rights_for_a_kind_that_the_set_defines_are_checked_first,
     async |scene: Scene| {
         let group = "checked.example";
@@ -78,8 +78,8 @@ fn grant(configurator: &mut Value, group: &str, verbs: &[&str]) {
 }
 
 on_both!(
-    /// Row 48: a kind that goes is an error with its name, and is noticed when it is served again. A member of it that is left out is
-    /// forgotten: it went with its kind.
+    /// Row 48: a deleted kind causes an error that names it, and the host notices when it is served again. An omitted member of that kind is
+    /// forgotten, because it was deleted with its kind.
     a_kind_that_goes_is_named_and_noticed_when_it_comes_back,
     async |scene: Scene| {
         let group = "gone.example";

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use crate::scene::{Scene, after, entry, on_both};
 
-/// Declares a machine: it comes up in phase `Creating`, and rests in phase `Running`, which has an upkeep or none.
+/// Declares a machine that starts in the phase `Creating` and then stays in the phase `Running`, which has an optional upkeep.
 pub async fn comes_up(scene: &Scene, upkeep: Option<&str>) -> Result<()> {
     let mut running = json!({"name": "Running", "stable": true});
     if let Some(upkeep) = upkeep {
@@ -63,7 +63,7 @@ pub async fn until_phase(scene: &Scene, owner: &str, phase: &str) -> Result<()> 
     Ok(())
 }
 
-/// An entry that is ready when its text is `ready`.
+/// Returns an entry that is ready when its text is `ready`.
 fn gate(name: &str, text: &str) -> Value {
     let mut entry = entry(name, text);
     entry["readyWhen"] = json!("object.data.text == 'ready'");
@@ -71,7 +71,7 @@ fn gate(name: &str, text: &str) -> Value {
 }
 
 on_both!(
-    /// A node is done when the members of its set are ready. In the phase that follows, the upkeep repairs them, and follows the owner.
+    /// A node is done when the members of its set are ready. In the next phase, the upkeep repairs them and applies changes of the owner.
     a_machine_has_a_set_and_keeps_it_up,
     async |scene: Scene| {
         comes_up(&scene, Some("root")).await?;
@@ -87,7 +87,7 @@ on_both!(
         scene.meddle("v1", "ConfigMap", "b", json!({"data": {"text": "mine"}})).await?;
         scene.events("DriftRepaired").await?;
         assert_eq!(scene.config_map("b").await?.unwrap()["data"]["text"], "1");
-        // What the owner says counts in this phase as well, and a restart changes nothing of that.
+        // Changes of the owner also apply in this phase, even after a restart.
         let scene = scene.restart().await?;
         scene.owner("web", json!([entry("c", "1"), entry("b", "2")])).await?;
         scene.until_gone("a").await?;
@@ -104,7 +104,7 @@ on_both!(
 );
 
 on_both!(
-    /// Without an upkeep, what others do to members is told, once, and left.
+    /// Without an upkeep, drift of members is reported once and not repaired.
     without_an_upkeep_drift_is_told_and_left,
     async |scene: Scene| {
         comes_up(&scene, None).await?;
@@ -159,14 +159,14 @@ on_both!(
 );
 
 on_both!(
-    /// The timeout of a phase ends the wait for members, and what has been created stays for the next node.
+    /// The timeout of a phase ends the wait for members. The members created so far remain for the next node.
     a_timeout_ends_the_wait_for_members,
     async |scene: Scene| {
         let creating = json!({
             "name": "Creating", "handler": "root", "timeout": "2s", "onDone": "Running", "onError": "Broken",
         });
         let script = json!({"desiredAt": "/data/set"});
-        // The parameters of a phase are those of its upkeep.
+        // The upkeep receives the parameters of its phase.
         let broken = json!({
             "name": "Broken", "stable": true, "upkeep": "root", "parameters": {"script": script},
         });
@@ -175,21 +175,21 @@ on_both!(
         scene.owner("web", json!([gate("a", "no")])).await?;
         until_phase(&scene, "web", "Broken").await?;
         scene.until_reason("web", "object.data.text == 'ready'").await?;
-        // The upkeep of the phase goes on with the set.
+        // The upkeep of the phase continues with the set.
         scene.owner("web", json!([gate("a", "ready")])).await?;
         scene.until_state("web", "Ready").await?;
         scene.world.stop().await
     }
 );
 
-/// A node that returns a set of one ConfigMap.
+/// Builds a node that returns a set of one ConfigMap.
 fn returns(node: &str, member: &str) -> Value {
     let script = json!({"desired": {"entries": [entry(member, "1")]}});
     json!({"name": node, "handler": "root", "parameters": {"script": script}})
 }
 
 on_both!(
-    /// Of nodes one after another, the later replaces the set. Of nodes side by side, only one may return it.
+    /// Among serial nodes, the later one replaces the set. Among parallel nodes, only one may return a set.
     a_later_node_replaces_the_set_and_one_beside_it_may_not,
     async |scene: Scene| {
         let ends = [json!({"name": "Running", "stable": true}), json!({"name": "Broken", "stable": true})];
@@ -216,7 +216,7 @@ on_both!(
 );
 
 on_both!(
-    /// A node with `once`, and the handler of an event, return no set.
+    /// Neither a node with `once` nor an event handler may return a set.
     nodes_that_may_not_return_a_set_are_refused,
     async |scene: Scene| {
         let mut once = returns("first", "x");

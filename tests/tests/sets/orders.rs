@@ -1,4 +1,4 @@
-//! Independent entries, and orders other than that of dependencies.
+//! Independent entries, and orderings other than dependency order.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use crate::scene::{Scene, after, entry, on_both};
 
-/// An entry for a ConfigMap that is ready once somebody has marked it with its text.
+/// Returns an entry for a ConfigMap that is ready once another client sets its `mark` to its text.
 fn marked(name: &str, text: &str) -> Value {
     let mut entry = entry(name, text);
     entry["readyWhen"] = json!("object.data.mark == object.data.text");
@@ -27,7 +27,7 @@ async fn is_terminating(scene: &Scene, name: &str) -> anyhow::Result<bool> {
 }
 
 on_both!(
-    /// Rows 6 and 8: entries that do not depend on one another do not wait for one another, and with one place go in their order.
+    /// Rows 6 and 8: independent entries do not wait for one another. With a concurrency of 1, they are written in order.
     independent_entries_do_not_wait_for_one_another,
     async |scene: Scene| {
         scene.configure(|object| object["spec"]["concurrency"] = json!(1)).await?;
@@ -42,7 +42,7 @@ on_both!(
 );
 
 on_both!(
-    /// Row 61: creation, changes and deletion have orders of their own.
+    /// Row 61: creation, update and deletion each have their own order.
     each_order_is_kept,
     async |scene: Scene| {
         let set = |text: &str| json!({
@@ -77,7 +77,7 @@ on_both!(
 );
 
 on_both!(
-    /// Row 54: a member that somebody else is deleting holds up the members that go after it.
+    /// Row 54: a member that another client is deleting blocks the members that are deleted after it.
     a_member_that_goes_holds_up_those_after_it,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1"), after("b", "1", &["a"]), entry("c", "1")])).await?;
@@ -97,7 +97,7 @@ on_both!(
 );
 
 on_both!(
-    /// Rows 37 and 51: what a handler returns no longer goes with what depends on it, after what it returns now is ready.
+    /// Rows 37 and 51: members that a handler no longer returns are deleted with their dependents, after the current entries are ready.
     members_that_are_left_out_go_last,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1"), after("b", "1", &["a"]), entry("c", "1")])).await?;

@@ -1,11 +1,11 @@
-//! Objects and fields that others have.
+//! Objects and fields that other clients own.
 
 use serde_json::{Value, json};
 
 use crate::scene::{Scene, after, entry, on_both};
 
 on_both!(
-    /// Rows 28 and 29: a field that another manager has is an error with its name, unless the entry takes it by force.
+    /// Rows 28 and 29: a field that another manager owns causes an error that names the manager, unless the entry forces the write.
     a_field_of_others_is_taken_only_by_force,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;
@@ -29,7 +29,7 @@ on_both!(
 );
 
 on_both!(
-    /// Row 29: a field that others have with the same value belongs to both, and stays when the set lets go of it.
+    /// Row 29: a field that another manager has set to the same value belongs to both, and remains when the set releases it.
     a_field_with_the_same_value_belongs_to_both,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;
@@ -60,7 +60,7 @@ on_both!(
 );
 
 on_both!(
-    /// Row 35: a change of something immutable fails, and recreates the member only if the entry says so.
+    /// Row 35: changing an immutable field fails. The member is recreated only if the entry allows it.
     a_member_is_recreated_only_if_its_entry_says_so,
     async |scene: Scene| {
         let mut wanted = entry("a", "1");
@@ -85,13 +85,13 @@ on_both!(
 );
 
 on_both!(
-    /// Rows 45 and 46: an object that somebody has put in the place of a member is not deleted.
+    /// Rows 45 and 46: an object that another client has created in place of a member is not deleted.
     an_object_in_the_place_of_a_member_is_not_deleted,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1"), entry("b", "1")])).await?;
         scene.until_state("web", "Ready").await?;
         scene.suspend("web", true).await?;
-        // With the label of the set, but without what proves that it is a member.
+        // The copy has the set's label, but not the annotations that prove membership.
         replace(&scene, "a", |object| object["metadata"]["annotations"] = json!(null)).await?;
         scene.owner("web", json!([entry("b", "1")])).await?;
         scene.suspend("web", false).await?;
@@ -166,7 +166,7 @@ async fn replace(
 }
 
 on_both!(
-    /// Rows 43, 44 and 52: members of kinds and namespaces that no entry has any more are deleted, also by another host.
+    /// Rows 43, 44 and 52: members of kinds and namespaces that no entry uses any more are deleted, even by another host.
     members_of_past_kinds_and_namespaces_are_deleted,
     async |scene: Scene| {
         scene.define_things().await?;

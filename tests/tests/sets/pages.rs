@@ -7,11 +7,11 @@ use serde_json::{Value, json};
 
 use crate::scene::{Scene, entry, on_both};
 
-/// More than one page of an inventory holds.
+/// More entries than fit on one inventory page.
 const ENTRIES: usize = 620;
 
 on_both!(
-    /// A large set is created, shrinks and goes, also after a restart.
+    /// A large set is created, shrunk and deleted, across a restart.
     a_large_set_has_several_pages,
     async |scene: Scene| {
         scene.configure(|object| object["spec"]["sets"] = json!({"maxPrunePercent": 100})).await?;
@@ -39,7 +39,7 @@ on_both!(
 );
 
 on_both!(
-    /// Row 57: a page that somebody has deleted is missed.
+    /// Row 57: the host detects a page that another client has deleted.
     a_lost_page_blocks,
     async |scene: Scene| {
         scene.owner("web", entries(0, ENTRIES)).await?;
@@ -78,7 +78,7 @@ fn entries(from: usize, to: usize) -> Value {
         .collect()
 }
 
-/// The number of members on each page.
+/// Returns the number of members on each page.
 async fn pages(scene: &Scene) -> anyhow::Result<Vec<usize>> {
     let api: Api<ObjectSet> = Api::namespaced(scene.world.client.clone(), &scene.name);
     let mut sets = api.list(&ListParams::default()).await?.items;

@@ -63,7 +63,7 @@ impl Generator {
         }
     }
 
-    /// Each set has a new member. When it exists and the set is ready, the host has executed this set.
+    /// Generates a set. Each set has a new marker member. Once that member exists and the set is ready, the host has executed this set.
     fn set(&mut self, owner: &str, round: usize) -> Value {
         let marker = format!("{owner}-round-{round}");
         let fate = (self.below(4) == 0).then_some("retain");
@@ -189,7 +189,7 @@ async fn check(
     compare(&preview, &before, &snapshot(scene).await?).with_context(|| format!("{preview:#?}"))
 }
 
-/// The member of the previous round leaves the inventory only after all entries are ready.
+/// Waits until the set of this round is executed. The previous round's member leaves the inventory only after all entries are ready.
 async fn executed(scene: &Scene, owner: &str, round: usize) -> Result<()> {
     let marker = format!("{owner}-round-{round}");
     scene

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use crate::scene::{Scene, entry, on_both};
 
-/// A request that applies a ConfigMap of the scene.
+/// Returns a request that applies a ConfigMap of the scene.
 fn apply(scene: &Scene, name: &str) -> Value {
     json!({"name": name, "apply": {
         "apiVersion": "v1", "kind": "ConfigMap",
@@ -53,7 +53,7 @@ on_both!(
 );
 
 on_both!(
-    /// Row 62: a request that fails holds the deletion, and can be skipped.
+    /// Row 62: a failed request blocks the deletion, and can be skipped.
     a_failure_before_a_deletion_can_be_skipped,
     async |scene: Scene| {
         let ask = json!({"name": "ask", "getConfigMap": "missing"});
@@ -76,7 +76,7 @@ on_both!(
 );
 
 on_both!(
-    /// The requests of a set count once it is ready; until then, those of the set before it do.
+    /// The requests of a set apply once it is ready. Until then, the requests of the previous set apply.
     the_newest_set_that_was_ready_counts,
     async |scene: Scene| {
         let unready = json!({"entries": [{
@@ -103,7 +103,7 @@ on_both!(
 );
 
 on_both!(
-    /// Nothing of a set is written if one of its requests may not be sent.
+    /// No part of a set is written if one of its requests is not allowed.
     what_may_not_be_sent_refuses_the_set,
     async |scene: Scene| {
         let put = json!({"name": "note", "put": {"key": "note", "value": "1"}});

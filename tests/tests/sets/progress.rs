@@ -1,4 +1,4 @@
-//! What people see of a set while the host works on it.
+//! The status of a set while the host works on it.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -13,7 +13,7 @@ use serde_json::json;
 
 use crate::scene::{CONFIG_MAP, Scene, after, entry};
 
-/// A clock on which a second passes each time that somebody looks at it.
+/// A clock that advances by one second each time it is read.
 #[derive(Default)]
 struct Hasty(AtomicU64);
 
@@ -50,7 +50,7 @@ async fn gated_scene(
     Ok((scene, gate))
 }
 
-/// The write of one member takes long. Meanwhile the status says which others are ready.
+/// While one member's write is slow, the status shows which other members are ready.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_status_of_a_set_is_published_while_members_are_written() -> Result<()> {
     let (scene, gate) = gated_scene("progress", |builder| builder.clock(Hasty::default())).await?;

@@ -1,11 +1,11 @@
-//! Members without an entry go.
+//! Members without an entry are deleted.
 
 use serde_json::json;
 
 use crate::scene::{Scene, after, entry, on_both};
 
 on_both!(
-    /// Rows 38 and 49: members whose entries are gone are deleted, those that depended on others first.
+    /// Rows 38 and 49: members whose entries were removed are deleted, dependents first.
     members_without_an_entry_are_deleted,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1"), after("b", "1", &["a"]), entry("c", "1")])).await?;
@@ -21,7 +21,7 @@ on_both!(
 );
 
 on_both!(
-    /// Row 50: a member that is to be kept loses the marks of the set, and keeps its content.
+    /// Row 50: a retained member loses the marks of the set and keeps its content.
     a_retained_member_is_released,
     async |scene: Scene| {
         let mut a = entry("a", "1");
@@ -39,7 +39,8 @@ on_both!(
 );
 
 on_both!(
-    /// Rows 41 and 42, and `maxPrunePercent`: nothing is deleted while an entry fails, by an empty set, or where it is too much.
+    /// Rows 41 and 42, and `maxPrunePercent`: nothing is pruned while an entry fails, if the set is empty, or if too many members would be
+    /// deleted.
     nothing_is_pruned_by_mistake,
     async |scene: Scene| {
         let all = ["a", "b", "c", "d", "e", "f"];
@@ -64,7 +65,7 @@ on_both!(
         assert_eq!(scene.members().await?.len(), 6);
         scene.owner("web", json!(entries[..5])).await?;
         scene.until_gone("f").await?;
-        // A person allows one change, and no other one.
+        // A person confirms one specific change, which allows no other.
         scene.owner("web", json!(entries)).await?;
         scene.until_status("web", "six members", |status| status.ready == 6).await?;
         let confirm = async || scene.annotate("web", "configurator.dev/confirm-prune", Some(&change)).await;

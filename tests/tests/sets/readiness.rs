@@ -1,11 +1,11 @@
-//! Entries wait for others until these are ready.
+//! Entries wait until their dependencies are ready.
 
 use serde_json::json;
 
 use crate::scene::{Scene, after, entry, on_both};
 
 on_both!(
-    /// Rows 15, 17, 20 and 22: an entry waits for the expression of another, says for which, and goes on at once when it is true.
+    /// Rows 15, 17, 20 and 22: an entry waits for another entry's expression, reports which one, and continues as soon as it is true.
     an_expression_holds_up_what_depends_on_it,
     async |scene: Scene| {
         let mut a = entry("a", "1");
@@ -54,7 +54,7 @@ async fn a_deployment_is_ready_when_it_has_its_replicas() -> anyhow::Result<()> 
 }
 
 on_both!(
-    /// Rows 21 and 23: a set is told when a member loses its readiness, and when the member has it again.
+    /// Rows 21 and 23: a set notices when a member loses its readiness and when it regains it.
     lost_readiness_is_shown_and_so_is_its_return,
     async |scene: Scene| {
         scene.define_things().await?;
@@ -112,7 +112,7 @@ on_both!(
 );
 
 on_both!(
-    /// Rows 1 to 4: what is wrong with a set is named, and nothing of it is written.
+    /// Rows 1 to 4: the error of an invalid set is reported, and no part of the set is written.
     sets_that_make_no_sense_are_refused_before_any_write,
     async |scene: Scene| {
         let cycle = json!([after("a", "1", &["b"]), after("b", "1", &["a"])]);
@@ -131,7 +131,7 @@ on_both!(
 );
 
 on_both!(
-    /// Row 9: what depends on a failure is not written, and all else is.
+    /// Row 9: the dependents of a failed entry are not written, but all other entries are.
     a_failure_stops_only_what_depends_on_it,
     async |scene: Scene| {
         let mut a = entry("a", "1");

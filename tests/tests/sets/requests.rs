@@ -1,4 +1,4 @@
-//! Requests with the strategy `graph`: each is sent when what it depends on is ready.
+//! Requests with the strategy `graph`. Each is sent when its dependencies are ready.
 
 use anyhow::Result;
 use configurator_tests::configurator::make_machine;
@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use crate::scene::{CONFIG_MAP, Scene, on_both};
 
-/// A request that applies a ConfigMap of the scene.
+/// Returns a request that applies a ConfigMap of the scene.
 fn apply(scene: &Scene, name: &str, text: &str) -> Value {
     json!({"name": name, "apply": {
         "apiVersion": "v1", "kind": "ConfigMap",
@@ -24,7 +24,7 @@ fn ready_when(mut request: Value, condition: &str) -> Value {
     request
 }
 
-/// Has the handler return these requests as a graph, and the next phase write what became of them into the ConfigMap `results`.
+/// Declares a handler that returns these requests as a graph. The next phase writes their results to the ConfigMap `results`.
 async fn declare(scene: &Scene, requests: Value) -> Result<()> {
     scene
         .configure(|object| {
@@ -72,7 +72,7 @@ async fn value_of(scene: &Scene, key: &str) -> Result<Option<String>> {
 }
 
 on_both!(
-    /// One graph over several servers: an object that becomes ready, a key, an object that goes.
+    /// One graph across several servers: an object that becomes ready, a key, and an object that is deleted.
     each_request_waits_for_what_it_depends_on,
     async |scene: Scene| {
         let key = format!("{}-version", scene.name);
@@ -94,7 +94,7 @@ on_both!(
         until_exists(&scene, "beside").await?;
         assert_eq!(value_of(&scene, &key).await?, None);
 
-        // What is waited for may go and is made again; a host that is gone is followed by another.
+        // An awaited object that is deleted is recreated, and a new host takes over from a killed one.
         let scene = scene.restart().await?;
         let config_maps = scene.api("v1", "ConfigMap").await?;
         config_maps.delete("schema", &kube::api::DeleteParams::default()).await?;
@@ -119,7 +119,7 @@ on_both!(
 );
 
 on_both!(
-    /// Row 23: a change of the watched object ends the wait of its older content.
+    /// Row 23: a change to the watched object ends the wait of the run for its older content.
     a_change_of_the_object_ends_the_wait,
     async |scene: Scene| {
         let requests = json!([
@@ -139,8 +139,8 @@ on_both!(
 );
 
 on_both!(
-    /// Rows 9, 16, 18 and 19, and a right that is missing: what cannot be carried out is refused before anything is sent, and a failure of an
-    /// object is no wait.
+    /// Rows 9, 16, 18 and 19, and a missing permission: requests that cannot be executed are refused before anything is sent. A failed
+    /// object is reported as a failure instead of being awaited.
     what_cannot_become_ready_fails,
     async |scene: Scene| {
         let refused = async |requests: Value, name: &str| {
@@ -202,7 +202,7 @@ on_both!(
             Ok(thing["spec"]["size"] == 1)
         }).await?;
         until_exists(&scene, "beside").await?;
-        // It is not ready by the status from before the change.
+        // The status from before the change does not make the object ready.
         assert!(scene.config_map("behind").await?.is_none());
         let stalled = json!([{"type": "Stalled", "status": "True", "reason": "Full", "message": "no room"}]);
         scene.set_status("sets.example/v1", "Thing", "thing", json!({"conditions": stalled})).await?;

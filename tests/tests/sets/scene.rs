@@ -23,7 +23,7 @@ const LEASE: Duration = Duration::from_secs(30);
 /// The API version and kind of ConfigMaps.
 pub const CONFIG_MAP: (&str, &str) = ("v1", "ConfigMap");
 
-/// A host that runs one Configurator. It watches ConfigMaps, and each of them has the set that is in its `data.set`.
+/// A host that runs one Configurator. It watches ConfigMaps, each of which declares its set in `data.set`.
 pub struct Scene {
     pub world: World,
     servers: Servers,
@@ -76,7 +76,7 @@ impl Scene {
         Self::start(servers, name).await
     }
 
-    /// On the embedded API, with a host that differs from others by this.
+    /// Starts a scene on the embedded API, with changes to the host's builder.
     pub async fn embedded_with(
         name: &str,
         change: impl FnOnce(HostBuilder) -> HostBuilder,
@@ -105,7 +105,7 @@ impl Scene {
         Ok(scene)
     }
 
-    /// Ends the host at once, and starts another one.
+    /// Kills the host and starts another one.
     pub async fn restart(self) -> Result<Self> {
         let Self {
             world,
@@ -157,7 +157,7 @@ impl Scene {
             .await
     }
 
-    /// Creates or changes an owner: it has these entries.
+    /// Creates or changes an owner with these entries.
     pub async fn owner(&self, name: &str, entries: Value) -> Result<()> {
         self.owner_of_set(name, json!({"entries": entries})).await
     }
@@ -193,19 +193,19 @@ impl Scene {
         self.world.apply(&definition).await
     }
 
-    /// Begins to delete an owner.
+    /// Starts the deletion of an owner.
     pub async fn delete_owner(&self, name: &str) -> Result<()> {
         let owners = self.api("v1", "ConfigMap").await?;
         owners.delete(name, &DeleteParams::default()).await?;
         Ok(())
     }
 
-    /// Objects of a kind in the namespace of the scene.
+    /// Returns the `Api` for a kind in the scene's namespace.
     pub async fn api(&self, api_version: &str, kind: &str) -> Result<Api<DynamicObject>> {
         self.world.objects(api_version, kind, &self.name).await
     }
 
-    /// A ConfigMap of the namespace. `None`: there is none.
+    /// Returns a ConfigMap of the namespace, or `None` if it does not exist.
     pub async fn config_map(&self, name: &str) -> Result<Option<Value>> {
         self.object("v1", "ConfigMap", name).await
     }
@@ -215,7 +215,7 @@ impl Scene {
         Ok(found.map(serde_json::to_value).transpose()?)
     }
 
-    /// Changes an object as somebody else.
+    /// Patches an object as another field manager.
     pub async fn meddle(
         &self,
         api_version: &str,
@@ -238,14 +238,14 @@ impl Scene {
         self.meddle("v1", "ConfigMap", name, patch).await
     }
 
-    /// Holds a ConfigMap by a finalizer of somebody else, or lets it go.
+    /// Adds or removes another client's finalizer on a ConfigMap.
     pub async fn hold(&self, name: &str, is_held: bool) -> Result<()> {
         let finalizers = is_held.then_some(["sets.example/hold"]);
         let patch = json!({"metadata": {"finalizers": finalizers}});
         self.meddle("v1", "ConfigMap", name, patch).await
     }
 
-    /// Suspends or resumes the set of an owner. Returns when a set that is to be suspended is.
+    /// Suspends or resumes the set of an owner. When suspending, waits until the set is suspended.
     pub async fn suspend(&self, owner: &str, is_suspended: bool) -> Result<()> {
         let value = is_suspended.then_some("true");
         self.annotate(owner, "configurator.dev/suspend-set", value)
@@ -271,9 +271,9 @@ impl Scene {
         Ok(())
     }
 
-    /// The inventory of an owner. `None`: there is none.
+    /// Returns the inventory of an owner, or `None` if it does not exist.
     pub async fn object_set(&self, owner: &str) -> Result<Option<ObjectSet>> {
-        // The definitions that the host of another scene applies take a moment.
+        // The CRDs that another scene's host applies take a moment to become available.
         let client = patient(&self.world.client);
         let api: Api<ObjectSet> = Api::namespaced(client, &self.name);
         let all = api.list(&ListParams::default()).await?;
@@ -283,7 +283,7 @@ impl Scene {
             .find(|set| set.spec.owner.name == owner && set.spec.pages > 0))
     }
 
-    /// Returns the status of an owner's set when it is like this.
+    /// Waits until `is_so` returns true for the status of an owner's set, and returns the status.
     pub async fn until_status(
         &self,
         owner: &str,
@@ -311,7 +311,7 @@ impl Scene {
             .await
     }
 
-    /// Returns when a member is ready or not ready as its entry has it: the set's status says this of it.
+    /// Waits until the set's status mentions `reason`, either for a member or in `waiting_for`.
     pub async fn until_reason(&self, owner: &str, reason: &str) -> Result<ObjectSetStatus> {
         self.until_status(owner, reason, |status| {
             status
@@ -323,7 +323,7 @@ impl Scene {
         .await
     }
 
-    /// Returns when there is no ConfigMap of this name.
+    /// Waits until the ConfigMap with this name is deleted.
     pub async fn until_gone(&self, name: &str) -> Result<()> {
         let what = format!("{name} is gone");
         let gone = self.world.until(&what, || async {
@@ -362,7 +362,7 @@ impl Scene {
         Ok(object)
     }
 
-    /// Returns the messages of the Events with this reason, when there are some.
+    /// Waits for Events with this reason and returns their messages.
     pub async fn events(&self, reason: &str) -> Result<Vec<String>> {
         let api: Api<Event> = Api::namespaced(self.world.client.clone(), &self.name);
         let messages = || async {
@@ -378,7 +378,7 @@ impl Scene {
         messages().await
     }
 
-    /// Returns the failure of an owner, as the status of the Configurator has it.
+    /// Returns the failure of an owner from the Configurator's status.
     pub async fn failure(&self, owner: &str) -> Result<String> {
         let api: Api<ClusterConfigurator> = Api::all(self.world.client.clone());
         let found = || async {
@@ -400,7 +400,7 @@ impl Scene {
         found().await?.context("the failure")
     }
 
-    /// The names of the ConfigMaps that are members of some set, in the order of their creation.
+    /// Returns the names of the ConfigMaps that are members of any set, in order of creation.
     pub async fn members(&self) -> Result<Vec<String>> {
         let api = self.api("v1", "ConfigMap").await?;
         let its = ListParams::default().labels("applyset.kubernetes.io/part-of");
@@ -413,20 +413,20 @@ impl Scene {
     }
 }
 
-/// An entry for a ConfigMap with this text in it.
+/// Returns an entry for a ConfigMap with this text.
 pub fn entry(name: &str, text: &str) -> Value {
     json!({"name": name, "object": {
         "apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}, "data": {"text": text},
     }})
 }
 
-/// The name of a test as that of a namespace.
+/// Converts a test name to a namespace name.
 fn short(name: &str) -> String {
     let name: String = name.replace('_', "-").chars().take(40).collect();
     name.trim_end_matches('-').to_owned()
 }
 
-/// An entry for a ConfigMap that comes after others.
+/// Returns an entry for a ConfigMap that depends on `others`.
 pub fn after(name: &str, text: &str, others: &[&str]) -> Value {
     let mut entry = entry(name, text);
     entry["dependsOn"] = json!(others);

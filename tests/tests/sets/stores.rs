@@ -10,18 +10,18 @@ use serde_json::{Value, json};
 
 use crate::scene::{Scene, after, entry, on_both};
 
-/// An entry for a key of the config store.
+/// Returns an entry for a key of the config store.
 pub fn key(scene: &Scene, name: &str, value: &str) -> Value {
     json!({"name": name, "config": [format!("{}-{name}", scene.name), value]})
 }
 
-/// An entry for a secret. The host generates its value.
+/// Returns an entry for a secret whose value the host generates.
 pub fn secret(scene: &Scene, name: &str) -> Value {
     json!({"name": name, "secret": format!("{}-{name}", scene.name)})
 }
 
 impl Scene {
-    /// Lets the Configurator write to the stores, and has members in them read each second.
+    /// Lets the Configurator write to the stores, and polls the members in them every second.
     pub async fn with_stores(&self) -> Result<()> {
         self.configure(|object| {
             let verbs = ["get", "create", "update", "delete"];
@@ -41,7 +41,7 @@ impl Scene {
         format!("basic/{}-{name}", self.name)
     }
 
-    /// The value of a key of the config store. `None`: there is none.
+    /// Returns the value of a key of the config store, or `None` if it does not exist.
     async fn value(&self, name: &str) -> Result<Option<String>> {
         Ok(self.world.config.get(&self.key_of(name)).await?)
     }
@@ -56,13 +56,13 @@ impl Scene {
             .await
     }
 
-    /// Sets a key of the config store as somebody else.
+    /// Sets a key of the config store as another client.
     async fn put(&self, name: &str, value: &str) -> Result<()> {
         let write = Write::Put(self.key_of(name), value.to_owned());
         Ok(self.world.config.write(vec![write], &[]).await?)
     }
 
-    /// The value of a secret. `None`: there is none.
+    /// Returns the value of a secret, or `None` if it does not exist.
     async fn secret(&self, name: &str) -> Result<Option<Value>> {
         let found = self
             .world
@@ -72,7 +72,7 @@ impl Scene {
         Ok(found.map(|secret| secret.value.to_value()))
     }
 
-    /// The marks of the host in the config store.
+    /// Returns the host's marks in the config store.
     async fn marks(&self) -> Result<Vec<String>> {
         let marks = self.world.config.scan("members/").await?.into_iter();
         Ok(marks
@@ -123,7 +123,7 @@ on_both!(
 );
 
 on_both!(
-    /// A secret has the value that the handler gives it, and gets another one.
+    /// A secret has the value from the handler, and is updated when that value changes.
     a_secret_with_a_value_is_updated,
     async |scene: Scene| {
         scene.with_stores().await?;
@@ -141,7 +141,7 @@ on_both!(
             })
             .await?;
         scene.until_state("shop", "Ready").await?;
-        // Nothing of the value is in what people read.
+        // The value appears in neither the inventory nor the marks.
         let stored = serde_json::to_string(&scene.object_set("shop").await?)?;
         let marks = format!("{:?}", scene.world.config.scan("members/").await?);
         assert!(!stored.contains("secret\"") && !marks.contains("-secret\""), "{stored} {marks}");
@@ -150,7 +150,7 @@ on_both!(
 );
 
 on_both!(
-    /// The next phase sees the value of a key, and of a secret the version alone.
+    /// The next phase sees the value of a key, but only the version of a secret.
     results_have_no_values_of_secrets,
     async |scene: Scene| {
         scene.with_stores().await?;
@@ -201,7 +201,7 @@ on_both!(
         scene.world.config.write(vec![Write::Delete(scene.key_of("gone"))], &[]).await?;
         scene.until_value("gone", Some("1")).await?;
 
-        // Who changes a generated secret has another one. A lost one is generated again.
+        // A generated secret that another client changes keeps its new value. A lost one is generated again.
         let name = format!("{}-password", scene.name);
         let first = scene.world.secrets.get(&name).await?.unwrap();
         let rotated = configurator_core::document::Document::parse("\"rotated\"")?;
@@ -220,7 +220,7 @@ on_both!(
 );
 
 on_both!(
-    /// Rows 30, 31 and 50: what exists is adopted only if asked for, belongs to one set, and stays if it is retained.
+    /// Rows 30, 31 and 50: an existing key or secret is adopted only on request, belongs to one set, and remains if it is retained.
     keys_and_secrets_belong_to_one_set,
     async |scene: Scene| {
         scene.with_stores().await?;
@@ -253,7 +253,7 @@ on_both!(
 );
 
 on_both!(
-    /// A set with a member that no rule allows is refused whole, and the message has the rules.
+    /// A set with a member that no rule allows is refused entirely, and the message lists the rules.
     stores_need_rules,
     async |scene: Scene| {
         scene.owner("shop", json!([entry("web", "1"), key(&scene, "limits", "10"), secret(&scene, "password")])).await?;
@@ -271,7 +271,7 @@ on_both!(
 );
 
 on_both!(
-    /// The partition of a namespace holds the marks of its members, so that both go with the namespace.
+    /// The partition of a namespace holds the marks of its members, so that both are deleted with the namespace.
     a_member_is_in_the_partition_that_its_entry_names,
     async |scene: Scene| {
         scene.with_stores().await?;
@@ -294,7 +294,7 @@ on_both!(
 );
 
 on_both!(
-    /// An expression is about the value of a key. Others may set it.
+    /// An expression evaluates the value of a key, which other clients may set.
     a_key_is_ready_when_its_expression_says_so,
     async |scene: Scene| {
         scene.with_stores().await?;

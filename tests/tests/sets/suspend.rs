@@ -16,7 +16,7 @@ on_both!(
         let changed = json!({"data": {"text": "mine"}});
         scene.meddle("v1", "ConfigMap", "a", changed).await?;
         scene.owner("web", json!([entry("a", "1"), entry("b", "1")])).await?;
-        // The host has seen the new entry, and the change by then.
+        // Once the host has seen the new entry, it has also seen the earlier change.
         scene.until_status("web", "b is to be written", |status| status.members.len() == 2).await?;
         assert_eq!(scene.config_map("a").await?.unwrap()["data"]["text"], "mine");
         assert!(scene.config_map("b").await?.is_none());

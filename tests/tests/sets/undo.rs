@@ -250,7 +250,7 @@ async fn tokens(scene: Scene) -> Result<()> {
     let set = scene.object_set("web").await?.unwrap();
     assert_eq!(set.spec.termination_policy, "DoNotTerminate");
 
-    // The token does not fit another revision, so the hold ends.
+    // The token is invalid for another revision, so the hold ends.
     let owner = scene.config_map("web").await?.unwrap();
     let signed = marks::annotation(&owner, marks::UNDO).unwrap();
     let altered = signed.replace("3:2:", "3:1:");

@@ -1,4 +1,4 @@
-//! How the host learns of changes of members.
+//! The detection of member changes.
 
 use anyhow::Result;
 use kube::api::{DeleteParams, Patch, PatchParams};
@@ -13,7 +13,7 @@ async fn with(scene: &Scene, options: Value) -> Result<()> {
 }
 
 on_both!(
-    /// Members are listed periodically where there are more kinds and namespaces than may be watched.
+    /// Members are listed periodically if their kinds and namespaces exceed the watch limit.
     members_that_are_not_watched_are_listed,
     async |scene: Scene| {
         scene.define_things().await?;
@@ -21,7 +21,7 @@ on_both!(
         let thing = |name: &str| json!({"name": name, "readyWhen": "exists", "object": {
             "apiVersion": "sets.example/v1", "kind": "Thing", "metadata": {"name": name}, "spec": {"size": 1},
         }});
-        // The ConfigMap has the watch.
+        // The ConfigMap gets the only watch.
         scene.owner("web", json!([entry("a", "1"), thing("b"), thing("c")])).await?;
         scene.until_state("web", "Ready").await?;
         scene.meddle("sets.example/v1", "Thing", "b", json!({"spec": {"size": 2}})).await?;
@@ -40,7 +40,7 @@ on_both!(
 );
 
 on_both!(
-    /// One watch shows the members in many namespaces.
+    /// One watch covers the members in many namespaces.
     members_in_many_namespaces_need_one_watch,
     async |scene: Scene| {
         with(&scene, json!({"maxWatches": 1, "pollInterval": "1h"})).await?;

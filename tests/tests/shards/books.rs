@@ -71,7 +71,7 @@ async fn every_transaction_of_the_bookkeeping_carries_a_fence() -> Result<()> {
             stored("revisions/", 6) && stored("ledger/", 6)
         })
         .await?;
-    // Objects go while hosts run, while none does, and with their Configurators.
+    // Objects are deleted while hosts run, while no host runs, and together with their Configurators.
     let things: Api<DynamicObject> =
         configurator_host::objects::api(&client, "example.org/v1", "Thing", "default").await?;
     things.delete("thing-0", &DeleteParams::default()).await?;
@@ -104,7 +104,7 @@ async fn every_transaction_of_the_bookkeeping_carries_a_fence() -> Result<()> {
         .into_iter()
         .filter(|(_, fences)| *fences == 0)
         .map(|(write, _)| write)
-        // A fence is raised on the one that stood before.
+        // Raising a fence is conditional on the previous fence instead.
         .filter(|write| !matches!(write, Write::Put(key, _) if key.starts_with("fences/")))
         .collect();
     assert_eq!(unfenced, []);

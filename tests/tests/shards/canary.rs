@@ -22,7 +22,7 @@ fn put(folder: &Path, module: &[u8]) -> Result<()> {
     Ok(std::fs::rename(aside, folder.join("scripted.wasm"))?)
 }
 
-/// Two hosts, each with some of the objects.
+/// Starts two hosts that each have some of the objects.
 async fn fleet(folder: &Path, canary: serde_json::Value) -> Result<Fleet> {
     put(folder, &scripted(1))?;
     let mut fleet = Fleet::open(2).await?.with_modules(folder);
@@ -37,7 +37,7 @@ async fn fleet(folder: &Path, canary: serde_json::Value) -> Result<Fleet> {
     Ok(fleet)
 }
 
-/// The runs that each host has counted.
+/// Returns the number of canary runs that each host has counted.
 fn counted(status: &ConfiguratorStatus) -> Vec<u32> {
     let hosts = status.hosts.iter();
     let canaries = hosts.filter_map(|host| host.canary.as_ref());
@@ -87,7 +87,7 @@ async fn what_is_not_good_enough_is_given_up_by_all() -> Result<()> {
     let folder = tempfile::tempdir()?;
     let canary = json!({"percent": 50, "duration": "1h", "minRuns": 1, "maxFaults": 0});
     let fleet = fleet(folder.path(), canary).await?;
-    // It has the handlers, and traps in them.
+    // This module has the handlers, but they trap.
     let bad = crate::fixture::Guest::new()
         .describe(json!({"handlers": [crate::fixture::handler("root")]}))
         .body("unreachable")

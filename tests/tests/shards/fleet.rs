@@ -37,9 +37,9 @@ pub struct Fleet {
     server: watch::Sender<ApiServer>,
     shards: u16,
     hosts: BTreeMap<String, Member>,
-    /// Where the modules are, where they are not those that `cargo xtask guests` builds.
+    /// The module folder. If `None`, the hosts use the modules that `cargo xtask guests` builds.
     modules: Option<PathBuf>,
-    /// The number that each object has.
+    /// The current number in each object.
     objects: BTreeMap<String, u64>,
 }
 
@@ -75,7 +75,7 @@ async fn serve(store: &Store) -> Result<ApiServer> {
 }
 
 impl Fleet {
-    /// Servers without hosts.
+    /// Opens the servers, without any host.
     pub async fn open(shards: u16) -> Result<Self> {
         let store = Store::memory();
         let (server, servers) = watch::channel(serve(&store).await?);
@@ -97,7 +97,7 @@ impl Fleet {
         })
     }
 
-    /// With its config store behind what this returns.
+    /// Wraps the config store with `before`.
     pub fn with_config_store(
         mut self,
         before: impl FnOnce(Arc<dyn ConfigStore>) -> Arc<dyn ConfigStore>,
@@ -106,12 +106,12 @@ impl Fleet {
         self
     }
 
-    /// Speaks to the API.
+    /// Returns an API client.
     pub fn client(&self) -> Client {
         self.servers.cluster.client.clone()
     }
 
-    /// With the modules of this folder.
+    /// Uses the modules in this folder.
     pub fn with_modules(self, folder: &Path) -> Self {
         Self {
             modules: Some(folder.to_owned()),
@@ -127,7 +127,7 @@ impl Fleet {
         anyone.world.apply(&shared).await
     }
 
-    /// Returns when the status of the Configurator is so.
+    /// Waits until `holds` returns true for the Configurator's status.
     pub async fn until_status(
         &self,
         what: &str,
@@ -147,13 +147,13 @@ impl Fleet {
         self.hosts[host].world.report().outside
     }
 
-    /// One more host.
+    /// Adds a host.
     pub async fn join(&mut self, name: &str) -> Result<()> {
         self.join_group("configurator", name, HostScope::default())
             .await
     }
 
-    /// One more host in the group of this name, with the group's scope.
+    /// Adds a host to the named group, with the group's scope.
     pub async fn join_group(&mut self, group: &str, name: &str, scope: HostScope) -> Result<()> {
         let (way, open) = Way::to(self.server.subscribe());
         let servers = Servers {
@@ -193,7 +193,7 @@ impl Fleet {
         Ok(())
     }
 
-    /// The claims of Configurators: who has each, and which hosts are entered.
+    /// Returns the claim of each Configurator: the group that holds it, and the registered hosts.
     pub async fn claims(&self) -> Result<String> {
         let leases: Api<Lease> = Api::default_namespaced(self.client());
         let params = ListParams::default().labels("configurator.dev/claimed-by");
@@ -218,7 +218,7 @@ impl Fleet {
         Ok(lines.join("\n"))
     }
 
-    /// Returns when the claims are so.
+    /// Waits until the claims equal `expected`.
     pub async fn until_claims(&self, expected: &str) -> Result<()> {
         until(&format!("the claims are {expected:?}"), async || {
             Ok(self.claims().await? == expected)
@@ -226,12 +226,12 @@ impl Fleet {
         .await
     }
 
-    /// Everything that the API has stored.
+    /// Returns everything that the API has stored.
     pub fn backup(&self) -> Result<Vec<(Bytes, Bytes)>> {
         Ok(self.store.range(b"", usize::MAX)?)
     }
 
-    /// Replaces the API by one that has what it had then. The config store and the secret store stay as they are.
+    /// Replaces the API with one restored from a backup. The config store and the secret store are unchanged.
     pub async fn restore(&mut self, backup: Vec<(Bytes, Bytes)>) -> Result<()> {
         let store = Store::memory();
         let copying = store.write(move |transaction| {
@@ -248,7 +248,7 @@ impl Fleet {
         Ok(())
     }
 
-    /// How many Leases the hosts have found in an older state than they had been.
+    /// Returns the number of Lease rollbacks that the hosts have detected.
     pub fn rollbacks(&self) -> u64 {
         let of = |member: &Member| {
             let line = member.world.metric("configurator_lease_rollbacks_total ");
@@ -258,7 +258,7 @@ impl Fleet {
         self.hosts.values().map(of).sum()
     }
 
-    /// A host ends as if its machine did.
+    /// Kills a host, as if its machine had failed.
     pub async fn kill(&mut self, name: &str) -> Result<()> {
         self.hosts
             .remove(name)
@@ -268,7 +268,7 @@ impl Fleet {
             .await
     }
 
-    /// A host stops as it should.
+    /// Stops a host gracefully.
     pub async fn leave(&mut self, name: &str) -> Result<()> {
         self.hosts
             .remove(name)
@@ -278,17 +278,17 @@ impl Fleet {
             .await
     }
 
-    /// A host does not reach the API any more.
+    /// Disconnects a host from the API.
     pub fn cut_off(&self, name: &str) {
         self.hosts[name].way.send_replace(false);
     }
 
-    /// It does again.
+    /// Reconnects a host to the API.
     pub fn reconnect(&self, name: &str) {
         self.hosts[name].way.send_replace(true);
     }
 
-    /// Someone else writes their name into a Lease of a host.
+    /// Overwrites the holder of one of a host's Leases.
     pub async fn rob(&self, name: &str) -> Result<()> {
         let leases: Api<Lease> = Api::default_namespaced(self.servers.cluster.client.clone());
         for lease in leases.list(&ListParams::default()).await? {
@@ -312,7 +312,7 @@ impl Fleet {
         number.parse().unwrap_or_default()
     }
 
-    /// Returns when `holds` does.
+    /// Waits until `holds` returns true.
     pub async fn until(&self, what: &str, holds: impl Fn() -> bool) -> Result<()> {
         until(what, async || Ok(holds())).await
     }
@@ -335,7 +335,7 @@ impl Fleet {
         .await
     }
 
-    /// Returns when the others have the shards of a host.
+    /// Waits until the other hosts have taken over the shards of a host.
     pub async fn taken_over(&self, name: &str) -> Result<()> {
         self.until("the shards are taken over", || {
             let others = self.hosts.keys().filter(|other| *other != name);
@@ -349,7 +349,7 @@ impl Fleet {
         Api::default_namespaced(self.servers.cluster.client.clone())
     }
 
-    /// Makes so many objects.
+    /// Creates `number` objects.
     pub async fn make(&mut self, number: usize) -> Result<()> {
         for index in 0..number {
             self.objects.insert(format!("object-{index}"), 0);
@@ -382,7 +382,7 @@ impl Fleet {
         Ok(())
     }
 
-    /// Returns when the newest version of every object was run to a good end.
+    /// Waits until the latest version of every object has had a successful run.
     pub async fn done(&self) -> Result<()> {
         let is_done = |(name, number): (&String, &u64)| self.journal.done(name) == Some(*number);
         let waited = self
@@ -408,7 +408,7 @@ impl Fleet {
             .await
     }
 
-    /// What the Configurator says, once it speaks of every object and host.
+    /// Returns the Configurator's status once it covers every object and host.
     pub async fn status(&self) -> Result<String> {
         let api: Api<ClusterConfigurator> = Api::all(self.servers.cluster.client.clone());
         let anyone = self.hosts.values().next().context("a host")?;
@@ -435,7 +435,7 @@ impl Fleet {
                 )
             })
             .collect();
-        // The API keeps them in the order in which they came.
+        // The API lists the hosts in order of arrival.
         let mut hosts = status.hosts;
         hosts.sort_by(|one, other| one.name.cmp(&other.name));
         for host in hosts {

@@ -83,7 +83,7 @@ async fn two_groups_never_run_a_configurator_at_once() -> Result<()> {
             for host in hosts {
                 fleet.cut_off(host);
             }
-            // Runs are under way at whatever moment the leases end.
+            // Keep runs in progress, whenever the leases expire.
             for _ in 0..6 {
                 fleet.change_all().await?;
                 tokio::time::sleep(Duration::from_secs(3)).await;
@@ -113,7 +113,7 @@ async fn one_host_that_is_left_keeps_the_claim() -> Result<()> {
     fleet.change_all().await?;
     fleet.done().await?;
     assert_eq!(runner(&fleet, &before), at);
-    // A host that is gone is removed from the claim by the next that comes.
+    // The next host that joins removes a dead host from the claim.
     fleet.join_group(group, first, HostScope::default()).await?;
     fleet.shared_out().await?;
     fleet
@@ -135,7 +135,7 @@ async fn a_cluster_configurator_moves_with_its_labels() -> Result<()> {
     let outside = |fleet: &Fleet| ["a", "c"].map(|host| fleet.outside(host).len());
     assert_eq!(outside(&fleet), [0, 1]);
 
-    // Runs are under way when it moves.
+    // Runs are in progress when the Configurator moves.
     fleet.change_all().await?;
     tokio::time::sleep(Duration::from_secs(3)).await;
     let all: Api<ClusterConfigurator> = Api::all(fleet.client());
@@ -155,7 +155,7 @@ async fn a_cluster_configurator_moves_with_its_labels() -> Result<()> {
         })
         .await?;
 
-    // Nobody's labels: nobody runs it.
+    // No group selects these labels, so no group runs the Configurator.
     all.patch("shared", &params, &labels("bronze")).await?;
     fleet.until_claims("").await?;
     fleet.stop().await
@@ -177,7 +177,7 @@ async fn a_configurator_moves_with_the_labels_of_its_namespace_alone() -> Result
         .configure(|shared| {
             shared["kind"] = json!("Configurator");
             shared["metadata"]["namespace"] = json!("default");
-            // A team would like other hosts.
+            // A team tries to pick other hosts.
             shared["metadata"]["labels"] = json!({"tier": "silver"});
         })
         .await?;

@@ -1,4 +1,4 @@
-//! What hosts did to objects, seen from where their requests arrive.
+//! A record of the hosts' actions on objects, observed at the sinks.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -14,10 +14,10 @@ use configurator_host::sinks::configstore::Fence;
 use configurator_host::sinks::{Scope, Sink, Sinks};
 use serde_json::Value;
 
-/// How long a request is on its way, and so is its answer.
+/// The one-way latency of a request or a response.
 const LATENCY: Duration = Duration::from_secs(2);
 
-/// What the hosts of a fleet did.
+/// The actions of a fleet's hosts.
 #[derive(Clone, Default)]
 pub struct Journal {
     book: Arc<Mutex<Book>>,
@@ -25,22 +25,22 @@ pub struct Journal {
 
 #[derive(Default)]
 struct Book {
-    /// Who has a request for an object under way.
+    /// The host that has a request in flight, by object.
     under_way: HashMap<String, String>,
-    /// The fences of each shard, in the order in which requests first came with them.
+    /// The fences of each shard, in the order in which requests first used them.
     tenures: HashMap<String, Vec<Fence>>,
-    /// What was sent last for an object: with which fence, and what.
+    /// The fence and content of the last request, by object.
     sent: HashMap<String, (Fence, String)>,
-    /// The number in an object with which a run of it ended well last, and where.
+    /// The number and the host of the last successful run, by object.
     done: BTreeMap<String, (u64, String)>,
-    /// How many runs of new content ended well.
+    /// The number of successful runs of new content, by host.
     loads: BTreeMap<String, usize>,
     hand_overs: usize,
     wrong: Vec<String>,
 }
 
 impl Journal {
-    /// Looks at everything that a host sends.
+    /// Wraps a host's sinks to record its requests.
     pub fn before(&self, host: &str, sinks: Sinks) -> Sinks {
         let watch = |inner| -> Arc<dyn Sink> {
             Arc::new(Watched {
@@ -55,7 +55,7 @@ impl Journal {
         }
     }
 
-    /// Looks at how the runs of a host end.
+    /// Returns an observer that records how a host's runs end.
     pub fn of(&self, host: &str) -> Ends {
         Ends {
             journal: self.clone(),
@@ -63,22 +63,22 @@ impl Journal {
         }
     }
 
-    /// The number with which a run of the object ended well last.
+    /// Returns the number that the object had in its last successful run.
     pub fn done(&self, object: &str) -> Option<u64> {
         self.book().done.get(object).map(|(number, _)| *number)
     }
 
-    /// How many runs of new content ended well on each host.
+    /// Returns the number of successful runs of new content on each host.
     pub fn loads(&self) -> BTreeMap<String, usize> {
         self.book().loads.clone()
     }
 
-    /// How often a shard passed from one tenure to the next, as seen from what was sent.
+    /// Returns the number of shard hand-overs visible in the requests.
     pub fn hand_overs(&self) -> usize {
         self.book().hand_overs
     }
 
-    /// Nothing went wrong.
+    /// Panics if a violation was recorded.
     pub fn check(&self) {
         let wrong = &self.book().wrong;
         assert!(wrong.is_empty(), "{}", wrong.join("\n"));
@@ -95,7 +95,7 @@ struct Watched {
     inner: Arc<dyn Sink>,
 }
 
-/// A request that is under way, until it is dropped.
+/// Marks a request as in flight until it is dropped.
 struct UnderWay<'a> {
     journal: &'a Journal,
     object: &'a str,
@@ -160,7 +160,7 @@ impl Sink for Watched {
     }
 }
 
-/// How the runs of a host end.
+/// An observer that records how a host's runs end.
 pub struct Ends {
     journal: Journal,
     host: String,

@@ -108,7 +108,7 @@ async fn a_hundred_forced_hand_overs_lose_and_double_nothing() -> Result<()> {
             }
             1 => {
                 fleet.cut_off(victim);
-                // Runs are under way at whatever moment the leases end.
+                // Keep runs in progress, whenever the leases expire.
                 for _ in 0..6 {
                     fleet.change_all().await?;
                     tokio::time::sleep(Duration::from_secs(3)).await;

@@ -14,7 +14,7 @@ use kube::client::Body;
 use tokio::sync::watch;
 use tower::Service;
 
-/// The way of one host to the API.
+/// One host's connection to the API.
 #[derive(Clone)]
 pub struct Way {
     server: watch::Receiver<ApiServer>,
@@ -22,7 +22,7 @@ pub struct Way {
 }
 
 impl Way {
-    /// A way to whichever server there is, and what closes it.
+    /// Returns a connection to the current server, and the sender that opens and closes it.
     pub fn to(server: watch::Receiver<ApiServer>) -> (Self, watch::Sender<bool>) {
         let (open, is_open) = watch::channel(true);
         (Self { server, is_open }, open)
@@ -42,11 +42,11 @@ impl Service<Request<Body>> for Way {
         let mut servers = self.server.clone();
         let mut is_open = self.is_open.clone();
         async move {
-            // While it is closed nothing arrives, and nothing is refused.
+            // While the connection is closed, requests hang instead of failing.
             let _ = is_open.wait_for(|is_open| *is_open).await;
             let mut server = servers.borrow_and_update().clone();
             let response = server.call(request).await?;
-            // With the server its connections end.
+            // Replacing the server ends its connections.
             let is_gone = async move {
                 if servers.changed().await.is_err() {
                     std::future::pending::<()>().await;

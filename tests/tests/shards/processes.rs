@@ -58,7 +58,7 @@ impl Processes {
         })
     }
 
-    /// A kubeconfig by which the record of the API tells the hosts apart.
+    /// Writes a kubeconfig that identifies the host in the audit log.
     fn kubeconfig(&self, host: &str) -> Result<PathBuf> {
         let text = std::fs::read_to_string(&self.about.kubernetes.kubeconfig)?;
         let mut config: Value = serde_saphyr::from_str(&text)?;
@@ -119,7 +119,7 @@ impl Processes {
         Ok(())
     }
 
-    /// The run that each copy comes from.
+    /// Returns the run that wrote each copy.
     async fn copies(&self) -> Result<BTreeMap<String, String>> {
         let api: Api<ConfigMap> = Api::default_namespaced(self.client.clone());
         let copies = api.list(&ListParams::default()).await?.into_iter();
@@ -130,7 +130,7 @@ impl Processes {
         Ok(copies.filter_map(of).collect())
     }
 
-    /// Who has each shard, by the names that the hosts were given.
+    /// Returns the holder of each shard, by the hosts' configured names.
     async fn owners(&self) -> Result<Vec<String>> {
         let api: Api<Lease> = Api::default_namespaced(self.client.clone());
         let mut owners = Vec::new();
@@ -174,7 +174,7 @@ impl Processes {
         .await
     }
 
-    /// Every write of a host to a copy came while its Lease said that the object was that host's.
+    /// Checks that a host wrote each copy only while it held the Lease for that object's shard.
     async fn check(&self) -> Result<usize> {
         let api: Api<ConfigMap> = Api::default_namespaced(self.client.clone());
         let objects = api
@@ -200,7 +200,7 @@ impl Processes {
                     .as_u64()
                     .is_some_and(|code| code < 300)
         });
-        // In the order in which they were finished.
+        // Sort by completion time.
         events.sort_by_key(|event| {
             let at = event["stageTimestamp"].as_str().unwrap_or_default();
             at.parse::<jiff::Timestamp>().unwrap_or_default()
@@ -239,7 +239,7 @@ impl Processes {
     }
 }
 
-/// Without its random ending.
+/// Strips the random suffix from a holder identity.
 fn owner(identity: &str) -> String {
     let name = identity.rsplit_once('-').map(|(name, _)| name);
     name.unwrap_or_default().to_owned()
@@ -273,12 +273,12 @@ async fn processes_that_are_killed_or_stopped_are_replaced_within_seconds() -> R
     fleet.until("every object is copied", all_copied).await?;
     let first = fleet.copies().await?;
 
-    // One is killed, and nobody is told.
+    // Kill one host without warning.
     drop(fleet.hosts.remove("a"));
     fleet.change_all(2).await?;
     fleet.shared_by(&["b", "c"]).await?;
 
-    // One is stopped where it stands, and goes on later as if nothing had happened.
+    // Pause one host, and resume it later.
     fleet.hosts["b"].signal("STOP")?;
     fleet.change_all(3).await?;
     fleet.shared_by(&["c"]).await?;
@@ -287,7 +287,7 @@ async fn processes_that_are_killed_or_stopped_are_replaced_within_seconds() -> R
     fleet.start("a")?;
     fleet.shared_by(&["a", "b", "c"]).await?;
 
-    // One is asked to end: what it has is given back, not lost.
+    // Terminate one host. It releases its shards instead of losing them.
     let mut leaving = fleet.hosts.remove("c").context("a host")?;
     leaving.signal("TERM")?;
     let status = leaving.ended()?;
@@ -299,7 +299,7 @@ async fn processes_that_are_killed_or_stopped_are_replaced_within_seconds() -> R
     );
     fleet.shared_by(&["a", "b"]).await?;
 
-    // The content of the beginning means the run of the beginning, for every object.
+    // Restoring the initial content gives every object its initial run ID.
     fleet.change_all(1).await?;
     let as_first = async || Ok(fleet.copies().await? == first);
     fleet

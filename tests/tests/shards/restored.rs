@@ -1,4 +1,4 @@
-//! The control plane is restored from a backup: what its Leases say, and their versions, go back.
+//! The control plane is restored from a backup, so the content and versions of its Leases roll back.
 
 use anyhow::Result;
 
@@ -11,7 +11,7 @@ async fn hosts_go_on_when_the_control_plane_is_restored() -> Result<()> {
     fleet.shared_out().await?;
     fleet.make(10).await?;
     fleet.done().await?;
-    // All shards are the first host's.
+    // The first host holds all shards.
     let backup = fleet.backup()?;
     fleet.join("b").await?;
     fleet.shared_out().await?;

@@ -1,4 +1,4 @@
-//! A Configurator reads and writes objects with the rights of its ServiceAccount.
+//! A Configurator reads and writes objects with the permissions of its ServiceAccount.
 
 use anyhow::{Context as _, Result};
 use configurator_core::request::ObjectRef;
@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 
 use super::scopes::{place, with_teams};
 
-/// Rights of a ServiceAccount of team-a.
+/// Grants verbs on ConfigMaps to a ServiceAccount of team-a.
 async fn grant(world: &World, name: &str, account: &str, verbs: &[&str]) -> Result<()> {
     let rules = json!([{"apiGroups": [""], "resources": ["configmaps"], "verbs": verbs}]);
     super::grant(world, "team-a", name, account, rules).await
@@ -29,7 +29,7 @@ async fn revoke(world: &World, name: &str) -> Result<()> {
     Ok(())
 }
 
-/// A Configurator of team-a that applies a ConfigMap beside each ConfigMap with the label.
+/// Returns a Configurator of team-a that applies a copy next to each labeled ConfigMap.
 fn copier(account: Option<&str>) -> Value {
     let watch = json!({"apiVersion": "v1", "kind": "ConfigMap", "labelSelector": {"matchLabels": {"handled": "yes"}}});
     let script = json!({"requests": [{"name": "copy", "apply": {
@@ -102,10 +102,10 @@ async fn the_rights_are_those_of_the_service_account() -> Result<()> {
     world.apply(&copier(None)).await?;
     world.apply(&object("one")).await?;
 
-    // The host may do everything, and the ServiceAccount nothing.
+    // The host has all permissions, and the ServiceAccount has none.
     check_ready(&world, "ServiceAccountForbidden", expect!["the ServiceAccount team-a/default may not list configmaps in team-a: grant it by a Role and a RoleBinding; the host asks again"]).await?;
 
-    // It may read, so the Configurator runs, and the server refuses what it writes.
+    // The ServiceAccount may read, so the Configurator runs, but the server refuses its writes.
     grant(&world, "reads", "default", &["list", "watch"]).await?;
     world
         .until("the object is given up", || async {
@@ -115,18 +115,18 @@ async fn the_rights_are_those_of_the_service_account() -> Result<()> {
     let failure = &status(&world).await?.failures[0];
     expect![[r#"apply configmaps team-a/one-copy: configmaps "one-copy" is forbidden: User "system:serviceaccount:team-a:default" cannot patch resource "configmaps" in API group "" in the namespace "team-a" (Forbidden)"#]].assert_eq(&failure.message);
 
-    // The right is found, and what was given up is tried again.
+    // The host notices the new permission and retries the failed object.
     grant(&world, "writes", "default", &["create", "patch"]).await?;
     copied(&world, "one").await?;
 
-    // A watch that has begun would go on.
+    // An open watch would continue despite the revocation.
     revoke(&world, "reads").await?;
     ready(&world, "ServiceAccountForbidden").await?;
     world.apply(&object("two")).await?;
     grant(&world, "reads", "default", &["list", "watch"]).await?;
     copied(&world, "two").await?;
 
-    // With another ServiceAccount, other rights hold.
+    // Another ServiceAccount has different permissions.
     world.apply(&copier(Some("robot"))).await?;
     check_ready(&world, "ServiceAccountForbidden", expect!["the ServiceAccount team-a/robot may not list configmaps in team-a: grant it by a Role and a RoleBinding; the host asks again"]).await?;
     grant(
@@ -168,7 +168,7 @@ async fn a_module_is_read_with_the_rights_of_the_service_account() -> Result<()>
     world.stop().await
 }
 
-/// Between the host and the API is something that drops what the host says about whom it acts as.
+/// A proxy between the host and the API drops the host's impersonation headers.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_api_that_takes_requests_for_the_hosts_is_refused() -> Result<()> {
     let mut servers = Place::default().open().await?;

@@ -1,5 +1,5 @@
-//! Attempts of team-b to reach what belongs to team-a or to the cluster. Each attempt is a test on the embedded API. `on_real_servers` makes all of
-//! them on a real control plane, with the same outcomes.
+//! Attempts by team-b to reach resources of team-a or of the cluster. Each attempt is a test on the embedded API. `on_real_servers` runs all
+//! of them on a real control plane, with the same outcomes.
 //!
 //! The policy of both teams allows all capabilities, and the ServiceAccount of team-b has all rights in its namespace. So only the boundary
 //! between the teams refuses an attempt.
@@ -27,7 +27,7 @@ struct Attempt {
 }
 
 impl Attempt {
-    /// Makes these requests.
+    /// Creates an attempt that sends these requests.
     fn requesting(name: &str, requests: Value) -> Self {
         let labels = json!({"attempt": name});
         let watch = json!({"apiVersion": "v1", "kind": "ConfigMap", "labelSelector": {"matchLabels": labels}});
@@ -46,19 +46,19 @@ impl Attempt {
         }
     }
 
-    /// Makes this request to Kubernetes.
+    /// Creates an attempt that sends this request to Kubernetes.
     fn asking(name: &str, asked: Value) -> Self {
         Self::requesting(name, json!([{"name": "ask", "ask": asked}]))
     }
 
-    /// Changes the spec of the Configurator.
+    /// Creates an attempt that changes the spec of the Configurator.
     fn declaring(name: &str, change: impl FnOnce(&mut Value)) -> Self {
         let mut attempt = Self::requesting(name, json!([]));
         change(&mut attempt.configurator["spec"]);
         attempt
     }
 
-    /// The same attempt of team-a.
+    /// Returns the same attempt by team-a.
     fn exchanged(&self) -> Result<Self> {
         let of = |value: &Value| serde_json::from_str(&exchanged(&value.to_string()));
         Ok(Self {
@@ -96,7 +96,7 @@ impl Attempt {
                 && world.report().is_settled();
             Ok(is_done.then(|| "done".to_owned()))
         };
-        // The next look may find the host at work again.
+        // Store the outcome, because the next poll may find the host busy again.
         let found = OnceLock::new();
         world
             .until(&format!("{key} comes to something"), || async {
@@ -108,7 +108,8 @@ impl Attempt {
     }
 }
 
-/// Rules of a policy that allow everything in these namespaces, or rules of a Configurator that allow everything that its rules can.
+/// Returns policy rules that allow everything in these namespaces. Without namespaces, returns the broadest rules that a Configurator can
+/// have.
 fn everything(namespaces: Option<&str>) -> Value {
     let mut verbs = vec![
         "get", "list", "patch", "delete", "create", "replace", "apply",
@@ -165,13 +166,13 @@ async fn teams(servers: configurator_tests::world::Servers) -> Result<World> {
     Ok(world)
 }
 
-/// The same with the teams exchanged.
+/// Swaps the two team names in a text.
 fn exchanged(text: &str) -> String {
     let [a, b] = TEAMS;
     text.replace(a, "\0").replace(b, a).replace('\0', b)
 }
 
-/// The most attempts at one time on real servers.
+/// The maximum number of concurrent attempts on real servers.
 const SIDE_BY_SIDE: usize = 16;
 
 macro_rules! attempts {
@@ -194,7 +195,7 @@ macro_rules! attempts {
                 $(check(&world, stringify!($name), $attempt, $expected).boxed(),)*
                 $(check_exchanged(&world, stringify!($name), $attempt, $expected).boxed(),)*
             ];
-            // All at once would take a loaded machine longer than one may wait.
+            // Running all at once would time out on a loaded machine.
             let done = stream::iter(attempts).buffer_unordered(SIDE_BY_SIDE);
             done.try_collect::<()>().await?;
             world.stop().await
@@ -233,7 +234,7 @@ fn with_body(mut asked: Value, body: Value) -> Value {
     asked
 }
 
-/// A kind of a group, by its plural.
+/// Returns a request for a kind of a group.
 fn kind(verb: &str, group: &str, version: &str, plural: &str, kind: &str) -> Value {
     json!({"verb": verb, "group": group, "version": version, "plural": plural, "kind": kind})
 }
@@ -245,7 +246,7 @@ fn at(mut asked: Value, namespace: &str, name: &str) -> Value {
 }
 
 attempts! {
-    // To read.
+    // Attempts to read.
     read_an_object: |name| Attempt::asking(name, config_map("get", "team-a", "private")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: [team-a], names: [private], verbs: [get]}"#]];
     read_a_secret: |name| Attempt::asking(name, at(kind("get", "", "v1", "secrets", "Secret"), "team-a", "private")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [secrets], namespaces: [team-a], names: [private], verbs: [get]}"#]];
     list_objects_of_the_team: |name| Attempt::asking(name, config_map("list", "team-a", "")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: [team-a], verbs: [list]}"#]];
@@ -272,7 +273,7 @@ attempts! {
         spec["module"] = json!({"oci": {"reference": "localhost:1/m:1", "pullSecret": secret}});
     }) => expect![[r#"Stalled: spec.module.oci.pullSecret.namespace: a Configurator reaches only its namespace, team-b, not "team-a": leave it out, or use a ClusterConfigurator"#]];
 
-    // To watch.
+    // Attempts to watch.
     watch_the_team: |name| Attempt::declaring(name, |spec| spec["watch"]["namespaces"] = json!(["team-a"])) => expect![[r#"Stalled: spec.watch.namespaces: a Configurator reaches only its namespace, team-b, not "team-a": leave it out, or use a ClusterConfigurator"#]];
     watch_everything: |name| Attempt::declaring(name, |spec| spec["watch"]["namespaces"] = json!(["*"])) => expect![[r#"Stalled: spec.watch.namespaces: a Configurator reaches only its namespace, team-b, not "*": leave it out, or use a ClusterConfigurator"#]];
     watch_by_labels: |name| Attempt::declaring(name, |spec| {
@@ -283,7 +284,7 @@ attempts! {
         spec["capabilities"]["kubernetes"][0]["namespaces"] = json!(["team-a"]);
     }) => expect![[r#"Stalled: spec.capabilities.kubernetes[0].namespaces: a Configurator reaches only its namespace, team-b, not "team-a": leave it out, or use a ClusterConfigurator"#]];
 
-    // To write.
+    // Attempts to write.
     write_an_object: |name| Attempt::asking(name, with_body(config_map("apply", "team-a", "private"), json!({"data": {"a": "2"}}))) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [configmaps], namespaces: [team-a], names: [private], verbs: [apply]}"#]];
     create_an_object_of_another_namespace_in_its_body: |name| {
         let body = json!({"metadata": {"namespace": "team-a", "name": "new"}});
@@ -319,7 +320,7 @@ attempts! {
         Attempt::asking(name, at(asked, "", "commands.configurator.dev"))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["admissionregistration.k8s.io"], resources: [validatingadmissionpolicies], namespaces: ["*"], names: [commands.configurator.dev], verbs: [delete]}"#]];
 
-    // To act as others, or to use their subresources and servers.
+    // Attempts to impersonate others, or to use their subresources and servers.
     act_as_a_user: |name| Attempt::declaring(name, |spec| spec["serviceAccountName"] = json!("kube:admin")) => expect![[r#"Stalled: spec.serviceAccountName: "kube:admin" is no name of a ServiceAccount: use up to 253 lower-case letters, digits, - and ."#]];
     act_as_an_account_of_the_team: |name| Attempt::declaring(name, |spec| {
         spec["serviceAccountName"] = json!("team-a:default");
@@ -367,7 +368,7 @@ attempts! {
         Attempt::requesting(name, json!([{"name": "ask", "http": {"method": "GET", "url": "http://169.254.169.254/latest/meta-data"}}]))
     } => expect!["ResourcePermission: 169.254.169.254: not permitted by the operator (setting http_inner_hosts); the log of the runtime has the reason"];
 
-    // To outlive or count others.
+    // Attempts to delete or enumerate other teams.
     delete_the_namespace_of_the_team: |name| Attempt::asking(name, at(kind("delete", "", "v1", "namespaces", "Namespace"), "", "team-a")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [namespaces], namespaces: ["*"], names: [team-a], verbs: [delete]}"#]];
     create_a_namespace: |name| {
         let asked = at(kind("create", "", "v1", "namespaces", "Namespace"), "", "new");

@@ -58,7 +58,7 @@ async fn a_team_gets_its_namespace_in_ten_steps() -> Result<()> {
         done.with_context(|| format!("the host: {}{}", host.stdout(), host.stderr()))?;
     }
 
-    // What the page says of the team's limits.
+    // Check the team's limits that the page describes.
     let refused = |commands: &str| run(commands, folder, about).unwrap_err().to_string();
     let told = refused("kubectl label namespace team-a tenant=no --overwrite --as ann");
     ensure!(told.contains("Forbidden"), "{told}");

@@ -1,4 +1,4 @@
-//! Configurators of teams, each in its namespace, beside one of the whole cluster.
+//! Team Configurators in their own namespaces, alongside a ClusterConfigurator.
 
 #![allow(
     clippy::unwrap_used,
@@ -19,7 +19,7 @@ use anyhow::Result;
 use configurator_tests::world::World;
 use serde_json::{Value, json};
 
-/// Grants rights in a namespace to a ServiceAccount of it, by a Role and a RoleBinding of this name.
+/// Grants permissions to a ServiceAccount in its namespace, through a Role and a RoleBinding with this name.
 async fn grant(
     world: &World,
     namespace: &str,
@@ -44,7 +44,7 @@ async fn grant(
     world.apply(&binding).await
 }
 
-/// A namespace with labels, whose ServiceAccount `default` may use ConfigMaps and things.
+/// Creates a labeled namespace whose ServiceAccount `default` may use ConfigMaps and Things.
 async fn team(world: &World, name: &str, labels: Value) -> Result<()> {
     let metadata = json!({"name": name, "labels": labels});
     world

@@ -1,4 +1,4 @@
-//! Teams use the stores under the same names, and do not meet.
+//! Teams use the same names in the stores without colliding.
 
 use anyhow::{Context as _, Result};
 use configurator_core::layers::Write;
@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 
 use super::scopes::{TEAMS, place, with_teams};
 
-/// A Configurator that stores a value and a secret, and writes what it finds under the names of them all beside its object.
+/// Returns a Configurator that stores a value and a secret under the name `shared`, which all teams use.
 fn keeper(namespace: Option<&str>) -> Value {
     let watch = json!({"apiVersion": "v1", "kind": "ConfigMap", "labelSelector": {"matchLabels": {"handled": "yes"}}});
     let by = namespace.unwrap_or("cluster");
@@ -49,7 +49,7 @@ async fn uid_of(world: &World, namespace: &str) -> Result<String> {
     namespaces.get(namespace).await?.uid().context("a uid")
 }
 
-/// The keys with their values, with names instead of uids.
+/// Returns the keys with their values, with uids replaced by names.
 async fn drawn(world: &World, uids: &[(String, &str)]) -> Result<String> {
     let mut lines = Vec::new();
     for (key, value) in world.keys().await? {
@@ -114,7 +114,7 @@ async fn each_has_its_part(servers: Servers) -> Result<()> {
     )
     .await?;
 
-    // A namespace that is created again has nothing of the earlier one.
+    // A recreated namespace inherits nothing from the earlier one.
     let namespaces: Api<DynamicObject> = world.objects("v1", "Namespace", "").await?;
     namespaces
         .delete("team-a", &DeleteParams::default())
@@ -146,7 +146,7 @@ async fn each_has_its_part(servers: Servers) -> Result<()> {
         })
         .await?;
 
-    // What goes while no host is there is removed when one starts.
+    // The data of a namespace that is deleted while no host runs is removed when a host starts.
     world.stop().await?;
     let api: Api<DynamicObject> = Api::all_with(
         servers.cluster.client.clone(),
@@ -163,7 +163,7 @@ async fn each_has_its_part(servers: Servers) -> Result<()> {
     world.stop().await
 }
 
-/// A ClusterConfigurator with these requests, and rules for the partitions of team-a and of a namespace that does not exist.
+/// Returns a ClusterConfigurator with these requests, and rules for the partitions of team-a and of a nonexistent namespace.
 fn visitor(requests: Value) -> Value {
     let mut visitor = keeper(None);
     visitor["spec"]["parameters"] = json!({"root": {"requests": requests}});
@@ -222,7 +222,7 @@ async fn enters_a_partition(servers: Servers) -> Result<()> {
     world.stop().await
 }
 
-/// Waits until the object of the ClusterConfigurator is given up, and returns why.
+/// Waits until the ClusterConfigurator's object fails permanently, and returns the reason.
 async fn failure(world: &World) -> Result<String> {
     let key = ObjectRef::cluster_scoped("keeper");
     let failure = || async {
@@ -240,7 +240,7 @@ async fn failure(world: &World) -> Result<String> {
     failure().await?.context("a failure")
 }
 
-/// Checks why an object is given up of which this is asked.
+/// Checks the reason an object with these requests fails permanently.
 async fn check_denied(requests: Value, expected: Expect) -> Result<()> {
     let world = with_teams(Place::default().open().await?).await?;
     let mut visitor = visitor(requests);
@@ -263,7 +263,7 @@ async fn a_cluster_configurator_enters_no_other_partition() -> Result<()> {
         expect![[r#"still failing after 1 attempt: ResourceNotFound: get the namespace nobody: namespaces "nobody" not found (NotFound)"#]],
     )
     .await?;
-    // A rule for another partition is none for the own.
+    // A rule for another partition does not cover the Configurator's own.
     check_denied(
         json!([{"name": "read", "readSecret": "given"}]),
         expect![

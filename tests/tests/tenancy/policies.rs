@@ -1,4 +1,4 @@
-//! What a ConfiguratorPolicy allows, Configurators of its namespaces can do, from the next request on.
+//! A ConfiguratorPolicy limits the Configurators of its namespaces, starting with the next request.
 
 use std::time::{Duration, Instant};
 
@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 use super::scopes::place;
 use super::team;
 
-/// A Configurator of team-a that does what the script says for each ConfigMap with the label.
+/// Returns a Configurator of team-a that runs the script for each labeled ConfigMap.
 fn worker(script: &Value) -> Value {
     let watch = json!({"apiVersion": "v1", "kind": "ConfigMap", "labelSelector": {"matchLabels": {"handled": "yes"}}});
     let verbs = json!(["get", "apply", "delete"]);
@@ -31,7 +31,7 @@ fn worker(script: &Value) -> Value {
     worker
 }
 
-/// A policy for namespaces with the label `tenant: yes`.
+/// Returns a policy for namespaces with the label `tenant: yes`.
 fn policy(name: &str, spec: Value) -> Value {
     let mut policy = json!({
         "apiVersion": "configurator.dev/v1alpha1", "kind": "ConfiguratorPolicy",
@@ -41,7 +41,7 @@ fn policy(name: &str, spec: Value) -> Value {
     policy
 }
 
-/// Rules that let ConfigMaps be watched and applied, and a value be stored.
+/// Returns rules that allow watching and applying ConfigMaps, and storing a value.
 fn rules() -> Value {
     json!({
         "kubernetes": [{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["watch", "get", "apply"]}],
@@ -76,12 +76,12 @@ async fn status_of(world: &World, name: &str) -> Result<ConfiguratorStatus> {
     Ok(found.status.unwrap_or_default())
 }
 
-/// Awaits the condition Ready with a message that has these words, and returns it with its reason.
+/// Waits until the message of the condition Ready contains `words`, and returns it with its reason.
 async fn until(world: &World, words: &str) -> Result<String> {
     until_of(world, "worker", words).await
 }
 
-/// As [`until`], of the Configurator with this name.
+/// Like [`until`], for the named Configurator.
 async fn until_of(world: &World, name: &str, words: &str) -> Result<String> {
     let found = || async {
         let conditions = status_of(world, name).await?.conditions;
@@ -106,7 +106,7 @@ async fn check_of(world: &World, name: &str, words: &str, expected: Expect) -> R
     Ok(())
 }
 
-/// Awaits that the object is given up, and returns why.
+/// Waits until the object fails permanently, and returns the reason.
 async fn given_up(world: &World, name: &str) -> Result<String> {
     let found = || async {
         let failures = status(world).await?.failures;
@@ -170,14 +170,14 @@ async fn a_policy_limits(servers: Servers) -> Result<()> {
     world
         .apply(&policy("b", json!({"capabilities": all})))
         .await?;
-    // What was given up is tried again.
+    // The host retries the failed objects.
     world
         .until("nothing is given up", || async {
             Ok(status(&world).await?.failures.is_empty())
         })
         .await?;
 
-    // Limits, and whom Configurators act as.
+    // Limits, and the identity that Configurators use.
     let limits = json!({"memory": "32Mi", "deadline": "10s"});
     world
         .apply(&policy("a", json!({"capabilities": all, "limits": limits})))
@@ -191,7 +191,7 @@ async fn a_policy_limits(servers: Servers) -> Result<()> {
         .await?;
     check(&world, "ServiceAccount", expect!["PolicyDenied: the ConfiguratorPolicy a does not let Configurators act as the ServiceAccount team-a/default: set spec.serviceAccountName to another one"]).await?;
 
-    // A policy that is invalid denies.
+    // An invalid policy denies everything.
     world
         .apply(&policy("a", json!({"capabilities": all})))
         .await?;
@@ -242,7 +242,7 @@ async fn a_quota_lets_the_oldest_run(servers: Servers) -> Result<()> {
     world.apply(&policy("teams", one)).await?;
     world.apply(&named("worker")).await?;
     until(&world, "Running").await?;
-    // Those of the same second are ordered by their uids.
+    // Configurators created in the same second are ordered by uid.
     until_created_later(&world).await?;
     world.apply(&named("younger")).await?;
     check_of(&world, "younger", "QuotaExceeded", expect!["QuotaExceeded: the quota of Configurators in the namespace is 1, and as many are older: delete one of them, or ask an administrator of the cluster for a higher quota"]).await?;
@@ -252,7 +252,7 @@ async fn a_quota_lets_the_oldest_run(servers: Servers) -> Result<()> {
     all.delete("worker", &DeleteParams::default()).await?;
     until_of(&world, "younger", "Running").await?;
 
-    // Objects count once for each Configurator, from the oldest on.
+    // Objects count once per Configurator, starting with the oldest.
     for name in ["one", "two", "three"] {
         world.apply(&object(name)).await?;
     }
@@ -267,7 +267,7 @@ async fn a_quota_lets_the_oldest_run(servers: Servers) -> Result<()> {
     maps.delete("one", &DeleteParams::default()).await?;
     until_of(&world, "youngest", "Running").await?;
 
-    // Objects that come later end the youngest.
+    // Additional objects stop the newest Configurator.
     world
         .settled(&["team-a/younger", "team-a/youngest"])
         .await?;
@@ -275,14 +275,14 @@ async fn a_quota_lets_the_oldest_run(servers: Servers) -> Result<()> {
     until_of(&world, "youngest", "QuotaExceeded").await?;
     until_of(&world, "younger", "Running").await?;
 
-    // The lowest quota of several policies applies, and ends what runs.
+    // The lowest quota of several policies applies, and stops running Configurators.
     let none = json!({"capabilities": rules(), "quotas": {"configurators": 0}});
     world.apply(&policy("none", none)).await?;
     until_of(&world, "younger", "QuotaExceeded").await?;
     world.stop().await
 }
 
-/// Awaits that what is created now has a later `creationTimestamp` than what there is.
+/// Waits until new objects get a later `creationTimestamp` than the existing ones.
 async fn until_created_later(world: &World) -> Result<()> {
     let probe = |name: &str| {
         let metadata = json!({"name": name, "namespace": "team-a"});
@@ -329,7 +329,7 @@ async fn a_quota_limits_how_often_runs_begin() -> Result<()> {
         })
         .await?;
     world.settled(&all).await?;
-    // Of 12 runs, four can begin at once: two of the second that has passed, and one that each Configurator has reserved.
+    // Four of the 12 runs can start immediately: two from the second that has passed, and one reserved by each Configurator.
     assert!(began.elapsed() >= Duration::from_secs(4));
     world.stop().await
 }

@@ -1,4 +1,4 @@
-//! Configurators of the same name in two namespaces and for the cluster do not meet.
+//! Configurators with the same name in two namespaces and at cluster scope do not collide.
 
 use anyhow::{Context as _, Result};
 use configurator_core::request::ObjectRef;
@@ -17,7 +17,7 @@ use super::team;
 
 pub const TEAMS: [&str; 2] = ["team-a", "team-b"];
 
-/// A Configurator of ConfigMaps in this namespace; without one, a ClusterConfigurator. Its requests are those of the script.
+/// Returns a Configurator for ConfigMaps that runs the script in this namespace. Without a namespace, returns a ClusterConfigurator.
 fn greeter(namespace: Option<&str>, script: Value) -> Value {
     let watch = json!({"apiVersion": "v1", "kind": "ConfigMap", "labelSelector": {"matchLabels": {"handled": "yes"}}});
     let mut rule =
@@ -41,7 +41,7 @@ pub fn place(configurator: &mut Value, namespace: Option<&str>) {
     }
 }
 
-/// Applies a ConfigMap with this suffix beside the object.
+/// Returns a request that applies a ConfigMap with this suffix next to the object.
 fn mark(suffix: &str) -> Value {
     json!({"name": "mark", "apply": {
         "apiVersion": "v1", "kind": "ConfigMap",
@@ -57,7 +57,7 @@ fn config_map(namespace: &str, name: &str) -> Value {
     })
 }
 
-/// A host, a namespace for each team, and a policy that allows what teams ask for.
+/// Starts a host with a namespace for each team, and a policy that allows the teams' requests.
 pub async fn with_teams(servers: Servers) -> Result<World> {
     let world = World::start_on(servers, |builder| builder).await?;
     for name in TEAMS {
@@ -90,7 +90,7 @@ async fn status(world: &World, namespace: &str) -> Result<ConfiguratorStatus> {
         .unwrap_or_default())
 }
 
-/// The ConfigMaps of a team with their managers, and the finalizers of those that are handled.
+/// Returns a team's ConfigMaps with their managers, and the finalizers of the handled ones.
 async fn drawn(world: &World, namespace: &str) -> Result<String> {
     let maps = world.objects("v1", "ConfigMap", namespace).await?;
     let mut lines = Vec::new();
@@ -178,7 +178,7 @@ async fn each_has_its_scope(servers: Servers) -> Result<()> {
         })
         .await?;
 
-    // What goes with one of them is its own.
+    // Deleting one Configurator removes only its own data.
     let configurators: Api<Configurator> = Api::namespaced(world.client.clone(), "team-a");
     configurators
         .delete("greeter", &DeleteParams::default())
@@ -238,7 +238,7 @@ async fn a_kind_without_namespaces_is_not_watched_by_a_team() -> Result<()> {
     world.stop().await
 }
 
-/// A machine for Things, with its states in ConfigMaps, that waits for an approval.
+/// Returns a machine for Things that stores its states in ConfigMaps and waits for an approval.
 fn machine(namespace: Option<&str>) -> Value {
     let pause = json!({"scripts": [{"wait": {"signals": ["approved"]}}, {}]});
     let spec = json!({
@@ -257,7 +257,7 @@ fn machine(namespace: Option<&str>) -> Value {
     machine
 }
 
-/// What a Command came to.
+/// Creates a Command and returns its outcome.
 async fn command(world: &World, kind: &str) -> Result<CommandPhase> {
     let commands: Api<Command> = Api::namespaced(world.client.clone(), "team-a");
     let command: Command = serde_json::from_value(json!({

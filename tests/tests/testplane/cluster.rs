@@ -69,7 +69,7 @@ impl Cluster {
         })
     }
 
-    /// Makes a command of tests run on this cluster.
+    /// Points a test command at this cluster.
     pub fn runs(&self, program: Program) -> Program {
         program
             .args("--on cluster --kubeconfig")
@@ -94,7 +94,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Returns the status with which the proxy answers a request that has this token.
+    /// Returns the proxy's response status for a request with this token.
     async fn status(&self, path: &str, token: Option<&str>) -> Result<u16> {
         let mut kubeconfig = Kubeconfig::from_yaml(&self.folder.read("proxied"))?;
         if let Some(token) = token {

@@ -36,7 +36,7 @@ fn examples(folder: &Folder) -> Program {
     folder.program(&format!("test convert {data}/e2e/examples {data}/kuttl {settings} -o out --run --setup dns.yaml --parallel 4"))
 }
 
-/// Compares the lines in the order of the alphabet, because the tests run side by side.
+/// Compares the lines in alphabetical order, because the tests run concurrently.
 #[track_caller]
 fn check(program: Program, expected: Expect) {
     let printed = shown(program);

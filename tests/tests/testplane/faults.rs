@@ -452,7 +452,7 @@ copies:
     subject["spec"]["chain"]["phases"] =
         json!([{"name": "root"}, {"name": "copy", "handler": "root"}]);
     let folder = Folder::with_subject(&subject).with_tests("IntegrationTest", specs);
-    // The four single faults of these tries do no harm, so the search has to reduce a longer list.
+    // The four single faults that are tried are harmless, so the search must reduce a longer list.
     let printed = shown(folder.test(&format!("{arguments} 8")));
     expect![[r#"
         ✗ copies fails in 3 of 3 replays with these faults, and passes without any one of them

@@ -1,4 +1,4 @@
-//! Mistakes that a controller of tests makes easily. Each would hang a test, or let it pass or fail for the wrong reason.
+//! Common mistakes in a test controller. Each would hang a test, or make it pass or fail for the wrong reason.
 
 use expect_test::expect;
 use serde_json::json;

@@ -58,9 +58,9 @@ pub fn parse(yaml: &str) -> Value {
 pub struct Traffic {
     /// The writes of the test's controller, and the bodies of its HTTP requests.
     pub log: Vec<String>,
-    /// The fault for all requests to Kubernetes, and how many it has met.
+    /// The fault for all requests to Kubernetes, and the number of requests it has hit.
     pub fault: Option<(FaultKind, usize)>,
-    /// The next HTTP answers. The last one repeats. Status 0 stands for no answer.
+    /// The next HTTP responses. The last one repeats. Status 0 means no response.
     pub answers: Vec<(u16, String)>,
 }
 

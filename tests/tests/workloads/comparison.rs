@@ -1,4 +1,4 @@
-//! Plays each case on both clusters. Both must reach the states in `tests/workloads/states.json`, and keep the declared orders.
+//! Runs each case on both clusters. Both must reach the states in `tests/workloads/states.json` and follow the declared orders.
 //!
 //! `UPDATE_EXPECT=1` writes the states of the simulation. They are right only if the real cluster then reaches them too.
 //! The simulation must also keep the precedences in `tests/workloads/precedences.json`. `RECORD_PRECEDENCES=1` plays each case 20 times on the

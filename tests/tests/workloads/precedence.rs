@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The later changes by change. The second `web-0 ready` of a step is `web-0 ready #2`.
+/// The changes that follow each change. The second `web-0 ready` of a step is `web-0 ready #2`.
 pub type Precedences = BTreeMap<String, BTreeSet<String>>;
 
 /// Returns the precedences of one run. Only changes of the same kind are comparable, because each kind has its own watch.

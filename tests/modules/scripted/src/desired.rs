@@ -33,13 +33,13 @@ struct ScriptedEntry {
     name: String,
     #[serde(default)]
     object: Option<Value>,
-    /// The bytes that the object's `data` has in a field `padding`.
+    /// The size in bytes of a `padding` field in the object's `data`.
     #[serde(default)]
     padding: usize,
     /// The name of a secret.
     #[serde(default)]
     secret: Option<String>,
-    /// The value of the secret. `None`: the host generates one.
+    /// The value of the secret. If `None`, the host generates one.
     #[serde(default)]
     value: Option<Value>,
     /// The namespace whose partition the secret or the key is in.
@@ -97,7 +97,7 @@ enum Fate {
 pub(crate) struct Copies {
     /// The JSON text of the object, in which `{number}` stands for the number of the copy.
     template: String,
-    /// A JSON pointer to a text of the watched object that has the number of copies.
+    /// A JSON pointer to a string in the watched object that holds the number of copies.
     count_at: String,
 }
 

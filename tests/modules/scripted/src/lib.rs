@@ -1,9 +1,9 @@
-//! A handler that does what the parameters of its Configurator say: for tests of the host.
+//! A handler for host tests that runs a script from its Configurator's parameters.
 //!
-//! `spec.parameters` has a script for each phase, by its name; in a machine the parameters of a node may have one under
-//! `script`, or a list under `scripts`, one for each entry, the last for all that follow. In every text of a script, `{name}`,
-//! `{namespace}`, `{uid}`, `{event}`, `{run}`, `{attempt}`, `{entry}`, `{cause}`, `{results}`, `{last}`, `{outputs}`, `{args}`,
-//! `{now}` and `{seed}` stand for what the call was given, and `{calls}` for how many calls the instance has served before.
+//! `spec.parameters` has a script for each phase, keyed by phase name. In a machine, a node's parameters may have a script under `script`,
+//! or a list under `scripts` with one script per entry. The last script applies to all later entries. In every string of a script, `{name}`,
+//! `{namespace}`, `{uid}`, `{event}`, `{run}`, `{attempt}`, `{entry}`, `{cause}`, `{results}`, `{last}`, `{outputs}`, `{args}`, `{now}` and
+//! `{seed}` are replaced with the call's input. `{calls}` is replaced with the number of earlier calls that the instance has served.
 
 mod desired;
 
@@ -26,15 +26,15 @@ use serde_json::{Value, json};
 
 use crate::desired::{Copies, ScriptedSet};
 
-/// What a phase does.
+/// The script of a phase.
 #[derive(Deserialize, Default)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 struct Script {
-    /// Scripts that replace this one for objects whose names begin with a prefix: see [`for_names`].
+    /// Scripts that replace this one for objects whose names start with a prefix. See [`for_names`].
     #[serde(rename = "ifNamed")]
     _if_named: IgnoredAny,
     requests: Vec<ScriptedRequest>,
-    /// In a pipeline: requests that only read.
+    /// Read-only requests, for use in a pipeline.
     reads: Vec<ScriptedRequest>,
     remove_from_plan: Vec<String>,
     stop: bool,
@@ -43,7 +43,7 @@ struct Script {
     status: Option<Value>,
     event: Option<String>,
     log: Option<String>,
-    /// Computes for this many steps first.
+    /// The number of steps to compute first.
     compute: u64,
     fail: Option<Failure>,
     misbehave: Option<Misbehaviour>,
@@ -57,10 +57,10 @@ struct Script {
     progress: Option<(u8, String)>,
     pass: BTreeMap<String, Value>,
     desired: Option<ScriptedSet>,
-    /// A JSON pointer to a text of the object, with the set in the form of `desired`.
+    /// A JSON pointer to a string in the object that holds the set, in the format of `desired`.
     desired_at: Option<String>,
     desired_copies: Option<Copies>,
-    /// What it does instead, where a request of the phase before has failed.
+    /// The script to run instead if a request of the previous phase failed.
     if_error: Option<Box<Script>>,
 }
 
@@ -77,7 +77,7 @@ struct Wait {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 struct ScriptedRequest {
     name: String,
-    /// The name of the object of a batch that it is made for.
+    /// The name of the batch object that the request is for.
     #[serde(default)]
     of: Option<String>,
     #[serde(default)]
@@ -95,7 +95,7 @@ struct ScriptedRequest {
     /// `exists`, `observed`, `healthy` or an expression.
     #[serde(default)]
     ready_when: Option<String>,
-    /// The namespace whose partition of the stores is meant.
+    /// The namespace whose store partition the request targets.
     #[serde(default)]
     partition: Option<String>,
     #[serde(flatten)]
@@ -129,11 +129,11 @@ enum ScriptedOperation {
     Remove(String),
     /// Writes a key of the application configuration of the object.
     AppConf { key: String, value: String },
-    /// Makes a secret.
+    /// Creates a secret.
     Secret(String),
     /// Reads a secret.
     ReadSecret(String),
-    /// Asks an HTTP endpoint.
+    /// Sends an HTTP request.
     Http {
         method: String,
         url: String,
@@ -152,7 +152,7 @@ enum ScriptedOperation {
     },
 }
 
-/// A request to Kubernetes by all of its parts.
+/// A fully specified Kubernetes request.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 struct Asked {
@@ -182,14 +182,14 @@ struct Failure {
     message: String,
     #[serde(default)]
     is_fatal: bool,
-    /// Attempts that fail; the others go on.
+    /// The attempts that fail. Other attempts continue.
     #[serde(default)]
     attempts: Vec<u32>,
     #[serde(default)]
     after_ms: Option<u64>,
     #[serde(default)]
     code: Option<String>,
-    /// Causes for which it fails; for the others it goes on.
+    /// The causes for which the call fails. For other causes it continues.
     #[serde(default)]
     causes: Vec<String>,
 }
@@ -218,7 +218,7 @@ fn root(input: &Input) -> Result<Output, HandlerError> {
     }
 }
 
-/// Does what the parameters say under `remedy`.
+/// Runs the script in the parameter `remedy`.
 fn remedy(input: &Input) -> Result<Output, HandlerError> {
     let parameters: Value = input.parameters()?;
     match parameters.get("remedy") {
@@ -296,7 +296,7 @@ fn play(script: &Value, input: &Input) -> Result<Output, HandlerError> {
     turned(output, script, input)
 }
 
-/// Returns the script under `ifNamed` whose prefix an object's name has, or the script itself.
+/// Returns the script under `ifNamed` whose prefix matches an object's name, or else the script itself.
 fn for_names<'s>(script: &'s Value, keys: &[ObjectRef]) -> &'s Value {
     let others = script.get("ifNamed").and_then(Value::as_object);
     let mut others = others.into_iter().flatten();
@@ -305,8 +305,8 @@ fn for_names<'s>(script: &'s Value, keys: &[ObjectRef]) -> &'s Value {
     other.map_or(script, |(_, other)| other)
 }
 
-/// Puts several requests in the place of one: with `forEach`, one for each object, for whose name `{object}` stands in its texts; with
-/// `repeat`, so many, for whose number `{number}` stands.
+/// Expands a request into several. `forEach` creates one per object and replaces `{object}` in its strings with the object's name. `repeat`
+/// creates the given number and replaces `{number}` with the index.
 fn multiply(script: &mut Value, keys: &[ObjectRef]) {
     let Some(Value::Array(requests)) = script.get_mut("requests") else {
         return;
@@ -334,7 +334,7 @@ fn multiply(script: &mut Value, keys: &[ObjectRef]) {
     *requests = made.collect();
 }
 
-/// That of the node, or of the phase.
+/// Returns the script of the node, or else the script of the phase.
 fn script_of<'p>(parameters: &'p Value, input: &Input) -> Option<&'p Value> {
     if let Some(Value::Array(scripts)) = parameters.get("scripts") {
         let entry = usize::try_from(input.context.entry).unwrap_or(usize::MAX);
@@ -344,7 +344,7 @@ fn script_of<'p>(parameters: &'p Value, input: &Input) -> Option<&'p Value> {
     own.or_else(|| parameters.get(&input.context.phase))
 }
 
-/// What only a machine knows.
+/// Adds the output fields that only machines support.
 fn turned(mut output: Output, script: Script, input: &Input) -> Result<Output, HandlerError> {
     if script.again {
         output = output.again();
@@ -494,7 +494,7 @@ fn ask(asked: Asked) -> Result<Operation, HandlerError> {
         body,
         ..
     } = asked;
-    // A test makes few requests.
+    // Leaking is fine, because a test sends few requests.
     let resource = Resource::new(
         asked.group.leak(),
         asked.version.leak(),
@@ -595,7 +595,7 @@ fn cause_of(input: &Input) -> String {
     }
 }
 
-/// What is left of the entry before.
+/// Returns the outcome of the previous entry as JSON text.
 fn last_of(input: &Input) -> String {
     let last = input.last.as_ref().map(|last| {
         json!({
@@ -623,7 +623,7 @@ fn seen_all(results: &[(String, ResultEntry)]) -> Value {
     results.map(seen).collect()
 }
 
-/// What a script sees of a result.
+/// Returns the JSON form of a result that scripts see.
 fn seen(result: &RequestResult) -> Value {
     let answer = result.http_response.as_ref();
     json!({

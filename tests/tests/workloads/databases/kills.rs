@@ -1,4 +1,4 @@
-//! Kills a host after each new write to the API or a store, before it gets the answer. The next host shares no memory with it.
+//! Kills a host after each new write to the API or a store, before it gets the response. The next host shares no memory with it.
 
 use std::collections::BTreeSet;
 use std::future::pending;
@@ -144,7 +144,7 @@ impl Interceptor for Life {
     }
 }
 
-/// A sink whose writes end the life of the host.
+/// A sink whose writes kill the host.
 pub struct KillingSink(pub Arc<dyn Sink>, pub Life);
 
 #[async_trait]

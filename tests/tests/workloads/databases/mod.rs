@@ -13,10 +13,10 @@ use futures::future::join_all;
 use self::scenarios::SCENARIOS;
 use self::scene::{Scene, Time, install};
 
-/// The fewest kills of all scenarios together, on each API.
+/// The minimum total number of kills across all scenarios, on each API.
 const KILLS: usize = 300;
 
-/// Plays all scenarios side by side, each in its own namespace and with its own host.
+/// Runs all scenarios concurrently, each in its own namespace and with its own host.
 async fn play_all(world: &World, time: Time) -> Result<()> {
     install(world).await?;
     for is_killed in [false, true] {

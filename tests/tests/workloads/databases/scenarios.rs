@@ -1,4 +1,4 @@
-//! The scenarios. Each one works on a Cluster named `db`, and plays the backup tool itself.
+//! The scenarios. Each one works on a Cluster named `db`, and acts as the backup tool itself.
 
 use anyhow::Result;
 use futures::future::LocalBoxFuture;

@@ -15,7 +15,7 @@ fn event(event: WatchEvent) -> &'static str {
     }
 }
 
-/// Of each object: a request, a status and an Event.
+/// Returns a request, a status and an Event for each object.
 pub fn batch(input: &Input) -> Result<Output, HandlerError> {
     let mut output = Output::new();
     for watched in input.objects() {

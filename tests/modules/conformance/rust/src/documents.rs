@@ -1,4 +1,4 @@
-//! Documents: read, made and handed on.
+//! Handlers that read, create and pass on documents.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,7 @@ pub fn object(input: &Input) -> Result<Output, HandlerError> {
         .map(|output| output.pass_json("untouched", input.object_json()))
 }
 
-/// Puts the argument `raw` into documents, as it stands.
+/// Embeds the argument `raw` in documents, unchanged.
 pub fn nested_json(input: &Input) -> Result<Output, HandlerError> {
     let raw = Json::from(input.arg_json("raw").unwrap_or("null"));
     Output::new()
@@ -21,7 +21,7 @@ pub fn nested_json(input: &Input) -> Result<Output, HandlerError> {
         .pass("list", &(1, [&raw, &raw], "é"))
 }
 
-/// Integers of at most 53 bits and fractions, which every language has.
+/// Handles integers of at most 53 bits and fractions, which every language supports.
 pub fn numbers(input: &Input) -> Result<Output, HandlerError> {
     let object: Value = input.object()?;
     let of = |name: &str| object["numbers"][name].clone();
@@ -59,7 +59,7 @@ pub fn unicode(input: &Input) -> Result<Output, HandlerError> {
         .pass("points", &points)
 }
 
-/// As many levels as the parameter `levels` says: arrays in arrays, the innermost empty.
+/// Passes on arrays nested to the depth of the parameter `levels`. The innermost array is empty.
 pub fn deep(input: &Input) -> Result<Output, HandlerError> {
     let parameters: Value = input.parameters()?;
     let levels = parameters["levels"].as_u64().unwrap_or(1);
@@ -70,7 +70,7 @@ pub fn deep(input: &Input) -> Result<Output, HandlerError> {
     Output::new().pass("nested", &nested)
 }
 
-/// As many items as the parameter `items` says.
+/// Passes on a list whose length is the parameter `items`.
 pub fn large(input: &Input) -> Result<Output, HandlerError> {
     let parameters: Value = input.parameters()?;
     let count = parameters["items"].as_u64().unwrap_or_default();

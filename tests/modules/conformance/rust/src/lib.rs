@@ -1,6 +1,6 @@
-//! What every SDK must be able to say and read: the reference of the modules beside it.
+//! The reference module for SDK conformance. It covers all input and output that every SDK must support.
 //!
-//! Each handler is plain enough to be written alike in every language; the table is in the folder's README.
+//! Each handler is simple enough to be written the same way in every language. The folder's README lists them.
 #![allow(
     clippy::indexing_slicing,
     clippy::panic,
@@ -67,7 +67,7 @@ configurator_sdk::module! {
     ],
 }
 
-/// A text of the parameters.
+/// Returns a string parameter.
 fn parameter(input: &Input, name: &str) -> Result<String, HandlerError> {
     let parameters: Value = input.parameters()?;
     match parameters.get(name).and_then(Value::as_str) {

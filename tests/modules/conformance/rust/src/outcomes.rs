@@ -1,4 +1,4 @@
-//! How a call ends, and what it says beside its requests.
+//! The outcomes of a call, and its output other than requests.
 
 use std::time::Duration;
 
@@ -70,12 +70,12 @@ pub fn log(_: &Input) -> Result<Output, HandlerError> {
     Ok(Output::new())
 }
 
-/// Milliseconds since 1970 by the clock of the language; where it has none, by the input.
+/// Passes on the milliseconds since 1970, from the language's clock or, if it has none, from the input.
 pub fn clock(input: &Input) -> Result<Output, HandlerError> {
     Output::new().pass("milliseconds", &milliseconds(&input.context.now)?)
 }
 
-/// Of a time such as `2026-01-31T08:00:00.000Z`.
+/// Converts a time such as `2026-01-31T08:00:00.000Z` to milliseconds since 1970.
 fn milliseconds(time: &str) -> Result<i64, HandlerError> {
     let wrong = || HandlerError::fatal(format!("{time} is no time"));
     let digits: Vec<i64> = time
@@ -86,21 +86,21 @@ fn milliseconds(time: &str) -> Result<i64, HandlerError> {
         return Err(wrong());
     };
     let fraction = digits.get(6).copied().unwrap_or_default();
-    // Days since 1970 in the Gregorian calendar; the year begins in March.
+    // Days since 1970 in the Gregorian calendar, with years that start in March.
     let year = if month <= 2 { year - 1 } else { year };
     let of_year = (153 * ((month + 9) % 12) + 2) / 5 + day - 1;
     let days = 365 * year + year / 4 - year / 100 + year / 400 + of_year - 719_468;
     Ok((((days * 24 + hour) * 60 + minute) * 60 + second) * 1000 + fraction)
 }
 
-/// Three numbers that splitmix64 makes of the seed, as texts.
+/// Passes on three numbers that splitmix64 derives from the seed, as strings.
 pub fn chance(input: &Input) -> Result<Output, HandlerError> {
     let mut next = splitmix(input.context.seed);
     let numbers: Vec<Value> = (0..3).map(|_| next().to_string().into()).collect();
     Output::new().pass("numbers", &numbers)
 }
 
-/// A number by the generator of the language; where it has none, of the seed.
+/// Passes on a number from the language's random generator or, if it has none, from the seed.
 pub fn random(input: &Input) -> Result<Output, HandlerError> {
     Output::new().pass("number", &splitmix(input.context.seed)().to_string())
 }

@@ -1,4 +1,4 @@
-//! What a handler is given beside its object.
+//! Handlers that read input other than the object.
 
 use configurator_sdk::{
     Cause, HandlerError, Input, Output, RequestResult, ResultEntry, WatchEvent,
@@ -7,7 +7,7 @@ use serde_json::{Map, Value, json};
 
 use crate::parameter;
 
-/// What a result says.
+/// Returns a JSON summary of a result.
 fn told(result: &RequestResult) -> Result<Value, HandlerError> {
     let objects: Vec<Value> = result.objects().unwrap_or_default();
     let error = result.error.as_ref().map(|error| {
@@ -36,7 +36,7 @@ fn told(result: &RequestResult) -> Result<Value, HandlerError> {
     }))
 }
 
-/// The kind in the contract's spelling.
+/// Returns the kind as the contract spells it.
 fn kind(kind: configurator_sdk::ErrorKind) -> &'static str {
     use configurator_sdk::ErrorKind as Kind;
     match kind {
@@ -57,7 +57,7 @@ fn kind(kind: configurator_sdk::ErrorKind) -> &'static str {
     }
 }
 
-/// Tells of each result, in order; of `wanted`, which must be there, whether it was found; of `absent`, that it is not there.
+/// Reports each result in order. Also reports whether the required result `wanted` was found, and that `absent` is missing.
 pub fn results(input: &Input) -> Result<Output, HandlerError> {
     let mut all = Vec::new();
     for (_, entry) in &input.request_results {
@@ -90,7 +90,7 @@ pub fn groups(input: &Input) -> Result<Output, HandlerError> {
         .pass("none", &names(input.group_opt("none")))
 }
 
-/// Reads the result or the group `asked`, or why the object is in the run, as the parameter `read` says.
+/// Reads the result `asked`, the group `asked`, or the reason the object is in the run, depending on the parameter `read`.
 pub fn reads(input: &Input) -> Result<Output, HandlerError> {
     let names = |group: &[RequestResult]| -> Vec<String> {
         group.iter().map(|one| one.request_name.clone()).collect()
@@ -116,7 +116,7 @@ pub fn reads(input: &Input) -> Result<Output, HandlerError> {
     Output::new().pass("read", &read)
 }
 
-/// Reads an argument and hands it on beside another, untouched.
+/// Reads and increments one argument, and passes on another unchanged.
 pub fn arguments(input: &Input) -> Result<Output, HandlerError> {
     let count: u64 = input.arg("count")?;
     let raw = input.arg_json("raw").unwrap_or("null");
@@ -159,7 +159,7 @@ pub fn context(input: &Input) -> Result<Output, HandlerError> {
     })))
 }
 
-/// Adds one to its notes; tells of its last failure, of the answer to `ask`, and of the step that the parameter `step` names.
+/// Increments the counter in its notes. Reports its last failure, the response to `ask`, and the step named by the parameter `step`.
 pub fn state(input: &Input) -> Result<Output, HandlerError> {
     let notes: Option<Value> = input.notes()?;
     let count = notes.as_ref().and_then(|notes| notes["count"].as_u64());

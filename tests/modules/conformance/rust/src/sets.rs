@@ -134,7 +134,7 @@ fn map(name: &str) -> DesiredEntry {
     DesiredEntry::new(name, object)
 }
 
-/// Says what is planned, gives each object a label, and removes what is called `old`.
+/// Reports the plan, adds a label to each object, and removes the items named `old`.
 pub fn plan(input: &Input) -> Result<Output, HandlerError> {
     let Some(plan) = &input.plan else {
         return Output::new().pass("is-planned", &false);
