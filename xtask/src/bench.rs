@@ -1,4 +1,4 @@
-//! `cargo xtask bench`: what things cost.
+//! `cargo xtask bench`: runs benchmarks.
 
 use std::path::PathBuf;
 
@@ -7,7 +7,7 @@ use clap::Subcommand;
 
 use crate::{cargo, chainsaw, controlplane, debian, guests, languages};
 
-/// Measures. Each prints a table, and at its end a line `name: value` for each figure.
+/// Runs a benchmark. Each one prints a table, followed by a line `name: value` for each figure.
 #[derive(clap::Args)]
 pub struct Bench {
     #[command(subcommand)]
@@ -16,50 +16,51 @@ pub struct Bench {
 
 #[derive(Subcommand)]
 enum What {
-    /// A run through both phases of pod-config, on durable embedded stores.
+    /// Measure a run through both phases of pod-config, on durable embedded stores.
     Chain {
         /// Parts to measure: call, chain, host. Default: all.
         parts: Vec<String>,
-        /// On real servers instead, beside a bare loop that sends the same requests.
+        /// Use real servers instead, and compare with a bare loop that sends the same requests.
         #[arg(long, conflicts_with = "parts")]
         real: bool,
-        /// Keep the figures in the tree. Without this, those are named that are more than 10 % worse than the kept ones.
+        /// Save the figures in the source tree as the baseline. Without this flag, figures more than 10 % worse than the baseline are
+        /// reported.
         #[arg(long, conflicts_with = "real")]
         keep: bool,
     },
-    /// Flows of ten steps that do nothing, on durable embedded stores, beside a Temporal server.
+    /// Measure flows of ten empty steps on durable embedded stores, compared with a Temporal server.
     Flow {
-        /// Without the Temporal server.
+        /// Skip the comparison with Temporal.
         #[arg(long)]
         alone: bool,
     },
-    /// 100,000 flows that wait, on durable embedded stores, and a restart of the host.
+    /// Measure 100,000 waiting flows on durable embedded stores, and a restart of the host.
     Waits,
-    /// A call in each language: in a fresh instance and in one that is reused; the start of its module from the cache, and of one with the
-    /// runtime of Firefox; and a swap under load.
+    /// Measure a call in each language, in fresh and reused instances. Also measures loading each module from the cache, loading a module
+    /// with Firefox's runtime, and a swap under load.
     Modules {
-        /// Other components too: how long each takes to start from the cache.
+        /// Additional components whose load time from the cache is measured.
         files: Vec<PathBuf>,
     },
-    /// Healthy objects beside poisoned ones: how long they wait, for each kind of poison, with and without it.
+    /// Measure how long healthy objects wait, with and without each kind of poisoned object.
     Fairness {
         /// Kinds to measure, as the table names them. Default: all.
         kinds: Vec<String>,
     },
-    /// Plans of large sets, and sets on the embedded API and on a real control plane.
+    /// Measure the planning of large sets, and sets on the embedded API and on a real control plane.
     Graph,
-    /// 200 database Clusters on one host: the CPU time of one change, and the order of 50 deletions.
+    /// Measure 200 database Clusters on one host: the CPU time of one change, and the order of 50 deletions.
     Cluster,
-    /// 100,000 objects of a real control plane: start to ready beside a bare watcher, and memory of an idle object.
+    /// Measure 100,000 objects on a real control plane: the time until ready, compared with a bare watcher, and the memory per idle object.
     Objects,
-    /// 5,000 simulated Pods on 500 Nodes, beside the real kube-controller-manager with KWOK.
+    /// Measure 5,000 simulated Pods on 500 Nodes, compared with the real kube-controller-manager and KWOK.
     Workloads,
-    /// 1,000 IntegrationTests in virtual time, beside the same suite in chainsaw on a real control plane.
+    /// Measure 1,000 IntegrationTests in virtual time, compared with the same suite in chainsaw on a real control plane.
     Tests,
 }
 
 impl Bench {
-    /// Builds what is measured, optimised, and measures it.
+    /// Builds the benchmark with optimizations, and runs it.
     pub fn run(self) -> Result<()> {
         debian::protoc()?;
         let parts = match self.what {
@@ -124,7 +125,7 @@ impl Bench {
             What::Tests => {
                 controlplane::build()?;
                 guests::build(&["integration-test"])?;
-                // With the package of the benchmark, both have the same features and share their build.
+                // Including the benchmark's package gives both the same features, so they share their build.
                 let packages = [
                     "--package",
                     "configurator-host",

@@ -1,4 +1,4 @@
-//! Where tasks keep what they can make again.
+//! The cache folder, in which tasks keep reproducible build results.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -7,7 +7,7 @@ use std::{env, fs};
 use anyhow::{Context as _, Result, bail};
 use sha2::{Digest as _, Sha256};
 
-/// `$XDG_CACHE_HOME/configurator`, or `~/.cache/configurator`. It may not exist yet.
+/// Returns `$XDG_CACHE_HOME/configurator`, or `~/.cache/configurator`. The folder may not exist yet.
 pub fn dir() -> Result<PathBuf> {
     if let Some(cache) = env::var_os("XDG_CACHE_HOME")
         .map(PathBuf::from)
@@ -23,7 +23,7 @@ pub fn dir() -> Result<PathBuf> {
     }
 }
 
-/// Where cargo builds: as the environment says, or below [`dir`].
+/// Returns cargo's target folder: `CARGO_TARGET_DIR` if it is set, otherwise a folder below [`dir`].
 pub fn target() -> Result<PathBuf> {
     match env::var_os("CARGO_TARGET_DIR") {
         Some(target) => Ok(PathBuf::from(target)),

@@ -1,4 +1,4 @@
-//! The cargo that tasks call.
+//! Runs cargo for tasks.
 
 use std::env;
 use std::ffi::OsString;
@@ -10,13 +10,13 @@ use anyhow::{Context as _, Result, ensure};
 
 use crate::cache;
 
-/// The program that runs this task, or the one on the path.
+/// Returns the cargo that runs this task, or the one on the PATH.
 pub fn program() -> OsString {
     env::var_os("CARGO").unwrap_or_else(|| "cargo".into())
 }
 
-/// cargo, as it was called from a terminal: without what the cargo that runs this task says of this task. Some build
-/// scripts look at that, and would build everything above them again at each change between the two.
+/// Returns a cargo command with the same environment as in a terminal. It removes the variables that the outer cargo sets for this task.
+/// Some build scripts depend on them, and would rebuild all their dependents at each switch between a task and a terminal.
 pub fn command() -> Command {
     let mut command = Command::new(program());
     for (name, _) in env::vars_os() {
@@ -34,7 +34,8 @@ pub fn command() -> Command {
     command
 }
 
-/// The root of the workspace: of the checkout that cargo was called in, because several may share one build folder.
+/// Returns the workspace root of the checkout in which cargo was called. It is resolved at run time, because several checkouts may share one
+/// build folder.
 pub fn workspace() -> PathBuf {
     let xtask =
         env::var_os("CARGO_MANIFEST_DIR").unwrap_or_else(|| env!("CARGO_MANIFEST_DIR").into());
@@ -44,7 +45,7 @@ pub fn workspace() -> PathBuf {
         .unwrap_or_default()
 }
 
-/// Runs cargo in the workspace, with its builds in the cache folder. What it prints is shown.
+/// Runs cargo in the workspace, with its builds in the cache folder, and shows its output.
 pub fn run(arguments: &[&str]) -> Result<()> {
     run_with(arguments, &[])
 }

@@ -46,7 +46,7 @@ pub fn source() -> Result<PathBuf> {
         "{MODULE} has the checksum {sum}, expected {SUM}"
     );
     let link = folder.join("source");
-    // There is none the first time.
+    // The link does not exist on the first run.
     let _ = std::fs::remove_file(&link);
     std::os::unix::fs::symlink(dir, &link)?;
     Ok(link)

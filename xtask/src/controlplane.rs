@@ -15,27 +15,27 @@ use signal_hook::iterator::Signals;
 
 use crate::{cache, cargo, java, kopf};
 
-/// Where the Go modules are, below the workspace.
+/// The folder of the Go modules, relative to the workspace.
 const SOURCES: &str = "tests/servers";
-/// The version of Kubernetes in `tests/servers/controlplane/go.mod`; its clients compare theirs with it.
+/// The version of Kubernetes in `tests/servers/controlplane/go.mod`. Clients compare their own version with it.
 const KUBERNETES: (&str, &str, &str) = ("1", "36", "v1.36.3");
-/// How often progress is shown, in packages compiled.
+/// The number of compiled packages between two progress messages.
 const EVERY: usize = 200;
 
 /// Starts etcd, a Kubernetes control plane and Vault on loopback, and stops them at the end.
 #[derive(clap::Args)]
 pub struct Controlplane {
-    /// Only build the servers, and the clients that tests let loose on them.
+    /// Only build the servers and the clients that tests run against them.
     #[arg(long)]
     build: bool,
-    /// Members of the etcd that is a config store.
+    /// The number of members of the etcd cluster that serves as the config store.
     #[arg(long, default_value_t = 1)]
     stores: u8,
 }
 
-/// The servers as programs.
+/// The paths of the server programs.
 pub struct Servers {
-    /// etcd, the control plane and what starts them all.
+    /// The program that contains etcd and the control plane, and starts all servers.
     pub controlplane: PathBuf,
     /// The secret store.
     pub vault: PathBuf,
@@ -73,9 +73,9 @@ impl Controlplane {
     }
 }
 
-/// Servers under way; they end, and their files go, when this is dropped.
+/// The running servers. Dropping this stops them and deletes their files.
 pub struct Running {
-    /// How they are reached: a line of JSON.
+    /// The connection details, as one line of JSON.
     pub description: String,
     child: Child,
 }
@@ -98,17 +98,17 @@ impl Running {
 
 impl Drop for Running {
     fn drop(&mut self) {
-        // The end of their input is their sign. What they leave is removed before they end.
+        // Closing their input stops the servers. They remove their files before they exit.
         drop(self.child.stdin.take());
         let _ = self.child.wait();
     }
 }
 
 impl Servers {
-    /// Starts all of them, with so many members of the etcd that is a config store, and returns when they are ready.
+    /// Starts all servers, and returns when they are ready. `stores` is the number of etcd members for the config store.
     ///
     /// # Errors
-    /// When one does not start.
+    /// Fails if a server does not start.
     pub fn start(&self, stores: u8) -> Result<Running> {
         eprintln!("controlplane: starting etcd, a Kubernetes control plane and Vault");
         let mut child = Command::new(&self.controlplane)
@@ -159,7 +159,7 @@ struct Vault {
 /// Builds the servers in the cache folder, unless they are there already.
 ///
 /// # Errors
-/// When Go is not installed, or does not build them.
+/// Fails if Go is not installed, or the build fails.
 pub fn build() -> Result<Servers> {
     let sources = cargo::workspace().join(SOURCES);
     let folder = folder()?;
@@ -178,8 +178,8 @@ pub fn build() -> Result<Servers> {
     })
 }
 
-/// Builds what tests let loose on servers, unless it is there already: informers of client-go with a manager of
-/// controller-runtime, Helm, a registry, and the conformance tests of Kubernetes.
+/// Builds the clients that tests run against the servers, unless they are already built: client-go informers with a controller-runtime
+/// manager, Helm, a registry, and the Kubernetes conformance tests.
 ///
 /// # Errors
 /// As [`build`].
@@ -201,14 +201,14 @@ pub fn temporal() -> Result<PathBuf> {
     program(&source, &folder()?, "-s -w")
 }
 
-/// Where the programs are.
+/// Returns the folder of the programs.
 fn folder() -> Result<PathBuf> {
     let folder = cache::dir()?.join("controlplane");
     fs::create_dir_all(&folder).with_context(|| format!("cannot create {}", folder.display()))?;
     Ok(folder)
 }
 
-/// The program of the Go module in `source`, which is called as its folder.
+/// Builds the Go module in `source` if it has changed, and returns the path of the program. The program is named after the module's folder.
 fn program(source: &Path, folder: &Path, flags: &str) -> Result<PathBuf> {
     let name = source
         .file_name()
@@ -246,7 +246,7 @@ fn program(source: &Path, folder: &Path, flags: &str) -> Result<PathBuf> {
     let mut compiled = 0;
     for line in said.lines() {
         let line = line?;
-        // The names of packages are progress; everything else is for people.
+        // Package names only count as progress. All other lines are shown to the user.
         if line.contains(' ') {
             eprintln!("controlplane: {line}");
             continue;
@@ -269,7 +269,7 @@ fn program(source: &Path, folder: &Path, flags: &str) -> Result<PathBuf> {
     Ok(path)
 }
 
-/// What a program is made of: it is built again when this changes.
+/// Returns a digest of a program's sources and flags. The program is rebuilt when the digest changes.
 fn digest(source: &Path, flags: &str) -> Result<String> {
     let mut files: Vec<PathBuf> = fs::read_dir(source)
         .with_context(|| format!("cannot read {}", source.display()))?

@@ -1,14 +1,14 @@
-//! What tasks need of Debian's packages.
+//! Installs the Debian packages that tasks need.
 
 use std::path::Path;
 use std::process::{Command, Stdio};
 
 use anyhow::{Context as _, Result, ensure};
 
-/// Installs packages, when this is Debian and the user may.
+/// Installs packages, if this system has apt and the user is root.
 ///
 /// # Errors
-/// When that is not so, or apt fails; `by_hand` says what to do then.
+/// Fails if apt is missing or fails, or the user is not root. The error includes the manual instructions in `by_hand`.
 pub fn install(packages: &[&str], by_hand: &str) -> Result<()> {
     let is_root = Command::new("id")
         .arg("-u")
@@ -62,7 +62,7 @@ pub fn provide(program: &str, arguments: &[&str], packages: &[&str], why: &str) 
     Ok(())
 }
 
-/// protoc, which generates the client of etcd while the host is built, with the files that it includes.
+/// Installs protoc and its include files if they are missing. The build of the host needs them to generate the etcd client.
 ///
 /// # Errors
 /// As [`install`].

@@ -1,4 +1,4 @@
-//! `cargo xtask demo`: the main job, from nothing, with nothing installed.
+//! `cargo xtask demo`: an end-to-end demo that needs no prior installation.
 
 use std::process::Command;
 
@@ -6,10 +6,11 @@ use anyhow::{Context as _, Result, ensure};
 
 use crate::{cache, cargo, controlplane, debian, guests};
 
-/// Builds the modules and a host, and shows the whole way: objects appear, are configured, change and go, alone and as a set.
+/// Builds the modules and a host, and shows the whole life cycle: objects are created, configured, changed and deleted, individually and as
+/// a set.
 #[derive(clap::Args)]
 pub struct Demo {
-    /// On real servers: a Kubernetes control plane, etcd and Vault.
+    /// Use real servers: a Kubernetes control plane, etcd and Vault.
     #[arg(long)]
     real: bool,
 }

@@ -1,7 +1,8 @@
 //! `cargo xtask guests`: handler modules as components.
 //!
-//! A guest in Rust is a workspace member in one of [`FOLDERS`] that is built as a `cdylib`; they are built together. A guest in another language
-//! is a folder there, or in a folder there, that is called as its language, or ends so: `configurators/workload-config/go`, `examples/go-hello`.
+//! A Rust guest is a workspace member in one of [`FOLDERS`] that is built as a `cdylib`. All Rust guests are built together. A guest in
+//! another language is a folder one or two levels below those, whose name is its language or starts with it:
+//! `configurators/workload-config/go`, `examples/go-hello`.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -17,24 +18,24 @@ use crate::languages::Tools;
 use crate::metadata::{Metadata, Package};
 use crate::{cache, cargo, languages, toolchain};
 
-/// Where guests are, below the workspace.
+/// The folders that contain guests, relative to the workspace.
 const FOLDERS: [&str; 3] = ["configurators", "examples", "tests/modules"];
-/// Where modules of released versions of the contract are, each a workspace of its own.
+/// The folder with the modules for released versions of the contract. Each module is its own workspace.
 const COMPAT: &str = "tests/compat";
-/// Names all of these.
+/// The name that selects all modules for released versions.
 const RELEASED: &str = "compat";
-/// The profile of guests in Rust; in the workspace's manifest.
+/// The cargo profile for Rust guests, defined in the workspace's manifest.
 const PROFILE: &str = "guest";
 
 /// Builds handler modules to components, in the cache folder.
 #[derive(clap::Args)]
 pub struct Guests {
-    /// Packages to build, which are in Rust, or `compat`. Default: all, in all languages.
+    /// The Rust packages to build, or `compat`. Default: all modules, in all languages.
     names: Vec<String>,
 }
 
 impl Guests {
-    /// Builds them and prints the paths, one a line.
+    /// Builds the modules and prints their paths, one per line.
     pub fn run(self) -> Result<()> {
         let names: Vec<&str> = self.names.iter().map(String::as_str).collect();
         let mut paths = build(&names)?;
@@ -49,10 +50,9 @@ impl Guests {
     }
 }
 
-/// Builds the guests in Rust of these package names, or all where there are none, and returns the components in that order.
+/// Builds the Rust guests with these package names, or all of them if the list is empty. Returns the components in the same order.
 ///
-/// What has not changed is not built again, and a component that comes out the same is not written again. Progress
-/// goes to standard error.
+/// Unchanged guests are not rebuilt, and an identical component is not rewritten. Progress goes to standard error.
 pub fn build(names: &[&str]) -> Result<Vec<PathBuf>> {
     let root = cargo::workspace();
     let folder = folder()?;
@@ -104,7 +104,7 @@ pub fn build(names: &[&str]) -> Result<Vec<PathBuf>> {
     Ok(paths)
 }
 
-/// Builds the modules of released versions of the contract, each with what its own lock file says.
+/// Builds the modules for released versions of the contract, each with its own lock file.
 fn build_released(root: &Path, toolchain: &Toolchain, folder: &Path) -> Result<Vec<PathBuf>> {
     let mut sources = folders(&root.join(COMPAT))?;
     sources.sort();
@@ -134,11 +134,11 @@ fn build_released(root: &Path, toolchain: &Toolchain, folder: &Path) -> Result<V
     Ok(paths)
 }
 
-/// Builds the guests in other languages, each to a folder of its language, and returns these folders' components. The program does it, which
-/// must have been built.
+/// Builds the guests in other languages, each into the output folder for its language, and returns those folders. The program `configurator`
+/// does the work, so it must already be built.
 ///
 /// # Errors
-/// When the program is missing, or one does not compile.
+/// Fails if the program is missing, or a guest does not compile.
 pub fn build_others(tools: &Tools) -> Result<Vec<PathBuf>> {
     let program = cache::target()?.join("debug/configurator");
     let folder = folder()?;
@@ -149,7 +149,7 @@ pub fn build_others(tools: &Tools) -> Result<Vec<PathBuf>> {
         let output = folder.join(language.name());
         fs::create_dir_all(&output)?;
         let built = Command::new(&program)
-            // The digest of a module is that of its sources, so that what is compiled of it is found again.
+            // Omit the revision, so that the digest depends only on the sources and cached machine code is reused.
             .args(["build", "--no-revision", "--language", language.name()])
             .arg("--output")
             .arg(&output)
@@ -177,7 +177,7 @@ fn folder() -> Result<PathBuf> {
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Guest {
     package: String,
-    /// The file name without its ending, as cargo makes it of the library's name.
+    /// The file name without its extension, as cargo derives it from the library's name.
     stem: String,
 }
 
@@ -203,7 +203,7 @@ fn componentize(guest: &Guest, cores: &Path, folder: &Path) -> Result<PathBuf> {
     Ok(path)
 }
 
-/// The folders of guests in other languages than Rust, in order.
+/// Returns the sorted folders of guests in languages other than Rust.
 fn others(root: &Path) -> Result<Vec<(PathBuf, Language)>> {
     let mut found = Vec::new();
     for folder in FOLDERS.map(|folder| root.join(folder)) {
@@ -221,7 +221,7 @@ fn others(root: &Path) -> Result<Vec<(PathBuf, Language)>> {
     Ok(found)
 }
 
-/// That of a folder that is called as it, or `LANGUAGE-hello`.
+/// Returns the language of a folder named `LANGUAGE` or `LANGUAGE-hello`.
 fn language_of(folder: &Path) -> Option<Language> {
     let name = folder.file_name()?.to_str()?;
     let name = name.split_once('-').map_or(name, |(language, _)| language);

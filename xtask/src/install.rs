@@ -6,16 +6,16 @@ use anyhow::Result;
 
 use crate::{cargo, debian};
 
-/// Builds the program `configurator`, optimised, and puts it where cargo puts programs.
+/// Builds the program `configurator` with optimizations, and installs it in cargo's `bin` folder.
 #[derive(clap::Args)]
 pub struct Install {
-    /// Put it into `bin` of this folder.
+    /// Install into the `bin` subfolder of this folder.
     #[arg(long, value_name = "DIR")]
     root: Option<PathBuf>,
 }
 
 impl Install {
-    /// Installs it. One that is there already is replaced.
+    /// Installs the program, replacing any existing one.
     pub fn run(self) -> Result<()> {
         debian::protoc()?;
         let mut arguments = vec!["install", "--path", "host", "--locked", "--force"];

@@ -16,7 +16,7 @@ const COPY: &str = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-
 /// Installs the client and its dependencies into the cache folder, for a class path, unless they are there already.
 ///
 /// # Errors
-/// When there is no JDK or Maven and they cannot be installed, or Maven fails.
+/// Fails if a JDK or Maven is missing and cannot be installed, or if Maven fails.
 pub fn install() -> Result<PathBuf> {
     let why = "a client of the tests is written in Java";
     debian::provide("javac", &["-version"], &["default-jdk-headless"], why)?;

@@ -8,13 +8,13 @@ use anyhow::Result;
 use crate::languages::run;
 use crate::{cache, cargo, debian};
 
-/// What is installed, below the workspace.
+/// The list of packages to install, relative to the workspace.
 const REQUIREMENTS: &str = "tests/servers/kopf/requirements.txt";
 
 /// Installs kopf into the cache folder, for `PYTHONPATH`, unless it is there already.
 ///
 /// # Errors
-/// When there is no Python with pip, or pip fails.
+/// Fails if Python with pip is unavailable, or if pip fails.
 pub fn install() -> Result<PathBuf> {
     debian::provide(
         "python3",

@@ -9,21 +9,21 @@ use configurator_build::Language;
 
 use crate::{cache, cargo, debian};
 
-/// What is installed, below the workspace.
+/// The folder with the manifests of the tools to install, relative to the workspace.
 const SOURCES: &str = "tests/modules/tools";
 
-/// Where the tools are.
+/// The locations of the tools.
 pub struct Tools {
-    /// A folder of packages of npm.
+    /// A folder of npm packages.
     pub node_modules: PathBuf,
-    /// A virtual environment of Python; zig is in it.
+    /// A Python virtual environment, which also contains zig.
     pub python_venv: PathBuf,
 }
 
-/// Provides the tools of all languages but Rust, in the cache folder: packages of npm and of Python, the latter with a C compiler.
+/// Installs the tools for all languages except Rust in the cache folder: npm packages, and Python packages that include a C compiler.
 ///
 /// # Errors
-/// When Node.js, Python or Go are missing and cannot be installed, or a package cannot.
+/// Fails if Node.js, Python or Go is missing and cannot be installed, or if a package cannot be installed.
 pub fn tools() -> Result<Tools> {
     let why = "modules in JavaScript are built with it";
     debian::provide("node", &["--version"], &["nodejs", "npm"], why)?;
@@ -43,15 +43,15 @@ pub fn tools() -> Result<Tools> {
     })
 }
 
-/// Makes workload-config in JavaScript with the runtime of Firefox, which is as large as runtimes get, and returns its file.
+/// Builds workload-config in JavaScript with Firefox's runtime, which is among the largest runtimes, and returns its file.
 ///
 /// # Errors
-/// When the packages cannot be installed, or the module cannot be made.
+/// Fails if the packages cannot be installed, or the module cannot be built.
 pub fn starlingmonkey() -> Result<PathBuf> {
     let sources = "tests/benches/starlingmonkey";
     let modules = packages("starlingmonkey", sources)?;
     let workspace = cargo::workspace();
-    // Packages are looked for beside the script.
+    // Node.js resolves packages next to the script.
     let script = modules.with_file_name("componentize.mjs");
     fs::copy(workspace.join(sources).join("componentize.mjs"), &script)?;
     let module = modules.with_file_name("starlingmonkey.wasm");
@@ -66,14 +66,14 @@ pub fn starlingmonkey() -> Result<PathBuf> {
     Ok(module)
 }
 
-/// Packages of npm, by the folder below the workspace whose manifest asks for them.
+/// Installs the npm packages that the manifest in `sources` lists, and returns their `node_modules`. `sources` is relative to the workspace.
 fn packages(name: &str, sources: &str) -> Result<PathBuf> {
     let manifest = cargo::workspace().join(sources).join("package.json");
     let files = [manifest.clone()];
     let name = format!("languages/{name}");
     let folder = cache::install(&name, &files, &["node", "--version"], |folder| {
         fs::copy(&manifest, folder.join("package.json"))?;
-        // Without a lock: it would have to name the packages of platforms that not every registry has.
+        // Use no lock file, because it would have to name platform packages that some registries lack.
         let mut npm = Command::new("npm");
         npm.args(["install", "--no-package-lock", "--no-audit", "--no-fund"])
             .arg("--loglevel=error")
@@ -114,7 +114,7 @@ pub fn run(command: &mut Command) -> Result<()> {
 /// Runs the unit tests of the SDKs, of the examples and of the configurators in other languages than Rust, each in the runner of its language.
 ///
 /// # Errors
-/// When one fails; what it wrote stands above.
+/// Fails if a test fails. The test's output appears above the error.
 pub fn test(tools: &Tools) -> Result<()> {
     let workspace = cargo::workspace();
     for language in Language::ALL {
@@ -153,7 +153,8 @@ fn go() -> Command {
     command
 }
 
-/// Tests are bundled aside, so that the SDK is found without an installation into the checkout; the SDK's types are checked as well.
+/// Returns the test commands for JavaScript. Tests are bundled outside the checkout, so that the SDK resolves without being installed there.
+/// The SDK's types are also checked.
 fn javascript(workspace: &Path, folder: &Path, tools: &Tools) -> Result<Vec<Command>> {
     let modules = &tools.node_modules;
     let sdk = workspace.join("guest-sdk/javascript");
@@ -186,7 +187,7 @@ fn javascript(workspace: &Path, folder: &Path, tools: &Tools) -> Result<Vec<Comm
     Ok(vec![bundle, tests])
 }
 
-/// Files such as `index.test.ts`, in the folder or its `test`.
+/// Returns the test files, such as `index.test.ts`, in the folder and in its `test` subfolder.
 fn tests_in(folder: &Path) -> Result<Vec<PathBuf>> {
     let mut tests = Vec::new();
     for place in [folder.to_owned(), folder.join("test")] {
@@ -201,7 +202,8 @@ fn tests_in(folder: &Path) -> Result<Vec<PathBuf>> {
     Ok(tests)
 }
 
-/// The SDK is found where it lies, as by the build; the types of what is no test are checked as well.
+/// Returns the test commands for Python. The SDK is imported from its source folder, as in a build. All code except tests is also
+/// type-checked.
 fn python(workspace: &Path, tools: &Tools) -> Vec<Command> {
     let sdk = workspace.join("guest-sdk/python");
     let python = || {

@@ -32,15 +32,15 @@ struct Cli {
 
 #[derive(Subcommand)]
 enum Task {
-    /// Show the main job, from nothing: modules are built, objects appear, are configured, change and go.
+    /// Run an end-to-end demo: build the modules, then create, configure, change and delete objects.
     Demo(demo::Demo),
-    /// Build the program, and put it where cargo puts programs.
+    /// Build the program, and install it in cargo's `bin` folder.
     Install(install::Install),
     /// Set up what tests need, and run every test.
     Test(test::Test),
     /// Check everything: format, lints, documentation, tests.
     Ci(test::Ci),
-    /// Measure what things cost.
+    /// Run benchmarks.
     Bench(bench::Bench),
     /// Start real servers: etcd, a Kubernetes control plane, Vault.
     Controlplane(controlplane::Controlplane),

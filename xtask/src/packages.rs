@@ -1,4 +1,4 @@
-//! The packages of the SDKs, as each ecosystem publishes them. Go and C publish their sources: what their tests compile.
+//! Checks the SDK packages as each ecosystem publishes them. Go and C publish plain sources, which their tests already compile.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -9,10 +9,10 @@ use anyhow::{Context as _, Result, ensure};
 use crate::languages::{Tools, run};
 use crate::{cache, cargo};
 
-/// Makes each package, installs it where nothing else of the SDK is, and uses it.
+/// Builds each package, installs it in isolation from the SDK's sources, and uses it.
 ///
 /// # Errors
-/// When a package cannot be made, or lacks what its users need; what the tool wrote stands above.
+/// Fails if a package cannot be built, or lacks something that its users need. The tool's output appears above the error.
 pub fn check(tools: &Tools) -> Result<()> {
     rust().context("the package of guest-sdk/rust")?;
     javascript().context("the package of guest-sdk/javascript")?;
@@ -116,7 +116,7 @@ fn holds(folder: &Path, file: impl AsRef<Path>) -> Result<()> {
     Ok(())
 }
 
-/// A folder of the cache with nothing in it.
+/// Returns an empty folder in the cache.
 fn empty(name: &str) -> Result<PathBuf> {
     let folder = cache::dir()?.join("packages").join(name);
     if folder.exists() {

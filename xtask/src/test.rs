@@ -87,7 +87,7 @@ fn join<T>(thread: ScopedJoinHandle<'_, T>) -> T {
         .unwrap_or_else(|panic| std::panic::resume_unwind(panic))
 }
 
-/// Everything that a change must pass: format, lints, documentation, tests.
+/// Runs every check that a change must pass: format, lints, documentation, tests.
 #[derive(clap::Args)]
 pub struct Ci {}
 

@@ -1,4 +1,4 @@
-//! The Rust toolchain that builds modules, installed where it is missing and that is possible.
+//! Finds the Rust toolchain that builds modules, and installs it if it is missing.
 
 use std::process::Command;
 

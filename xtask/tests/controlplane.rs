@@ -20,7 +20,7 @@ use rustix::process::{Pid, Signal, kill_process_group};
 /// How long the servers may take to start: they are built beforehand.
 const PATIENCE: Duration = Duration::from_secs(120);
 
-/// The output of kubectl in a shell that has run the printed `export` lines.
+/// Returns the output of kubectl in a shell that has run the printed `export` lines.
 fn kubectl(exports: &str, home: &Path, arguments: &str) -> Result<String> {
     let output = Command::new("sh")
         .arg("-c")
