@@ -86,7 +86,7 @@
 //! The input's `last` and `outputs` are absent or empty. The exception is a step of a pipeline: after its reads, `last` has their results
 //! and its `data`.
 //!
-//! # Numbers, time and chance
+//! # Numbers, time and randomness
 //!
 //! The precision of a number depends on the type that you parse it into. In a [`serde_json::Value`], an integer outside the range of `u64`
 //! and `i64` becomes an `f64`, and a number outside the range of `f64` is an error. Text that you pass on with [`Input::object_json`] or

@@ -7,7 +7,7 @@
 //! - In a file, a transaction that was reported as written survives a crash of the process or the machine. In memory, nothing survives.
 //! - A transaction that failed was not written, unless the error is [`StoreError::Unknown`].
 //! - In a file, all readable data is durable.
-//! - Readers see one consistent state. In a file, they never wait for a writer.
+//! - Readers see one consistent state. In a file, they wait only during a compaction, and never for a writer.
 //! - Callbacks given to [`Store::write_then`] run in revision order, after the transaction is durable. No callback is skipped, even if the
 //!   caller received an unknown outcome.
 //!
@@ -27,6 +27,12 @@
 //! assert_eq!(store.get(b"greeting").unwrap().as_deref(), Some(&b"hello"[..]));
 //! # });
 //! ```
+//!
+//! # Failed syncs
+//!
+//! After a failed sync, the store reopens its file and checks whether the transaction is there. Until it can do so, the outcome is unknown.
+//! Before it reads, it rewrites everything since the last successful sync, because most file systems mark such pages as clean. A process
+//! that opens the file first drops its cached pages, so that it builds on what the disk really holds.
 
 mod error;
 mod file;
