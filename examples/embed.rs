@@ -27,7 +27,7 @@ async fn main() -> anyhow::Result<()> {
     let modules = ModuleDirectory::new(modules);
     let host = Host::builder().client(client).modules(modules).build()?;
     let mut report = host.report();
-    let ready = report.wait_for(|report| report.is_ready() && !report.keepers.is_empty());
+    let ready = report.wait_for(|report| report.is_ready() && !report.reconcilers.is_empty());
     host.run(async { drop(ready.await) }).await;
     println!("every object has been configured");
     Ok(())

@@ -187,7 +187,7 @@ impl Demo {
         let stop = CancellationToken::new();
         let demo = Self {
             // The objects of a kind that was just defined cannot be listed at once.
-            client: cluster::patient(&client),
+            client: cluster::with_retries(&client),
             has_controllers,
             config,
             secrets,
@@ -340,7 +340,7 @@ impl Demo {
     async fn settled(&self) -> Result<()> {
         let mut report = self.report.clone();
         let both = |report: &HostReport| {
-            report.is_ready() && report.is_settled() && report.keepers.len() == 2
+            report.is_ready() && report.is_settled() && report.reconcilers.len() == 2
         };
         tokio::time::timeout(PATIENCE, report.wait_for(both))
             .await

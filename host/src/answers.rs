@@ -48,7 +48,7 @@ pub struct AnswerBudget {
 
 /// The memory reserved for the responses of a paused run. Dropping it releases the memory.
 #[derive(Debug, Default)]
-pub(crate) struct RestingAnswers {
+pub(crate) struct PausedAnswers {
     shared: Option<Reservation>,
     /// The matching reservation in the budget for paused runs.
     _resting: Option<Reservation>,
@@ -69,15 +69,15 @@ impl AnswerBudget {
     /// Creates an empty reservation for a new run.
     #[must_use]
     pub(crate) fn run(&self) -> RunAnswers {
-        self.resume(RestingAnswers::default())
+        self.resume(PausedAnswers::default())
     }
 
     /// Restores the reservation of a paused run from the memory that it kept.
     #[must_use]
-    pub(crate) fn resume(&self, kept: RestingAnswers) -> RunAnswers {
-        let held = Held {
+    pub(crate) fn resume(&self, kept: PausedAnswers) -> RunAnswers {
+        let held = HeldMemory {
             shared: kept.shared,
-            ..Held::default()
+            ..HeldMemory::default()
         };
         RunAnswers(Arc::new(Run {
             budget: self.clone(),
@@ -108,7 +108,7 @@ pub(crate) struct RunAnswers(Arc<Run>);
 #[derive(Debug)]
 struct Run {
     budget: AnswerBudget,
-    held: Mutex<Held>,
+    held: Mutex<HeldMemory>,
     /// Signals that the run got the reserve.
     changed: Notify,
     /// Signals that a response is large or is waiting for memory.
@@ -116,7 +116,7 @@ struct Run {
 }
 
 #[derive(Debug, Default)]
-struct Held {
+struct HeldMemory {
     shared: Option<Reservation>,
     /// Set while the run holds the reserve.
     reserve: Option<Reservation>,
@@ -128,8 +128,8 @@ impl RunAnswers {
     ///
     /// # Errors
     /// Fails if the run holds the reserve and the reserve is full.
-    pub(crate) async fn begin(&self) -> Result<AnswerRoom, Fault> {
-        let room = AnswerRoom(Some(Arc::new(Room {
+    pub(crate) async fn begin(&self) -> Result<AnswerReservation, Fault> {
+        let room = AnswerReservation(Some(Arc::new(Room {
             run: self.0.clone(),
             bytes: Mutex::new(0),
         })));
@@ -158,9 +158,9 @@ impl RunAnswers {
 
     /// Keeps `bytes` of response memory until the run resumes, and releases the remainder. Returns `None` if the memory is unavailable: all
     /// paused runs together hold at most half of the shared part. A run that keeps nothing can always pause.
-    pub(crate) fn rest(&self, bytes: u64) -> Option<RestingAnswers> {
+    pub(crate) fn rest(&self, bytes: u64) -> Option<PausedAnswers> {
         if bytes == 0 {
-            return Some(RestingAnswers::default());
+            return Some(PausedAnswers::default());
         }
         let Run { budget, .. } = &*self.0;
         let resting = budget.resting.try_reserve(bytes)?;
@@ -177,7 +177,7 @@ impl RunAnswers {
             }
             None => budget.shared.try_reserve(bytes)?,
         };
-        Some(RestingAnswers {
+        Some(PausedAnswers {
             shared: Some(shared),
             _resting: Some(resting),
         })
@@ -256,12 +256,12 @@ impl Run {
         }
     }
 
-    fn held(&self) -> MutexGuard<'_, Held> {
+    fn held(&self) -> MutexGuard<'_, HeldMemory> {
         self.held.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-impl Held {
+impl HeldMemory {
     fn add(&mut self, more: Reservation) {
         match &mut self.shared {
             Some(shared) => shared.absorb(more),
@@ -272,14 +272,14 @@ impl Held {
 
 /// The memory reservation of one response. A sink reserves memory before it reads. Test sinks and probes use a reservation without a budget.
 #[derive(Clone, Default)]
-pub struct AnswerRoom(Option<Arc<Room>>);
+pub struct AnswerReservation(Option<Arc<Room>>);
 
 struct Room {
     run: Arc<Run>,
     bytes: Mutex<u64>,
 }
 
-impl AnswerRoom {
+impl AnswerReservation {
     /// Waits until a total of `bytes` is reserved for the response. The reservation doubles if that is larger, so that waits are rare.
     ///
     /// # Errors
@@ -332,7 +332,7 @@ impl Drop for Room {
     }
 }
 
-impl fmt::Debug for AnswerRoom {
+impl fmt::Debug for AnswerReservation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let bytes = self.0.as_ref().map(|room| room.bytes());
         f.debug_tuple("AnswerRoom").field(&bytes).finish()

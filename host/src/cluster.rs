@@ -172,7 +172,7 @@ impl Requests {
 /// Wraps the client with retries for the host's own requests: watches, statuses and Events. The result honors `Retry-After` on 429 and 503
 /// responses. If the server requests a wait of more than 30 s, the caller receives the response instead.
 #[must_use]
-pub fn patient(client: &Client) -> Client {
+pub fn with_retries(client: &Client) -> Client {
     let namespace = client.default_namespace().to_owned();
     match RetryPolicy::new(FIRST_WAIT, MAX_WAIT, MAX_RETRIES, true) {
         Ok(policy) => {
@@ -182,7 +182,7 @@ pub fn patient(client: &Client) -> Client {
                 async move { client.send(request).await.map_err(BoxError::from) }
             });
             let service = ServiceBuilder::new()
-                .layer(tower::retry::RetryLayer::new(Patience(policy)))
+                .layer(tower::retry::RetryLayer::new(RetryAfterPolicy(policy)))
                 .service(send);
             Client::new(service, namespace)
         }
@@ -193,9 +193,9 @@ pub fn patient(client: &Client) -> Client {
 
 /// Retries according to the policy, unless the server requests a wait that is too long for a caller.
 #[derive(Clone)]
-struct Patience(RetryPolicy);
+struct RetryAfterPolicy(RetryPolicy);
 
-impl<B> Policy<Request<Body>, Response<B>, BoxError> for Patience {
+impl<B> Policy<Request<Body>, Response<B>, BoxError> for RetryAfterPolicy {
     type Future = tokio::time::Sleep;
 
     fn retry(

@@ -14,7 +14,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use configurator_core::backoff::RetryPolicy;
-use configurator_core::configurator::{Configurator, Deletion, DeletionBy, Ending, SetOptions};
+use configurator_core::configurator::{
+    Configurator, Deletion, DeletionBy, SetOptions, SetTeardown,
+};
 use configurator_core::desired::history::UndoOptions;
 use configurator_core::document::Document;
 use configurator_core::handler::CallLimits;
@@ -80,10 +82,13 @@ pub fn check(
     let key = resource.key();
     let name = &key.name;
     if name.is_empty() {
-        return Err(wrong("metadata.name", "a Configurator needs a name"));
+        return Err(invalid_field(
+            "metadata.name",
+            "a Configurator needs a name",
+        ));
     }
     if name.len() > MAX_NAME {
-        return Err(wrong(
+        return Err(invalid_field(
             "metadata.name",
             &format!("must have at most {MAX_NAME} characters: finalizers carry it"),
         ));
@@ -104,12 +109,15 @@ pub fn check(
             )?),
         ),
         (None, None) | (Some(_), Some(_)) => {
-            return Err(wrong("spec", "must have either a chain or a machine"));
+            return Err(invalid_field(
+                "spec",
+                "must have either a chain or a machine",
+            ));
         }
     };
     let ending = ending(resource);
     if spec.sets.is_none() && spec.deletion.sets != SetsDeletionSpec::Block {
-        return Err(wrong("spec.deletion.sets", "needs spec.sets"));
+        return Err(invalid_field("spec.deletion.sets", "needs spec.sets"));
     }
     let sets = spec.sets.as_ref().map(|sets| set_options(sets, ending));
     let sets = sets.transpose()?;
@@ -145,20 +153,20 @@ pub fn check(
     let is_shared =
         watch.group.is_empty() && matches!(watch.kind.as_str(), "Pod" | "Node" | "Namespace");
     if sets.is_some() && batch.is_some() {
-        return Err(wrong(
+        return Err(invalid_field(
             "spec.sets",
             "is not valid with batches: a set belongs to one object",
         ));
     }
     let mode = machine.as_ref();
     if mode.is_some() && !watch.related.is_empty() {
-        return Err(wrong(
+        return Err(invalid_field(
             "spec.watch.related",
             "is only valid in a chain: let the handlers of a machine `wait` for objects",
         ));
     }
     if sets.is_none() && mode.is_some_and(|mode| mode.machine.has_upkeep()) {
-        return Err(wrong(
+        return Err(invalid_field(
             "spec.machine.phases",
             "the upkeep of a phase returns the set of the object, which needs spec.sets",
         ));
@@ -168,25 +176,25 @@ pub fn check(
             .as_ref()
             .is_some_and(|sets| sets.rerun_on_member_change)
     {
-        return Err(wrong(
+        return Err(invalid_field(
             "spec.sets.rerunOnMemberChange",
             "requires spec.chain; in a machine, name the members in the outcome `wait`",
         ));
     }
     if sets.is_some() && is_shared {
-        return Err(wrong(
+        return Err(invalid_field(
             "spec.sets",
             "Pods, Nodes and Namespaces cannot own a set, because they may carry no finalizer",
         ));
     }
     if deletion.by == DeletionBy::Finalizer && is_shared {
-        return Err(wrong(
+        return Err(invalid_field(
             "spec.deletion.by",
             "a finalizer is never placed on Pods, Nodes or Namespaces: use Ledger",
         ));
     }
     if spec.concurrency == 0 {
-        return Err(wrong("spec.concurrency", "must be at least 1"));
+        return Err(invalid_field("spec.concurrency", "must be at least 1"));
     }
     let uid = resource.metadata.uid.as_deref().unwrap_or_default();
     let limits = limits(&spec.limits, spec.instance_policy)?;
@@ -204,7 +212,7 @@ pub fn check(
         batch,
         secrets: Vec::new(),
         parameters: Document::of(&parameters)
-            .map_err(|error| wrong("spec.parameters", &error.to_string()))?,
+            .map_err(|error| invalid_field("spec.parameters", &error.to_string()))?,
         phases,
         modules: BTreeMap::new(),
         machine,
@@ -225,7 +233,7 @@ pub fn check(
     Ok(configurator)
 }
 
-fn wrong(path: &str, message: &str) -> DeclarationError {
+fn invalid_field(path: &str, message: &str) -> DeclarationError {
     DeclarationError {
         path: path.to_owned(),
         message: message.to_owned(),
@@ -239,14 +247,17 @@ fn check_parameters(specs: &[ParametersSourceSpec]) -> Result<(), DeclarationErr
         let reference = match (&spec.config_map, &spec.secret) {
             (Some(reference), None) | (None, Some(reference)) => reference,
             (None, None) | (Some(_), Some(_)) => {
-                return Err(wrong(&path, "must have either a configMap or a secret"));
+                return Err(invalid_field(
+                    &path,
+                    "must have either a configMap or a secret",
+                ));
             }
         };
         if reference.namespace.is_empty() || reference.name.is_empty() {
-            return Err(wrong(&path, "needs a namespace and a name"));
+            return Err(invalid_field(&path, "needs a namespace and a name"));
         }
         if reference.parameter.is_some() && reference.key.is_none() {
-            return Err(wrong(
+            return Err(invalid_field(
                 &path,
                 "parameter names the value of a key: say which",
             ));
@@ -262,11 +273,11 @@ fn check_name<'a>(
     mut earlier: impl Iterator<Item = &'a str>,
 ) -> Result<(), DeclarationError> {
     if name.is_empty() {
-        return Err(wrong(path, "a phase needs a name"));
+        return Err(invalid_field(path, "a phase needs a name"));
     }
     if earlier.any(|other| other == name) {
         let message = format!("two phases are named {name:?}; each needs a name of its own");
-        return Err(wrong(path, &message));
+        return Err(invalid_field(path, &message));
     }
     Ok(())
 }
@@ -277,30 +288,33 @@ const MAX_ADOPTED_MANAGERS: usize = 64;
 const MIN_SET_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Returns how the sets end if the Configurator is being deleted, or `None` if they do not end.
-fn ending(resource: &resource::Configurator) -> Option<Ending> {
+fn ending(resource: &resource::Configurator) -> Option<SetTeardown> {
     let since = resource.metadata.deletion_timestamp.as_ref()?;
     let keeps_members = match resource.spec.deletion.sets {
         SetsDeletionSpec::Block => return None,
         SetsDeletionSpec::Delete => false,
         SetsDeletionSpec::Orphan => true,
     };
-    Some(Ending {
+    Some(SetTeardown {
         since: Timestamp::from_millis(since.0.as_millisecond()),
         keeps_members,
     })
 }
 
-fn set_options(spec: &SetsSpec, ending: Option<Ending>) -> Result<SetOptions, DeclarationError> {
+fn set_options(
+    spec: &SetsSpec,
+    ending: Option<SetTeardown>,
+) -> Result<SetOptions, DeclarationError> {
     let percent = u8::try_from(spec.max_prune_percent).ok();
     let percent = percent.filter(|percent| *percent <= 100);
     let max_entries = usize::try_from(spec.max_entries).ok();
     let max_entries = max_entries.filter(|entries| (1..=MAX_ENTRIES).contains(entries));
     let interval = |path: &str, text| match span(path, text)? {
-        span if span < MIN_SET_INTERVAL => Err(wrong(path, "must be at least 1s")),
+        span if span < MIN_SET_INTERVAL => Err(invalid_field(path, "must be at least 1s")),
         span => Ok(span),
     };
     if spec.adopted_managers.len() > MAX_ADOPTED_MANAGERS {
-        return Err(wrong(
+        return Err(invalid_field(
             "spec.sets.adoptedManagers",
             "must have at most 64 entries",
         ));
@@ -317,17 +331,20 @@ fn set_options(spec: &SetsSpec, ending: Option<Ending>) -> Result<SetOptions, De
         }),
         ending,
         max_prune_percent: percent
-            .ok_or_else(|| wrong("spec.sets.maxPrunePercent", "must be at most 100"))?,
+            .ok_or_else(|| invalid_field("spec.sets.maxPrunePercent", "must be at most 100"))?,
         prune_from: count("spec.sets.pruneFrom", spec.prune_from)?,
         max_entries: max_entries
-            .ok_or_else(|| wrong("spec.sets.maxEntries", "must be from 1 to 20000"))?,
+            .ok_or_else(|| invalid_field("spec.sets.maxEntries", "must be from 1 to 20000"))?,
     })
 }
 
 fn limits(spec: &LimitsSpec, instance: InstancePolicySpec) -> Result<CallLimits, DeclarationError> {
     let deadline = span("spec.limits.deadline", spec.deadline)?;
     if deadline.is_zero() {
-        return Err(wrong("spec.limits.deadline", "must be longer than zero"));
+        return Err(invalid_field(
+            "spec.limits.deadline",
+            "must be longer than zero",
+        ));
     }
     Ok(CallLimits {
         deadline,
@@ -344,7 +361,7 @@ fn limits(spec: &LimitsSpec, instance: InstancePolicySpec) -> Result<CallLimits,
 
 fn span(path: &str, duration: kube::core::Duration) -> Result<Duration, DeclarationError> {
     if duration.is_negative() {
-        return Err(wrong(path, "must not be negative"));
+        return Err(invalid_field(path, "must not be negative"));
     }
     Ok(duration.into())
 }
@@ -353,11 +370,11 @@ fn count(path: &str, number: u32) -> Result<usize, DeclarationError> {
     usize::try_from(number)
         .ok()
         .filter(|number| *number > 0)
-        .ok_or_else(|| wrong(path, "must be at least 1"))
+        .ok_or_else(|| invalid_field(path, "must be at least 1"))
 }
 
 fn bytes(path: &str, text: &str) -> Result<u64, DeclarationError> {
-    parse_bytes(text).map_err(|message| wrong(path, &message))
+    parse_bytes(text).map_err(|message| invalid_field(path, &message))
 }
 
 /// The byte size units, largest first.

@@ -198,7 +198,7 @@ impl DeclarativeRequests {
                         | Decision::Restart { after }
                         | Decision::Park { after } => Some(after),
                         Decision::Fail => {
-                            self.give_up(&job, &fault, tries.failures);
+                            self.abandon(&job, &fault, tries.failures);
                             None
                         }
                     }
@@ -260,7 +260,7 @@ impl DeclarativeRequests {
         self.targets().get_mut(name)?.next.take()
     }
 
-    fn give_up(&self, job: &DeclarativeJob, fault: &Fault, failures: u32) {
+    fn abandon(&self, job: &DeclarativeJob, fault: &Fault, failures: u32) {
         self.inner.metrics.declarative_given_up();
         let attempts = if failures == 1 { "attempt" } else { "attempts" };
         let fault = job.redactor.redact(&fault.to_string());

@@ -13,7 +13,7 @@ use futures::StreamExt;
 use serde::Deserialize;
 use tracing::Instrument as _;
 
-use crate::answers::{AnswerRoom, RunAnswers};
+use crate::answers::{AnswerReservation, RunAnswers};
 use crate::clock::SharedClock;
 use crate::declarative::{DeclarativeJob, DeclarativeRequests};
 use crate::events::Subject;
@@ -337,7 +337,7 @@ pub(crate) fn scope_for(run: &Run, object: Option<&Member>, request_name: &str) 
         timeout: None,
         fences: Vec::new(),
         companion: Companion::default(),
-        answer: AnswerRoom::default(),
+        answer: AnswerReservation::default(),
     }
 }
 

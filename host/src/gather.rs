@@ -7,7 +7,7 @@ use tokio::sync::oneshot;
 use crate::mutex::lock;
 
 /// A query that can share a request with other queries.
-pub trait Question: Clone {
+pub trait Batchable: Clone {
     /// A summary of the queries that are already in a request.
     type Load: Default;
 
@@ -22,40 +22,40 @@ pub trait Question: Clone {
 ///
 /// A query never joins a request that was already sent, so a response is never older than its query. If the next query does not fit into the
 /// pending batch, that batch is sent without waiting. If the sending caller is dropped, another caller in the batch takes over.
-pub struct Gather<Q: Question, A> {
+pub struct Batcher<Q: Batchable, A> {
     state: Arc<Mutex<State<Q, A>>>,
 }
 
-struct State<Q: Question, A> {
+struct State<Q: Batchable, A> {
     under_way: usize,
     gathered: Batch<Q, A>,
     load: Q::Load,
 }
 
 /// Queries, each with a channel to its waiting caller. The caller that sends the batch needs no channel.
-struct Batch<Q: Question, A> {
+struct Batch<Q: Batchable, A> {
     questions: Vec<Q>,
     waiting: Vec<Option<oneshot::Sender<Turn<Q, A>>>>,
 }
 
 /// The message that a waiting caller receives.
-enum Turn<Q: Question, A> {
+enum Turn<Q: Batchable, A> {
     Answered(A),
     Sends(Sending<Q, A>),
 }
 
-enum Entered<Q: Question, A> {
+enum Entered<Q: Batchable, A> {
     Sends(Sending<Q, A>),
     Waits(oneshot::Receiver<Turn<Q, A>>),
 }
 
 /// The duty to send a batch. Dropping it lets the next batch be sent.
-struct Sending<Q: Question, A> {
+struct Sending<Q: Batchable, A> {
     state: Arc<Mutex<State<Q, A>>>,
     batch: Batch<Q, A>,
 }
 
-impl<Q: Question, A> Gather<Q, A> {
+impl<Q: Batchable, A> Batcher<Q, A> {
     /// Creates a batcher with no request in flight.
     pub fn new() -> Self {
         let state = State {
@@ -124,14 +124,14 @@ impl<Q: Question, A> Gather<Q, A> {
     }
 }
 
-impl<Q: Question, A> State<Q, A> {
+impl<Q: Batchable, A> State<Q, A> {
     fn take_gathered(&mut self) -> Batch<Q, A> {
         self.load = Q::Load::default();
         std::mem::take(&mut self.gathered)
     }
 }
 
-impl<Q: Question, A> Batch<Q, A> {
+impl<Q: Batchable, A> Batch<Q, A> {
     /// Removes the queries whose callers no longer wait.
     fn forget_gone(&mut self) {
         let waiting = std::mem::take(&mut self.waiting);
@@ -147,7 +147,7 @@ impl<Q: Question, A> Batch<Q, A> {
     }
 }
 
-impl<Q: Question, A> Sending<Q, A> {
+impl<Q: Batchable, A> Sending<Q, A> {
     /// Hands the batch to the first caller that still waits. The batch counts as in flight.
     fn appoint(state: Arc<Mutex<State<Q, A>>>, batch: Batch<Q, A>) {
         let mut sending = Self { state, batch };
@@ -162,7 +162,7 @@ impl<Q: Question, A> Sending<Q, A> {
     }
 }
 
-impl<Q: Question, A> Drop for Sending<Q, A> {
+impl<Q: Batchable, A> Drop for Sending<Q, A> {
     fn drop(&mut self) {
         let mut state = lock(&self.state);
         state.under_way -= 1;
@@ -176,7 +176,7 @@ impl<Q: Question, A> Drop for Sending<Q, A> {
     }
 }
 
-impl<Q: Question, A> Default for Batch<Q, A> {
+impl<Q: Batchable, A> Default for Batch<Q, A> {
     fn default() -> Self {
         Self {
             questions: Vec::new(),
@@ -194,7 +194,7 @@ mod tests {
     use super::*;
 
     /// A batch holds up to three numbers, and never mixes even and odd ones.
-    impl Question for u32 {
+    impl Batchable for u32 {
         type Load = Vec<u32>;
 
         fn fits(&self, load: &Vec<u32>) -> bool {
@@ -209,14 +209,14 @@ mod tests {
     /// A server that responds with all queries of the request, once the gate opens.
     struct Server {
         gate: Semaphore,
-        gather: Gather<u32, Vec<u32>>,
+        gather: Batcher<u32, Vec<u32>>,
     }
 
     impl Server {
         fn new(permits: usize) -> Self {
             Self {
                 gate: Semaphore::new(permits),
-                gather: Gather::new(),
+                gather: Batcher::new(),
             }
         }
 

@@ -458,7 +458,7 @@ impl HostBuilder {
         let config_store = self
             .config_store
             .unwrap_or_else(|| Arc::new(EmbeddedConfigStore::memory()));
-        let own_client = cluster::patient(&cluster.client);
+        let own_client = cluster::with_retries(&cluster.client);
         let config_store = if config_store.is_shared() {
             Arc::new(ClaimedStore::new(config_store, own_client.clone()))
         } else {

@@ -23,7 +23,7 @@ pub(crate) fn watch_status(error: &watcher::Error) -> Option<u16> {
 
 /// The error details from a server's `Status` response.
 #[derive(Debug, Default, Deserialize)]
-pub(crate) struct Told {
+pub(crate) struct StatusBody {
     #[serde(default)]
     message: String,
     #[serde(default)]
@@ -47,7 +47,7 @@ struct ToldCause {
     field: String,
 }
 
-impl Told {
+impl StatusBody {
     pub(crate) fn of(status: &kube::core::Status) -> Self {
         Self {
             message: status.message.clone(),
@@ -83,7 +83,7 @@ impl Told {
     }
 
     /// Returns a human-readable description of the error.
-    pub(crate) fn said(&self, status: StatusCode) -> String {
+    pub(crate) fn describe(&self, status: StatusCode) -> String {
         let mut said = if self.message.is_empty() {
             status.to_string()
         } else {
@@ -98,7 +98,11 @@ impl Told {
 
 /// Returns whether a 422 means that a precondition failed. A failed JSON Patch test is reported as an error without a field. For other
 /// changes, a uid mismatch is reported as a change to an immutable field.
-pub(crate) fn is_mismatch(request: &KubernetesRequest, status: StatusCode, told: &Told) -> bool {
+pub(crate) fn is_mismatch(
+    request: &KubernetesRequest,
+    status: StatusCode,
+    told: &StatusBody,
+) -> bool {
     let Some(precondition) = &request.precondition else {
         return false;
     };
@@ -122,7 +126,7 @@ pub(crate) fn is_mismatch(request: &KubernetesRequest, status: StatusCode, told:
 const OF_STORAGE: [&str; 3] = ["etcdserver: ", "rpc error: ", "context deadline exceeded"];
 
 /// Returns whether a 500 means a temporary server problem, as opposed to a problem with the request.
-fn is_overload(told: &Told) -> bool {
+fn is_overload(told: &StatusBody) -> bool {
     let is_patience = told.details.as_ref().is_some_and(|details| {
         details
             .retry_after_seconds
@@ -146,7 +150,7 @@ const TERMINATING_CRD: &str = "create not allowed while custom resource definiti
 ///
 /// A 401 rejects the host as a whole. Changing an object cannot fix that, and the credential may be replaced at any time. The server
 /// therefore counts as unavailable, like an unreachable one.
-fn kind_of(status: StatusCode, told: &Told, mutating: bool) -> FaultKind {
+fn kind_of(status: StatusCode, told: &StatusBody, mutating: bool) -> FaultKind {
     let refused = if mutating {
         FaultKind::ResourceMutation
     } else {
@@ -173,7 +177,7 @@ pub(crate) fn classify(
     mutating: bool,
     status: StatusCode,
     headers: &HeaderMap,
-    told: &Told,
+    told: &StatusBody,
 ) -> Fault {
     let kind = kind_of(status, told, mutating);
     let retry_after = headers
@@ -185,7 +189,7 @@ pub(crate) fn classify(
                 .and_then(|details| details.retry_after_seconds)
         })
         .map(Duration::from_secs);
-    Fault::new(kind, format!("{what}: {}", told.said(status)))
+    Fault::new(kind, format!("{what}: {}", told.describe(status)))
         .with_status(status.as_u16())
         .with_retry_after(retry_after)
 }
@@ -209,13 +213,19 @@ pub(crate) fn fault_of(what: &str, mutating: bool, error: &kube::Error) -> Fault
         return classify_error(what, error);
     };
     let code = StatusCode::from_u16(status.code).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
-    classify(what, mutating, code, &HeaderMap::new(), &Told::of(status))
+    classify(
+        what,
+        mutating,
+        code,
+        &HeaderMap::new(),
+        &StatusBody::of(status),
+    )
 }
 
 /// Returns whether a change was refused because the object with the given uid was deleted, and possibly recreated under the same name. A
 /// server detects this either before storing, as a mismatch (409), or during validation, as a change to an immutable field (422).
 #[must_use]
-pub fn is_of_another(status: &kube::core::Status) -> bool {
+pub fn is_uid_mismatch(status: &kube::core::Status) -> bool {
     match status.code {
         409 => ["UID in precondition", "uid mismatch"]
             .iter()
@@ -244,8 +254,8 @@ mod tests {
         .into_iter()
         .map(|code| {
             let status = StatusCode::from_u16(code).unwrap();
-            let read = kind_of(status, &Told::default(), false);
-            let write = kind_of(status, &Told::default(), true);
+            let read = kind_of(status, &StatusBody::default(), false);
+            let write = kind_of(status, &StatusBody::default(), true);
             format!("{code}: {read} / {write}\n")
         })
         .collect();
@@ -301,9 +311,9 @@ mod tests {
 
     #[test]
     fn a_terminating_crd_does_not_count_as_a_missing_right() {
-        let told = Told {
+        let told = StatusBody {
             message: format!(r#"parts.example "a" is forbidden: {TERMINATING_CRD}"#),
-            ..Told::default()
+            ..StatusBody::default()
         };
         let kind = kind_of(StatusCode::FORBIDDEN, &told, true);
         assert_eq!(kind, FaultKind::ResourceMutation);
@@ -311,7 +321,7 @@ mod tests {
 
     #[test]
     fn the_wait_that_a_server_asks_for_is_kept() {
-        let told: Told =
+        let told: StatusBody =
             serde_json::from_str(r#"{"message":"slow down","reason":"TooManyRequests","details":{"retryAfterSeconds":7}}"#)
                 .unwrap();
         let fault = classify(

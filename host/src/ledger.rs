@@ -143,9 +143,9 @@ impl Ledger {
     }
 
     /// Releases the matching objects, which another host records from now on.
-    pub fn let_go(&self, is_let_go: impl Fn(&str) -> bool) {
+    pub fn release_objects(&self, is_released: impl Fn(&str) -> bool) {
         let mut recorded = self.recorded.lock().unwrap_or_else(PoisonError::into_inner);
-        recorded.retain(|uid, _| !is_let_go(uid));
+        recorded.retain(|uid, _| !is_released(uid));
     }
 
     /// Ends the life of an object in the ledger, and returns the record to [remove](Self::remove). From now on the object is recorded

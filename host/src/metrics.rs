@@ -273,7 +273,7 @@ impl Metrics {
     }
 
     /// Counts a notice from a machine.
-    pub(crate) fn told(&self, configurator: &ObjectRef, notice: &Notice) {
+    pub(crate) fn count_notice(&self, configurator: &ObjectRef, notice: &Notice) {
         let configurator = ConfiguratorLabels::from(configurator);
         let (flow, outcome) = match notice {
             Notice::PhaseEntered { to, .. } => {

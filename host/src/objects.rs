@@ -24,7 +24,7 @@ const ASK_AGAIN: Duration = Duration::from_millis(50);
 #[derive(Debug, thiserror::Error)]
 pub enum ObjectError {
     /// The API refused the request. The message is the server's own, which names the object and the field.
-    #[error("{}", said(.0))]
+    #[error("{}", status_message(.0))]
     Refused(Box<Status>),
     /// The API has no such kind.
     #[error("the API has no kind {kind} in {api_version}")]
@@ -101,7 +101,7 @@ pub(crate) fn explained(error: &(dyn std::error::Error + 'static)) -> String {
     let mut next = Some(error);
     while let Some(cause) = next {
         if let Some(kube::Error::Api(status)) = cause.downcast_ref::<kube::Error>() {
-            return said(status);
+            return status_message(status);
         }
         let text = cause.to_string();
         // Some errors repeat the message of their cause.
@@ -114,7 +114,7 @@ pub(crate) fn explained(error: &(dyn std::error::Error + 'static)) -> String {
     message
 }
 
-fn said(status: &Status) -> String {
+fn status_message(status: &Status) -> String {
     match status.code {
         401 => format!(
             "{}: the server does not know who asks; check the credentials of this host",

@@ -198,14 +198,14 @@ fn generated() -> impl Iterator<Item = serde_json::Value> {
     ];
     definitions.into_iter().map(|definition| {
         let mut definition = serde_json::to_value(definition).unwrap_or_default();
-        know_formats(&mut definition);
+        normalize_integer_formats(&mut definition);
         definition
     })
 }
 
 /// Replaces unsigned integer formats with `int64`, because Kubernetes warns about formats that it does not know. The schema's minimum still
 /// excludes negative values.
-fn know_formats(schema: &mut serde_json::Value) {
+fn normalize_integer_formats(schema: &mut serde_json::Value) {
     match schema {
         serde_json::Value::Object(fields) => {
             if let Some(serde_json::Value::String(format)) = fields.get_mut("format")
@@ -213,9 +213,9 @@ fn know_formats(schema: &mut serde_json::Value) {
             {
                 "int64".clone_into(format);
             }
-            fields.values_mut().for_each(know_formats);
+            fields.values_mut().for_each(normalize_integer_formats);
         }
-        serde_json::Value::Array(items) => items.iter_mut().for_each(know_formats),
+        serde_json::Value::Array(items) => items.iter_mut().for_each(normalize_integer_formats),
         _ => {}
     }
 }

@@ -25,7 +25,7 @@ const EVENTS_OF_CLUSTER: &str = "default";
 
 /// How a watched kind is served.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Watched {
+pub struct WatchedResource {
     /// The plural name of the kind.
     pub plural: String,
     /// True if the kind is namespaced.
@@ -36,7 +36,7 @@ pub struct Watched {
     pub related: Vec<(String, String)>,
 }
 
-impl Watched {
+impl WatchedResource {
     /// Builds the description of a kind from its discovery data.
     #[must_use]
     pub fn of(resource: &ApiResource, capabilities: &ApiCapabilities) -> Self {
@@ -132,7 +132,7 @@ pub enum Scope {
 
 /// The target of a permission. Targets are printed in their sort order.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct On {
+pub struct RuleTarget {
     /// The API group. Empty means the core group.
     pub group: String,
     /// The resource, with its subresource if any, such as `pods/status`.
@@ -145,7 +145,7 @@ pub struct On {
 #[derive(Debug, Clone, Default)]
 pub struct Rights {
     /// The granted verbs, by scope and target.
-    pub granted: BTreeMap<Scope, BTreeMap<On, BTreeSet<&'static str>>>,
+    pub granted: BTreeMap<Scope, BTreeMap<RuleTarget, BTreeSet<&'static str>>>,
     /// Notes about limits that RBAC cannot express.
     pub notes: BTreeSet<String>,
 }
@@ -159,7 +159,7 @@ impl Rights {
         names: &[&str],
         verbs: &[&'static str],
     ) {
-        let on = On {
+        let on = RuleTarget {
             group: group.to_owned(),
             resource: resource.to_owned(),
             names: names.iter().map(|name| (*name).to_owned()).collect(),
@@ -223,7 +223,7 @@ impl Rights {
     }
 
     /// Grants the permissions for the host's own work on a Configurator: writing its status, publishing Events, and reading Commands.
-    pub fn configurator(&mut self, configurator: &Configurator, watched: &Watched) {
+    pub fn configurator(&mut self, configurator: &Configurator, watched: &WatchedResource) {
         let ObjectRef { namespace, name } = &configurator.key;
         let name = name.as_str();
         let scope = match namespace.as_str() {
@@ -319,7 +319,7 @@ impl Rights {
     }
 
     /// Grants the permissions for a Configurator's watch.
-    pub fn reads(&mut self, configurator: &Configurator, watched: &Watched) {
+    pub fn reads(&mut self, configurator: &Configurator, watched: &WatchedResource) {
         let group = &configurator.watch.group;
         for scope in watched_scopes(configurator, watched) {
             self.grant(&scope, group, &watched.plural, &[], &["list", "watch"]);
@@ -331,7 +331,12 @@ impl Rights {
 
     /// Grants the permissions for a Configurator's watch and for writes to the watched objects. `statuses` is true if handlers write
     /// statuses.
-    pub fn watch(&mut self, configurator: &Configurator, watched: &Watched, statuses: bool) {
+    pub fn watch(
+        &mut self,
+        configurator: &Configurator,
+        watched: &WatchedResource,
+        statuses: bool,
+    ) {
         self.reads(configurator, watched);
         let watch = &configurator.watch;
         let scopes = watched_scopes(configurator, watched);
@@ -476,7 +481,7 @@ impl Rights {
         for (scope, granted) in &mut self.granted {
             let here = granted.clone();
             for (on, verbs) in granted.iter_mut() {
-                let all = On {
+                let all = RuleTarget {
                     names: BTreeSet::new(),
                     ..on.clone()
                 };
@@ -528,7 +533,7 @@ impl Rights {
 }
 
 /// Returns the scopes that contain the watched objects.
-fn watched_scopes(configurator: &Configurator, watched: &Watched) -> Vec<Scope> {
+fn watched_scopes(configurator: &Configurator, watched: &WatchedResource) -> Vec<Scope> {
     let namespaces = &configurator.watch.namespaces;
     match watched.is_namespaced && !namespaces.is_empty() {
         true => namespaces.iter().cloned().map(Scope::Namespace).collect(),
@@ -538,7 +543,7 @@ fn watched_scopes(configurator: &Configurator, watched: &Watched) -> Vec<Scope> 
 
 /// Returns the scope that holds the Commands and stored states for the objects of `scope`. For cluster-scoped objects, this is the namespace
 /// of their Events.
-fn beside(scope: &Scope, watched: &Watched) -> Scope {
+fn beside(scope: &Scope, watched: &WatchedResource) -> Scope {
     match watched.is_namespaced {
         true => scope.clone(),
         false => Scope::Namespace(EVENTS_OF_CLUSTER.to_owned()),

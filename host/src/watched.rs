@@ -26,7 +26,7 @@ const METADATA: &str = "metadata";
 
 /// An object of any kind. Only its name and version are parsed at first. The declared fields are parsed when the object is observed.
 #[derive(Debug, Clone)]
-pub struct Watched {
+pub struct LazyObject {
     meta: ObjectMeta,
     /// The raw fields, as received.
     fields: Vec<(String, Box<RawValue>)>,
@@ -60,7 +60,7 @@ pub enum WatchedError {
     },
 }
 
-impl Watched {
+impl LazyObject {
     /// Returns the object's namespace and name.
     #[must_use]
     pub fn key(&self) -> ObjectRef {
@@ -256,7 +256,7 @@ pub(crate) fn is_marked_cancelled(metadata: Option<&Value>) -> bool {
     mark.and_then(Value::as_str) == Some("true")
 }
 
-impl<'de> Deserialize<'de> for Watched {
+impl<'de> Deserialize<'de> for LazyObject {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         deserializer.deserialize_map(Object)
     }
@@ -266,18 +266,18 @@ impl<'de> Deserialize<'de> for Watched {
 struct Object;
 
 impl<'de> Visitor<'de> for Object {
-    type Value = Watched;
+    type Value = LazyObject;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("an object")
     }
 
-    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Watched, A::Error> {
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<LazyObject, A::Error> {
         let mut fields: Vec<(String, Box<RawValue>)> = Vec::new();
         while let Some((name, value)) = map.next_entry::<String, Box<RawValue>>()? {
             fields.push((name, value));
         }
-        let mut watched = Watched {
+        let mut watched = LazyObject {
             meta: ObjectMeta::default(),
             fields,
             labels: None,
@@ -391,7 +391,9 @@ impl<'de> Visitor<'de> for Fields {
                 _ => map.next_value()?,
             };
             if matches!(self.depth, Depth::Manager) && name == "manager" {
-                is_foreign = !value.as_str().is_some_and(field_manager::is_of_any);
+                is_foreign = !value
+                    .as_str()
+                    .is_some_and(field_manager::is_configurator_manager);
             }
             fields.insert(name, value);
         }
@@ -428,7 +430,7 @@ impl<'de> Visitor<'de> for ManagedFields {
             managers: Managers::OfHosts,
         })? {
             let manager = entry.get("manager").and_then(Value::as_str);
-            if manager.is_some_and(field_manager::is_of_any) {
+            if manager.is_some_and(field_manager::is_configurator_manager) {
                 kept.push(entry);
             }
         }
@@ -448,7 +450,7 @@ impl<'de> DeserializeSeed<'de> for ManagedFields {
     }
 }
 
-impl Resource for Watched {
+impl Resource for LazyObject {
     type DynamicType = ApiResource;
     type Scope = kube::core::DynamicResourceScope;
 
@@ -503,8 +505,8 @@ mod tests {
             "managedFields": [{"manager": "a field of its own"}],
             "spec": {"metadata": {"managedFields": 1}},
         });
-        let watched: Watched = serde_json::from_value(object.clone()).unwrap();
-        let again: Watched = serde_json::from_str(&object.to_string()).unwrap();
+        let watched: LazyObject = serde_json::from_value(object.clone()).unwrap();
+        let again: LazyObject = serde_json::from_str(&object.to_string()).unwrap();
         assert_eq!(watched.metadata(), again.metadata());
         let mut expected = object.clone();
         let managers = expected["metadata"]["managedFields"]
@@ -513,7 +515,7 @@ mod tests {
         managers.retain(|entry| {
             entry["manager"]
                 .as_str()
-                .is_some_and(field_manager::is_of_any)
+                .is_some_and(field_manager::is_configurator_manager)
         });
         assert_eq!(managers.len(), 2);
         assert_eq!(*watched.metadata(), expected["metadata"]);
@@ -530,8 +532,8 @@ mod tests {
             r#"{"metadata": {"managedFields": null}}"#,
             r#"{"metadata": null}"#,
         ] {
-            assert!(serde_json::from_str::<Watched>(text).is_ok(), "{text}");
+            assert!(serde_json::from_str::<LazyObject>(text).is_ok(), "{text}");
         }
-        assert!(serde_json::from_str::<Watched>("[1]").is_err());
+        assert!(serde_json::from_str::<LazyObject>("[1]").is_err());
     }
 }

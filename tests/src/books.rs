@@ -12,13 +12,13 @@ use crate::intercepted::{Intercepted, Interceptor};
 
 /// Records the host's own writes to a config store, and can block writes that remove keys. Clones share state.
 #[derive(Clone)]
-pub struct Books {
+pub struct RecordingConfigStore {
     inner: Arc<dyn ConfigStore>,
     is_holding: Arc<watch::Sender<bool>>,
     written: Arc<Mutex<Vec<(Write, usize)>>>,
 }
 
-impl Books {
+impl RecordingConfigStore {
     /// Wraps a store and records the writes to it.
     #[must_use]
     pub fn before(inner: Arc<dyn ConfigStore>) -> Self {
@@ -65,7 +65,7 @@ impl Books {
 }
 
 #[async_trait]
-impl Interceptor for Books {
+impl Interceptor for RecordingConfigStore {
     async fn before(&self, writes: &[Write], fences: &[Fence]) {
         let noted = writes.iter().map(|write| (write.clone(), fences.len()));
         self.note().extend(noted);

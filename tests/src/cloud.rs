@@ -3,7 +3,7 @@
 //!
 //! Changes are asynchronous operations that clients poll until they finish. A request repeated with the same `Idempotency-Key` takes effect
 //! once. The exception is the older service for public addresses, which executes every request. The cloud throttles, enforces quotas and
-//! completes some operations only partially, as configured in [`Manners`].
+//! completes some operations only partially, as configured in [`CloudOptions`].
 
 mod network;
 mod service;
@@ -30,7 +30,7 @@ pub const SECRET_KEY: &str = "the-key-that-nobody-may-see";
 
 /// The configurable behavior of the cloud.
 #[derive(Debug, Clone)]
-pub struct Manners {
+pub struct CloudOptions {
     /// How long an operation takes.
     pub latency: Duration,
     /// Every nth request is refused with 429. 0 disables throttling.
@@ -41,7 +41,7 @@ pub struct Manners {
     pub quota: usize,
 }
 
-impl Default for Manners {
+impl Default for CloudOptions {
     fn default() -> Self {
         Self {
             latency: Duration::from_millis(20),
@@ -64,7 +64,7 @@ pub struct Cloud {
 
 /// The state of the cloud.
 struct State {
-    manners: Manners,
+    manners: CloudOptions,
     vpcs: BTreeMap<String, Network>,
     instances: BTreeMap<String, Instance>,
     interfaces: BTreeMap<String, Interface>,
@@ -100,7 +100,7 @@ impl Cloud {
     ///
     /// # Errors
     /// Fails if no port is free.
-    pub async fn start(instances: usize, manners: Manners) -> Result<Self> {
+    pub async fn start(instances: usize, manners: CloudOptions) -> Result<Self> {
         Self::start_behind(instances, manners, |_, _| true).await
     }
 
@@ -111,7 +111,7 @@ impl Cloud {
     /// Same as [`start`](Self::start).
     pub async fn start_behind(
         instances: usize,
-        manners: Manners,
+        manners: CloudOptions,
         passes: impl Fn(&str, bool) -> bool + Send + Sync + 'static,
     ) -> Result<Self> {
         let listener = TcpListener::bind("127.0.0.1:0").await?;
@@ -161,7 +161,7 @@ impl Cloud {
     }
 
     /// Changes the behavior of the cloud.
-    pub fn behave(&self, change: impl FnOnce(&mut Manners)) {
+    pub fn behave(&self, change: impl FnOnce(&mut CloudOptions)) {
         change(&mut self.state().manners);
     }
 
@@ -232,7 +232,7 @@ impl Drop for Cloud {
 }
 
 impl State {
-    fn new(instances: usize, manners: Manners) -> Self {
+    fn new(instances: usize, manners: CloudOptions) -> Self {
         let mut state = Self {
             manners,
             vpcs: BTreeMap::new(),

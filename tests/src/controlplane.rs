@@ -27,7 +27,7 @@ pub const ANSWER: Duration = Duration::from_secs(1);
 /// The servers of a test. They stop, and their files are deleted, when the last clone is dropped or this process is killed.
 #[derive(Clone)]
 pub struct ControlPlane {
-    about: Arc<About>,
+    about: Arc<ConnectionInfo>,
     description: Arc<str>,
     pipe: Arc<Mutex<Pipe>>,
 }
@@ -41,7 +41,7 @@ struct Pipe {
 
 /// The servers to start.
 #[derive(Debug, Clone)]
-pub struct Plan {
+pub struct ControlPlaneOptions {
     /// The number of members of the config store's etcd: 1 or 3.
     pub stores: u8,
     /// True if the secret store has a second node.
@@ -52,7 +52,7 @@ pub struct Plan {
     pub audit: bool,
 }
 
-impl Default for Plan {
+impl Default for ControlPlaneOptions {
     fn default() -> Self {
         Self {
             stores: 1,
@@ -65,7 +65,7 @@ impl Default for Plan {
 
 /// The connection details of the servers. Certificate and key paths refer to PEM files.
 #[derive(Debug, Clone, Deserialize)]
-pub struct About {
+pub struct ConnectionInfo {
     /// The folder with all files. It is deleted at the end.
     pub dir: PathBuf,
     /// The CA of all certificates.
@@ -121,7 +121,7 @@ pub struct Vault {
 
 /// An action that [`ControlPlane::command`] performs on a server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Do {
+pub enum ServerAction {
     /// Restarts the server with the same port and data.
     Start,
     /// Kills the server with SIGKILL and waits until it has exited.
@@ -132,7 +132,7 @@ pub enum Do {
     Resume,
 }
 
-impl About {
+impl ConnectionInfo {
     /// Returns an admin client for the API.
     ///
     /// # Errors
@@ -246,7 +246,7 @@ impl ControlPlane {
     ///
     /// # Errors
     /// When they are not built, or one does not start.
-    pub async fn start(plan: &Plan) -> Result<Self> {
+    pub async fn start(plan: &ControlPlaneOptions) -> Result<Self> {
         let folder = programs()?;
         let mut command = Command::new(folder.join("controlplane"));
         command
@@ -287,8 +287,8 @@ impl ControlPlane {
     ///
     /// # Errors
     /// Same as [`start`](Self::start).
-    pub async fn shared() -> Result<About> {
-        static SHARED: OnceCell<About> = OnceCell::const_new();
+    pub async fn shared() -> Result<ConnectionInfo> {
+        static SHARED: OnceCell<ConnectionInfo> = OnceCell::const_new();
         let about = SHARED.get_or_try_init(|| async {
             let (sender, receiver) = tokio::sync::oneshot::channel();
             // A pipe belongs to the runtime that created it, and each test has its own runtime. This runtime outlives all of them.
@@ -298,9 +298,9 @@ impl ControlPlane {
                     .build();
                 let Ok(runtime) = runtime else { return };
                 runtime.block_on(async {
-                    let plan = Plan {
+                    let plan = ControlPlaneOptions {
                         kwok: true,
-                        ..Plan::default()
+                        ..ControlPlaneOptions::default()
                     };
                     match Self::start(&plan).await {
                         Ok(plane) => {
@@ -318,7 +318,7 @@ impl ControlPlane {
 
     /// Returns the connection details of the servers.
     #[must_use]
-    pub fn about(&self) -> &About {
+    pub fn about(&self) -> &ConnectionInfo {
         &self.about
     }
 
@@ -332,12 +332,12 @@ impl ControlPlane {
     ///
     /// # Errors
     /// Fails if the server is unknown, or its state does not allow the action.
-    pub async fn command(&self, what: Do, server: &str) -> Result<()> {
+    pub async fn command(&self, what: ServerAction, server: &str) -> Result<()> {
         let what = match what {
-            Do::Start => "start",
-            Do::Kill => "kill",
-            Do::Pause => "pause",
-            Do::Resume => "resume",
+            ServerAction::Start => "start",
+            ServerAction::Kill => "kill",
+            ServerAction::Pause => "pause",
+            ServerAction::Resume => "resume",
         };
         self.ask(&json!({"do": what, "server": server})).await
     }

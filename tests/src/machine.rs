@@ -134,7 +134,7 @@ impl Machine {
     /// # Errors
     /// Fails if the Command cannot be created or gets no outcome.
     pub async fn command(&self, name: &str, verb: &str, more: Value) -> Result<String> {
-        let order = self.order(name, verb, more).await?;
+        let order = self.create_command(name, verb, more).await?;
         let is_answered = || async { Ok(self.answer(&order).await?.is_some()) };
         until("the Command is answered", is_answered).await?;
         self.answer(&order).await?.context("no answer")
@@ -164,7 +164,7 @@ impl Machine {
     ///
     /// # Errors
     /// Fails if the Command cannot be created.
-    pub async fn order(&self, name: &str, verb: &str, more: Value) -> Result<String> {
+    pub async fn create_command(&self, name: &str, verb: &str, more: Value) -> Result<String> {
         let uid = self.api.get(name).await?.uid().context("no uid")?;
         let mut spec = json!({
             "configurator": {"kind": "ClusterConfigurator", "name": self.configurator},

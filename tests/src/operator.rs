@@ -5,7 +5,7 @@ use configurator_host::sinks::secretstore::vault::VaultSecretStore;
 use reqwest::Method;
 use serde_json::Value;
 
-use crate::controlplane::About;
+use crate::controlplane::ConnectionInfo;
 
 /// A Vault client with the root token.
 pub struct Operator {
@@ -19,7 +19,7 @@ impl Operator {
     ///
     /// # Errors
     /// Fails if the CA certificate cannot be read.
-    pub fn new(about: &About) -> Result<Self> {
+    pub fn new(about: &ConnectionInfo) -> Result<Self> {
         // Installs a TLS provider.
         VaultSecretStore::new(about.vault_options())?;
         let ca = reqwest::Certificate::from_pem(&std::fs::read(&about.ca)?)?;

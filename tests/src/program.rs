@@ -190,8 +190,8 @@ pub fn timeless(text: &str) -> String {
 /// A running process. It is killed on drop, including when a test fails.
 pub struct Running {
     child: Child,
-    stdout: Heard,
-    stderr: Heard,
+    stdout: CapturedOutput,
+    stderr: CapturedOutput,
 }
 
 impl Running {
@@ -205,8 +205,8 @@ impl Running {
             .stderr(Stdio::piped())
             .spawn()
             .with_context(|| format!("{command:?}"))?;
-        let stdout = Heard::of(child.stdout.take());
-        let stderr = Heard::of(child.stderr.take());
+        let stdout = CapturedOutput::of(child.stdout.take());
+        let stderr = CapturedOutput::of(child.stderr.take());
         Ok(Self {
             child,
             stdout,
@@ -271,15 +271,15 @@ impl Running {
     ///
     /// # Errors
     /// Fails if the process exits first, or after [`PATIENCE`].
-    pub fn until_complained(&self, part: &str) -> Result<String> {
-        self.until_complained_within(part, PATIENCE)
+    pub fn until_stderr(&self, part: &str) -> Result<String> {
+        self.until_stderr_within(part, PATIENCE)
     }
 
-    /// Like [`until_complained`](Self::until_complained), with a custom timeout.
+    /// Like [`until_stderr`](Self::until_stderr), with a custom timeout.
     ///
     /// # Errors
     /// Fails on timeout.
-    pub fn until_complained_within(&self, part: &str, patience: Duration) -> Result<String> {
+    pub fn until_stderr_within(&self, part: &str, patience: Duration) -> Result<String> {
         let found = self.stderr.until(patience, |text| text.contains(part));
         found.with_context(|| format!("{part:?} was no complaint; printed: {}", self.stdout()))
     }
@@ -356,19 +356,19 @@ where
 }
 
 /// The output captured from a pipe.
-struct Heard {
-    shared: Arc<(Mutex<Told>, Condvar)>,
+struct CapturedOutput {
+    shared: Arc<(Mutex<OutputBuffer>, Condvar)>,
 }
 
 #[derive(Default)]
-struct Told {
+struct OutputBuffer {
     bytes: Vec<u8>,
     is_closed: bool,
 }
 
-impl Heard {
+impl CapturedOutput {
     fn of(pipe: Option<impl Read + Send + 'static>) -> Self {
-        let shared = Arc::new((Mutex::new(Told::default()), Condvar::new()));
+        let shared = Arc::new((Mutex::new(OutputBuffer::default()), Condvar::new()));
         let listener = shared.clone();
         std::thread::spawn(move || {
             let (told, news) = &*listener;

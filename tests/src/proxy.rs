@@ -35,7 +35,7 @@ use tokio::time::Instant;
 use tokio_rustls::TlsAcceptor;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
-use crate::controlplane::About;
+use crate::controlplane::ConnectionInfo;
 
 /// The maximum number of bytes forwarded at once.
 const CHUNK: usize = 16 << 10;
@@ -154,7 +154,7 @@ impl Proxy {
     ///
     /// # Errors
     /// Fails if `server` is not a URL, or the certificates cannot be read.
-    pub async fn of_http(about: &About, server: &str, seed: u64) -> Result<Self> {
+    pub async fn of_http(about: &ConnectionInfo, server: &str, seed: u64) -> Result<Self> {
         // An error means that a provider is already installed.
         let _ = rustls::crypto::ring::default_provider().install_default();
         let mut roots = RootCertStore::empty();
@@ -251,7 +251,10 @@ impl Proxy {
     /// Returns the requests that arrived during the `Retry-After` delay of a refused request in the same group, each with that refused
     /// request. `group` returns the group of a request.
     #[must_use]
-    pub fn impatient<G: PartialEq>(&self, group: impl Fn(&Seen) -> Option<G>) -> Vec<String> {
+    pub fn retry_after_violations<G: PartialEq>(
+        &self,
+        group: impl Fn(&Seen) -> Option<G>,
+    ) -> Vec<String> {
         let seen = self.seen();
         let mut found = Vec::new();
         for told in &seen {

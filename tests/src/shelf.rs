@@ -9,7 +9,7 @@ use configurator_host::resource::ModuleSpec;
 
 /// A source that returns the same module for every spec. Clones share state.
 #[derive(Clone)]
-pub struct Shelf {
+pub struct FakeModuleSource {
     held: Arc<Mutex<Held>>,
 }
 
@@ -18,7 +18,7 @@ struct Held {
     module: Result<Vec<u8>, String>,
 }
 
-impl Shelf {
+impl FakeModuleSource {
     /// Creates a source with this module.
     #[must_use]
     pub fn with(module: Vec<u8>) -> Self {
@@ -43,7 +43,7 @@ impl Shelf {
 }
 
 #[async_trait]
-impl ModuleSource for Shelf {
+impl ModuleSource for FakeModuleSource {
     async fn fetch(&self, _: &ModuleSpec, _: &ModulePolicies) -> Result<Fetched, SourceError> {
         let held = self.held();
         let module = held.module.clone().map_err(SourceError::Unavailable)?;

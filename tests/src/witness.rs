@@ -25,7 +25,7 @@ pub type Changes = BTreeMap<String, Vec<String>>;
 
 /// The observed runs and notices. Clones share state.
 #[derive(Clone, Default)]
-pub struct Witness {
+pub struct RunRecorder {
     seen: Arc<Mutex<Seen>>,
     notices: watch::Sender<Vec<Notice>>,
 }
@@ -33,15 +33,15 @@ pub struct Witness {
 #[derive(Default)]
 struct Seen {
     /// The run in progress, by object.
-    under_way: HashMap<String, Pass>,
+    under_way: HashMap<String, RecordedRun>,
     /// The module being called, by object.
     calling: HashMap<String, String>,
-    ended: Vec<Pass>,
+    ended: Vec<RecordedRun>,
 }
 
 /// A run from start to end.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Pass {
+pub struct RecordedRun {
     /// The object of the run, as `namespace/name`.
     pub object: String,
     /// The object's `data.value`.
@@ -50,7 +50,7 @@ pub struct Pass {
     pub calls: Vec<(String, String)>,
 }
 
-impl Witness {
+impl RunRecorder {
     /// Creates an empty witness.
     #[must_use]
     pub fn new() -> Self {
@@ -58,12 +58,12 @@ impl Witness {
     }
 
     /// Returns the runs that have ended, in order.
-    pub fn passes(&self) -> Vec<Pass> {
+    pub fn passes(&self) -> Vec<RecordedRun> {
         self.seen.lock().unwrap().ended.clone()
     }
 
     /// Returns the runs of this object that have ended.
-    pub fn passes_of(&self, object: &str) -> Vec<Pass> {
+    pub fn passes_of(&self, object: &str) -> Vec<RecordedRun> {
         let mut passes = self.passes();
         passes.retain(|pass| pass.object == object);
         passes
@@ -159,7 +159,7 @@ impl Witness {
     }
 }
 
-impl Pass {
+impl RecordedRun {
     /// The module of all its calls; panics where they were of several.
     pub fn module(&self) -> &str {
         let (_, first) = &self.calls[0];
@@ -171,7 +171,7 @@ impl Pass {
     }
 }
 
-impl RunObserver for Witness {
+impl RunObserver for RunRecorder {
     fn calling(&self, run: &Run, _: &Call, module: &Module) {
         let mut seen = self.seen.lock().unwrap();
         for member in run.members() {
@@ -187,7 +187,7 @@ impl RunObserver for Witness {
             let module = seen.calling[&object].clone();
             let value = member.object.to_value();
             let value = value.pointer("/data/value").and_then(Value::as_str);
-            let pass = seen.under_way.entry(object.clone()).or_insert(Pass {
+            let pass = seen.under_way.entry(object.clone()).or_insert(RecordedRun {
                 object,
                 content: value.unwrap_or_default().to_owned(),
                 calls: Vec::new(),

@@ -22,7 +22,7 @@ use serde_json::Value;
 use tokio::sync::Mutex;
 use tower::ServiceExt as _;
 
-use crate::controlplane::{ControlPlane, Plan};
+use crate::controlplane::{ControlPlane, ControlPlaneOptions};
 use crate::guests;
 use crate::world::{Place, SCENE, Servers, World, read};
 
@@ -122,10 +122,10 @@ pub async fn simulated() -> Result<World> {
 /// When a server does not start.
 pub async fn real() -> Result<(ControlPlane, World)> {
     const SCHEDULER: &str = "scheduler.workloads.configurator.dev";
-    let plane = ControlPlane::start(&Plan {
+    let plane = ControlPlane::start(&ControlPlaneOptions {
         kwok: true,
         audit: false,
-        ..Plan::default()
+        ..ControlPlaneOptions::default()
     })
     .await?;
     let servers = plane.about().servers().await?;

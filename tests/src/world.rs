@@ -262,7 +262,7 @@ impl World {
                 && report.is_settled()
                 && configurators
                     .iter()
-                    .all(|name| report.keepers.contains_key(*name))
+                    .all(|name| report.reconcilers.contains_key(*name))
         });
         tokio::time::timeout(patience, waiting)
             .await

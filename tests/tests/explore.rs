@@ -13,7 +13,7 @@ use std::fs;
 use anyhow::Result;
 use configurator_guest::options::GuestOptions;
 use configurator_host::simulator::Simulator;
-use configurator_host::simulator::explore::{Exploration, Explored, Finding, Tried};
+use configurator_host::simulator::explore::{Coverage, Exploration, ExplorationReport, Finding};
 use configurator_host::simulator::scenario::{ObjectName, Scenario, Step};
 use configurator_tests::guests;
 use configurator_tests::program::Program;
@@ -57,7 +57,7 @@ objects:
     Ok(scenario)
 }
 
-fn told(explored: &Explored) -> String {
+fn told(explored: &ExplorationReport) -> String {
     let findings = explored.findings.iter().map(|finding| {
         let worlds = 1;
         Finding {
@@ -116,7 +116,7 @@ fn check_convergence(name: &str, more_faults_than: usize) {
     let explored = simulator().unwrap().explore(&scenario, &exploration);
     let explored = explored.unwrap();
     assert_eq!(told(&explored), "", "seed {}", exploration.seed);
-    let Tried { worlds, of } = explored.singles;
+    let Coverage { worlds, of } = explored.singles;
     assert!(
         worlds == of && of > more_faults_than,
         "{:?}",

@@ -19,7 +19,7 @@ use configurator_tests::configurator;
 use configurator_tests::endpoint::Endpoint;
 use configurator_tests::guests;
 use configurator_tests::intercepted::{Intercepted, Interceptor};
-use configurator_tests::shelf::Shelf;
+use configurator_tests::shelf::FakeModuleSource;
 use configurator_tests::world::{Place, Servers, World};
 use kube::api::DeleteParams;
 use serde_json::{Value, json};
@@ -106,7 +106,7 @@ async fn another_module_takes_effect_again() -> Result<()> {
     let module = std::fs::read(guests::folder()?.join("scripted.wasm"))?;
     // A custom section gives the same program a different digest.
     let another = [&module[..], &[0, 2, 1, b'x']].concat();
-    let shelf = Shelf::with(module);
+    let shelf = FakeModuleSource::with(module);
     let modules = shelf.clone();
     let world = World::start_at(&Place::default(), |builder| {
         builder.http(options).modules(modules)

@@ -1267,7 +1267,7 @@ async fn dependents_go_first_afterwards_or_not_at_all() {
             text(&answered, "/kind"),
             holders.unwrap_or_default()
         );
-        let is_let_go = |object: Option<&DynamicObject>| {
+        let is_released = |object: Option<&DynamicObject>| {
             object.is_some_and(|object| object.metadata.owner_references.is_none())
         };
         let is_going = |object: Option<&DynamicObject>| {
@@ -1281,7 +1281,7 @@ async fn dependents_go_first_afterwards_or_not_at_all() {
                         .unwrap();
                 }
                 PropagationPolicy::Orphan => {
-                    await_condition(maps.clone(), "dependent", is_let_go)
+                    await_condition(maps.clone(), "dependent", is_released)
                         .await
                         .unwrap();
                 }

@@ -17,7 +17,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use configurator_host::cluster::patient;
+use configurator_host::cluster::with_retries;
 use configurator_host::resource::ClusterConfigurator;
 use configurator_host::resource::object_set::{ObjectSet, ObjectSetStatus};
 use configurator_tests::controlplane::ControlPlane;
@@ -125,7 +125,7 @@ impl Scene {
 
     async fn set(&self) -> Result<Option<ObjectSet>> {
         // The CRDs that another scene's host applies take a moment to become available.
-        let api: Api<ObjectSet> = Api::namespaced(patient(&self.world.client), self.name);
+        let api: Api<ObjectSet> = Api::namespaced(with_retries(&self.world.client), self.name);
         Ok(api.list(&ListParams::default()).await?.items.pop())
     }
 

@@ -23,8 +23,8 @@ use configurator_core::request::{
 use configurator_host::sinks::Scope;
 use configurator_host::sinks::configstore::etcd::EtcdConfigStore;
 use configurator_host::sinks::configstore::{
-    Companion, Condition, ConfigStore, ConfigTransaction, ConfigstoreSink, EmbeddedConfigStore,
-    Fence, StandingFence,
+    Companion, Condition, ConfigStore, ConfigTransaction, ConfigstoreSink, CurrentFence,
+    EmbeddedConfigStore, Fence,
 };
 use configurator_host::sinks::secretstore::vault::{VaultAuth, VaultOptions, VaultSecretStore};
 use configurator_host::sinks::secretstore::{
@@ -255,7 +255,7 @@ async fn keys_are_written_only_where_every_condition_holds() -> Result<()> {
         let one = Condition::is("a/1", "1");
         let both = [one.clone(), Condition::is("a/2", "1")];
         assert!(!store.write_if(remove(), &both, &[]).await?, "{name}");
-        let standing = StandingFence::read(store.as_ref(), "ring/1").await?;
+        let standing = CurrentFence::read(store.as_ref(), "ring/1").await?;
         let fence = [standing.next("one", 9)];
         let unraised = store.write_if(remove(), &both, &fence).await;
         assert!(unraised.is_err(), "{name}: {unraised:?}");
@@ -369,7 +369,7 @@ async fn nothing_comes_through_past_a_later_fence() -> Result<()> {
                 (one, other) => panic!("{name}: {one:?} {other:?}"),
             }
         };
-        let read = async || StandingFence::read(store.as_ref(), "ring/1").await;
+        let read = async || CurrentFence::read(store.as_ref(), "ring/1").await;
         let none = read().await?;
         let earlier = none.next("one", 100);
         let unraised = write(&earlier, "0").await;

@@ -36,7 +36,7 @@ use configurator_host::sinks::secretstore::{EmbeddedSecretStore, SealingKey};
 use configurator_host::sinks::{Scope, Sink};
 use configurator_store::testing::Disk;
 use configurator_store::{Store, StoreOptions};
-use configurator_tests::shelf::Shelf;
+use configurator_tests::shelf::FakeModuleSource;
 use configurator_tests::world::{Servers, World, own_guest};
 use configurator_tests::{configurator, guests};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
@@ -216,7 +216,7 @@ fn precompile(module: &[u8]) -> Result<()> {
     let engine = own_guest()?;
     let days = (0..DAYS).map(|day| module_of_day(module, day));
     for bytes in days.chain([module.to_vec()]) {
-        engine.load_blocking(bytes.into(), "scripted.wasm")?;
+        engine.load_blocking(bytes, "scripted.wasm")?;
     }
     Ok(())
 }
@@ -240,7 +240,7 @@ struct Month {
     days: watch::Sender<usize>,
     lists: Arc<AtomicU64>,
     runs: Runs,
-    shelf: Shelf,
+    shelf: FakeModuleSource,
     module: Vec<u8>,
     world: World,
     objects: Api<DynamicObject>,
@@ -277,7 +277,7 @@ impl Month {
         let runs = Runs::default();
         let module = std::fs::read(guests::folder()?.join("scripted.wasm"))?;
         precompile(&module)?;
-        let shelf = Shelf::with(module.clone());
+        let shelf = FakeModuleSource::with(module.clone());
         let (of_host, observer, modules) = (clock.clone(), runs.clone(), shelf.clone());
         let world = World::start_on(servers, |builder| {
             builder

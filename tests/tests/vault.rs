@@ -22,7 +22,9 @@ use configurator_host::sinks::secretstore::SecretStore as _;
 use configurator_host::sinks::secretstore::vault::{
     VaultAuth, VaultError, VaultOptions, VaultSecretStore,
 };
-use configurator_tests::controlplane::{About, ControlPlane, Do, Plan};
+use configurator_tests::controlplane::{
+    ConnectionInfo, ControlPlane, ControlPlaneOptions, ServerAction,
+};
 use configurator_tests::guests::workspace;
 use configurator_tests::operator::Operator;
 use configurator_tests::world::PATIENCE;
@@ -41,7 +43,7 @@ use tokio::net::{TcpListener, TcpStream};
 /// One test's part of Vault: its policies, roles and secrets are under its name.
 struct Tenant {
     operator: Operator,
-    about: About,
+    about: ConnectionInfo,
     name: String,
     folder: tempfile::TempDir,
 }
@@ -52,7 +54,7 @@ impl Tenant {
         Self::new(ControlPlane::shared().await?, name)
     }
 
-    fn new(about: About, name: &str) -> Result<Self> {
+    fn new(about: ConnectionInfo, name: &str) -> Result<Self> {
         Ok(Self {
             operator: Operator::new(&about)?,
             about,
@@ -844,7 +846,7 @@ async fn a_create_whose_answer_was_lost_is_decided_by_what_is_there() -> Result<
     let vault = Tenant::of_shared("lost").await?;
     let token = vault.token(json!({})).await?;
     let is_write = |seen: &Seen| seen.line.starts_with("POST /v1/secret/");
-    let door = Door::to(&vault, move |seen| match is_write(seen) {
+    let door = VaultProxy::to(&vault, move |seen| match is_write(seen) {
         true => Act::Lose,
         false => Act::Forward,
     })
@@ -876,9 +878,9 @@ async fn a_create_whose_answer_was_lost_is_decided_by_what_is_there() -> Result<
 
 #[tokio::test]
 async fn outages_park_and_end() -> Result<()> {
-    let plane = ControlPlane::start(&Plan {
+    let plane = ControlPlane::start(&ControlPlaneOptions {
         audit: false,
-        ..Plan::default()
+        ..ControlPlaneOptions::default()
     })
     .await?;
     let vault = Tenant::new(plane.about().clone(), "outages")?;
@@ -917,17 +919,17 @@ async fn outages_park_and_end() -> Result<()> {
         assert!(store.get("a").await?.is_some());
     }
 
-    plane.command(Do::Pause, "vault").await?;
+    plane.command(ServerAction::Pause, "vault").await?;
     said += &away().await;
-    plane.command(Do::Resume, "vault").await?;
+    plane.command(ServerAction::Resume, "vault").await?;
     for store in [&store, &*short] {
         until_back(store).await?;
         assert!(store.get("a").await?.is_some());
     }
 
-    plane.command(Do::Kill, "vault").await?;
+    plane.command(ServerAction::Kill, "vault").await?;
     said += &away().await;
-    plane.command(Do::Start, "vault").await?;
+    plane.command(ServerAction::Start, "vault").await?;
     plane.unseal().await?;
     for store in [&store, &*short] {
         until_back(store).await?;
@@ -950,10 +952,10 @@ async fn outages_park_and_end() -> Result<()> {
 
 #[tokio::test]
 async fn a_standby_names_the_active_node_and_is_followed() -> Result<()> {
-    let plane = ControlPlane::start(&Plan {
+    let plane = ControlPlane::start(&ControlPlaneOptions {
         standby: true,
         audit: false,
-        ..Plan::default()
+        ..ControlPlaneOptions::default()
     })
     .await?;
     let vault = Tenant::new(plane.about().clone(), "standby")?;
@@ -972,7 +974,7 @@ async fn a_standby_names_the_active_node_and_is_followed() -> Result<()> {
     assert!(store.create("a b@c/ü/..", document("1")).await?.1);
 
     // The store follows no redirect from a node that has presented no certificate.
-    let door = Door::new({
+    let door = VaultProxy::new({
         let standby = standby.clone();
         move |_| Act::Say(307, vec![("location", format!("{standby}/v1/secret"))], "")
     })
@@ -981,7 +983,7 @@ async fn a_standby_names_the_active_node_and_is_followed() -> Result<()> {
     let fault = refused.get("a").await.unwrap_err();
     let names = [(&*door.url, "DOOR"), (&*standby, "STANDBY")];
     let mut said = shown(&fault, &names);
-    let door = Door::new({
+    let door = VaultProxy::new({
         let standby = standby.clone();
         move |seen| {
             Act::Say(
@@ -1032,7 +1034,8 @@ async fn another_node_is_asked_when_one_is_away() -> Result<()> {
     let vault = Tenant::of_shared("several").await?;
     let token = vault.token(json!({})).await?;
     let nobody = TcpListener::bind("127.0.0.1:0").await?.local_addr()?;
-    let sealed = Door::new(|_| Act::Say(503, vec![], r#"{"errors":["Vault is sealed"]}"#)).await?;
+    let sealed =
+        VaultProxy::new(|_| Act::Say(503, vec![], r#"{"errors":["Vault is sealed"]}"#)).await?;
     let store = VaultSecretStore::new(VaultOptions {
         addresses: vec![
             format!("https://{nobody}"),
@@ -1071,7 +1074,8 @@ async fn sealed_uninitialised_and_strangers_are_told_apart() -> Result<()> {
         (404, "<html>Not Found</html>"),
     ] {
         let door =
-            Door::new(move |_| Act::Say(status, vec![("retry-after", "7".into())], body)).await?;
+            VaultProxy::new(move |_| Act::Say(status, vec![("retry-after", "7".into())], body))
+                .await?;
         let store = VaultSecretStore::new(VaultOptions::new(
             vec![door.url.clone()],
             VaultAuth::token("x"),
@@ -1111,7 +1115,7 @@ async fn sealed_uninitialised_and_strangers_are_told_apart() -> Result<()> {
     let vault = Tenant::of_shared("strangers").await?;
     let token = vault.token(json!({})).await?;
     for body in ["<html>Not Found</html>", r#"{"message":"no route"}"#] {
-        let door = Door::to(&vault, move |seen| match is_data(seen) {
+        let door = VaultProxy::to(&vault, move |seen| match is_data(seen) {
             true => Act::Say(404, vec![], body),
             false => Act::Forward,
         })
@@ -1130,7 +1134,7 @@ async fn sealed_uninitialised_and_strangers_are_told_apart() -> Result<()> {
 async fn the_namespace_goes_with_every_request_but_health() -> Result<()> {
     let vault = Tenant::of_shared("namespaces").await?;
     let (role_id, secret_id) = vault.approle(json!({})).await?;
-    let door = Door::to(&vault, |_| Act::Forward).await?;
+    let door = VaultProxy::to(&vault, |_| Act::Forward).await?;
     let store = VaultSecretStore::new(VaultOptions {
         addresses: vec![door.url.clone()],
         namespace: Some("teams/one".into()),
@@ -1206,7 +1210,7 @@ async fn no_secret_is_shown_to_anybody() -> Result<()> {
     vault.revoke(&accessor).await?;
     store.get("a").await?;
     // A server that echoes the request.
-    let door = Door::new(|seen| {
+    let door = VaultProxy::new(|seen| {
         let told = json!({"errors": [format!("{seen:?}")]}).to_string();
         Act::Say(400, vec![], Box::leak(told.into_boxed_str()))
     })
@@ -1256,7 +1260,7 @@ async fn no_secret_is_shown_to_anybody() -> Result<()> {
 
 // ---- A test-controlled proxy in front of Vault ----
 
-/// A request that a [`Door`] received.
+/// A request that a [`VaultProxy`] received.
 #[derive(Debug, Clone)]
 struct Seen {
     line: String,
@@ -1264,7 +1268,7 @@ struct Seen {
     body: Vec<u8>,
 }
 
-/// The action that a [`Door`] takes for a request.
+/// The action that a [`VaultProxy`] takes for a request.
 enum Act {
     /// Forwards the request and returns the response.
     Forward,
@@ -1275,7 +1279,7 @@ enum Act {
 }
 
 /// A server that proxies or replaces another server.
-struct Door {
+struct VaultProxy {
     url: String,
     seen: Arc<Mutex<Vec<Seen>>>,
 }
@@ -1291,7 +1295,7 @@ impl Seen {
     }
 }
 
-impl Door {
+impl VaultProxy {
     async fn new(act: impl Fn(&Seen) -> Act + Send + Sync + 'static) -> Result<Self> {
         Self::before(None, act).await
     }

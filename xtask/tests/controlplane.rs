@@ -46,7 +46,7 @@ fn the_servers_run_until_an_interrupt() -> Result<()> {
         .stdin(Stdio::null())
         .process_group(0);
     let mut controlplane = Running::start(command)?;
-    controlplane.until_complained_within("controlplane: ready", PATIENCE)?;
+    controlplane.until_stderr_within("controlplane: ready", PATIENCE)?;
     let exports = controlplane.until_printed("VAULT_TOKEN=")?;
     let kubeconfig = exports
         .lines()

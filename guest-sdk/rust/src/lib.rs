@@ -78,7 +78,7 @@
 //! - in a chain: [`Output::wait`], [`Output::next_phase`], and, except in a pipeline, [`Output::again`] and [`Output::again_after`];
 //! - in a machine: [`Output::desired`] in a node with `once`, or in more than one of several parallel nodes;
 //! - outside a pipeline: [`Output::stop`], [`Output::read`], [`Output::remove_from_plan`];
-//! - everywhere: [`Request::once`]. Mark a node of a machine as `once` instead.
+//! - outside a node with `once`: [`Request::once`].
 //!
 //! [`Request::depends_on`] and [`Request::ready_when`] need [`Output::graph`], and make any other output invalid.
 //!

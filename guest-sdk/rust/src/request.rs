@@ -101,7 +101,8 @@ impl Request {
         self
     }
 
-    /// Prevents the request from being sent twice, even if the response was lost. Refused in a chain, where requests must be safe to repeat.
+    /// Requires that the request is never sent twice, even if the response was lost. The host refuses it unless the handler runs in a node
+    /// with `once: true`, which gives that guarantee.
     #[must_use]
     pub fn once(mut self) -> Request {
         self.once = true;

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use crate::registry::Registry;
 use crate::server::{Inner, OpenServerError};
 use crate::status::Result;
-use crate::write::{Next, Target};
+use crate::write::{Target, WriteAction};
 use crate::{admission, crd, keys, object, update};
 
 const NAMESPACES: [&str; 4] = ["default", "kube-node-lease", "kube-public", "kube-system"];
@@ -66,9 +66,9 @@ pub(crate) async fn namespaces(server: &Arc<Inner>) -> Result<()> {
         server
             .commit(&target, false, |live| {
                 Ok(if live.is_some() {
-                    Next::Keep
+                    WriteAction::Keep
                 } else {
-                    Next::Put(namespace.clone())
+                    WriteAction::Put(namespace.clone())
                 })
             })
             .await?;

@@ -13,7 +13,7 @@ use crate::resource::Resource;
 use crate::server::{Call, Inner, Reply};
 use crate::status::{Result, Status};
 use crate::update::{self, Part};
-use crate::write::Next;
+use crate::write::WriteAction;
 use crate::{admission, conversion, crd, event, quota, strict};
 
 /// The number of generated names to try.
@@ -58,7 +58,7 @@ async fn insert(
     name: &str,
     mut warnings: Vec<String>,
 ) -> Result<Reply> {
-    let prepared = prepare(server, call, object, Recording::Update, &mut warnings)?;
+    let prepared = prepare(server, call, object, WriteKind::Update, &mut warnings)?;
     if quota::applies_to(server, call, name)? {
         quota::admit(server, call, name).await?;
     }
@@ -71,7 +71,7 @@ async fn insert(
                 Err(status)
             }
             Some(_) => Err(Status::already_exists(&call.resource, name)),
-            None => Ok(Next::Put(prepared.clone())),
+            None => Ok(WriteAction::Put(prepared.clone())),
         })
         .await?;
     Ok(Reply {
@@ -83,7 +83,7 @@ async fn insert(
 
 /// The kind of write, which determines whether field ownership is already recorded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Recording {
+pub(crate) enum WriteKind {
     /// A plain write. Field ownership is not recorded yet.
     Update,
     /// A server-side apply, which has already recorded field ownership.
@@ -95,7 +95,7 @@ pub(crate) fn prepare(
     server: &Inner,
     call: &Call,
     mut object: Value,
-    recording: Recording,
+    recording: WriteKind,
     warnings: &mut Vec<String>,
 ) -> Result<Value> {
     let resource = &call.resource;
@@ -106,12 +106,12 @@ pub(crate) fn prepare(
     }
     let sent = object::metadata_mut(&mut object).remove("managedFields");
     let applied = match (recording, sent) {
-        (Recording::Applied, fields) => fields,
-        (Recording::Update, Some(fields)) => {
+        (WriteKind::Applied, fields) => fields,
+        (WriteKind::Update, Some(fields)) => {
             object::set_meta(&mut object, "managedFields", fields);
             None
         }
-        (Recording::Update, None) => None,
+        (WriteKind::Update, None) => None,
     };
     for field in [
         "resourceVersion",
@@ -139,7 +139,7 @@ pub(crate) fn prepare(
     // No manager owns the fields that the server adds after this point.
     match applied {
         Some(fields) => object::set_meta(&mut object, "managedFields", fields),
-        None if recording == Recording::Update => record(call, None, &mut object, Part::Main),
+        None if recording == WriteKind::Update => record(call, None, &mut object, Part::Main),
         None => {}
     }
     admission::prepare_create(server, resource, &mut object)?;
@@ -483,7 +483,7 @@ pub(crate) async fn bind(server: &Arc<Inner>, call: &Call, name: &str) -> Result
                 conditions.retain(|have| have.get("type") != Some(&json!("PodScheduled")));
                 conditions.push(scheduled);
             }
-            Ok(Next::Put(pod))
+            Ok(WriteAction::Put(pod))
         })
         .await?;
     created()

@@ -14,7 +14,7 @@ use crate::selector::Selector;
 use crate::server::{Call, Inner, Reply};
 use crate::status::{Result, Status};
 use crate::update::{settle, timestamp};
-use crate::write::{Next, Outcome, Target};
+use crate::write::{Outcome, Target, WriteAction};
 use crate::{document, keys, object, read};
 
 /// The options of a deletion, from the body or the query parameters.
@@ -234,7 +234,7 @@ impl Deletion {
         reply
     }
 
-    fn next(&self, resource: &Resource, live: &Value, now: Timestamp) -> Result<Next> {
+    fn next(&self, resource: &Resource, live: &Value, now: Timestamp) -> Result<WriteAction> {
         self.check(resource, live)?;
         let finalizers = self.propagation.or_default(resource, live).finalizers(live);
         if object::finalizers(live).eq(finalizers.iter().map(String::as_str)) {
@@ -256,11 +256,11 @@ impl Deletion {
 }
 
 /// Returns the write that deletes an object with background propagation.
-pub(crate) fn deletion(resource: &Resource, live: &Value, now: Timestamp) -> Next {
+pub(crate) fn deletion(resource: &Resource, live: &Value, now: Timestamp) -> WriteAction {
     if object::is_terminating(live) {
         return match settle(resource, live.clone()) {
-            Next::Remove(gone) | Next::Finish(gone) => Next::Remove(gone),
-            Next::Keep | Next::Put(_) => Next::Keep,
+            WriteAction::Remove(gone) | WriteAction::Finish(gone) => WriteAction::Remove(gone),
+            WriteAction::Keep | WriteAction::Put(_) => WriteAction::Keep,
         };
     }
     let held = object::has_finalizers(live) || resource.is("", "namespaces");
@@ -268,20 +268,20 @@ pub(crate) fn deletion(resource: &Resource, live: &Value, now: Timestamp) -> Nex
         marked(resource, live.clone(), now)
     } else if resource.is("", "pods") {
         // A Pod is marked as terminating before it is removed.
-        Next::Remove(stamped(resource, live.clone(), now))
+        WriteAction::Remove(stamped(resource, live.clone(), now))
     } else {
-        Next::Remove(live.clone())
+        WriteAction::Remove(live.clone())
     }
 }
 
 /// Marks an object as terminating, so that it waits for its finalizers.
-fn marked(resource: &Resource, object: Value, now: Timestamp) -> Next {
+fn marked(resource: &Resource, object: Value, now: Timestamp) -> WriteAction {
     let mut object = stamped(resource, object, now);
     if resource.is("", "namespaces") {
         object::child_mut(&mut object, "status").insert("phase".to_owned(), json!("Terminating"));
     }
     match settle(resource, object) {
-        Next::Finish(gone) => Next::Remove(gone),
+        WriteAction::Finish(gone) => WriteAction::Remove(gone),
         other => other,
     }
 }

@@ -131,7 +131,7 @@ fn group_value(group: &str, versions: &[String]) -> Value {
 }
 
 /// Returns the error for an unknown path in a group. Built-in groups use a different error than other groups.
-pub(crate) fn nothing_at(registry: &Registry, group: &str) -> Status {
+pub(crate) fn not_found_in_group(registry: &Registry, group: &str) -> Status {
     // For custom kinds, no handler recognizes the group without a served version.
     if registry
         .all()
@@ -146,7 +146,7 @@ pub(crate) fn nothing_at(registry: &Registry, group: &str) -> Status {
 /// Lists the resources of one group and version.
 pub(crate) fn version(registry: &Registry, path: &ResourcePath) -> Result<Response<ApiBody>> {
     if !registry.has_version(&path.group, &path.version) {
-        return Err(nothing_at(registry, &path.group));
+        return Err(not_found_in_group(registry, &path.group));
     }
     let mut resources = Vec::new();
     let mut group_version = path.version.clone();

@@ -6,12 +6,12 @@ use http::StatusCode;
 use serde_json::{Value, json};
 
 use crate::delete::{Deletion, delete};
-use crate::object::{self, Traits};
+use crate::object::{self, SelectableFields};
 use crate::scale::selector_text;
 use crate::server::{Call, Inner, Reply};
 use crate::status::{Result, Status};
 use crate::update::timestamp;
-use crate::write::{Next, Target};
+use crate::write::{Target, WriteAction};
 use crate::{create, labels, read};
 
 /// The retry delay for clients while the status of a budget is out of date.
@@ -47,7 +47,7 @@ fn budget_of(server: &Inner, call: &Call, pod: &Value) -> Result<Option<Target>>
     if matches!(phase, "Pending" | "Succeeded" | "Failed") || object::is_terminating(pod) {
         return Ok(None);
     }
-    let traits = Traits::of(pod, &call.resource);
+    let traits = SelectableFields::of(pod, &call.resource);
     let mut budgets = read::neighbors(server, call, "policy/v1", "PodDisruptionBudget")?;
     budgets.retain(|(_, budget)| {
         let selector = budget.pointer("/spec/selector").map(selector_text);
@@ -63,7 +63,7 @@ fn budget_of(server: &Inner, call: &Call, pod: &Value) -> Result<Option<Target>>
 }
 
 /// Takes one allowed disruption from a budget.
-fn charge(call: &Call, budget: &Value, pod: &Value) -> Result<Next> {
+fn charge(call: &Call, budget: &Value, pod: &Value) -> Result<WriteAction> {
     let number = |pointer: &str| budget.pointer(pointer).and_then(Value::as_i64).unwrap_or(0);
     let (healthy, desired) = (
         number("/status/currentHealthy"),
@@ -72,7 +72,7 @@ fn charge(call: &Call, budget: &Value, pod: &Value) -> Result<Next> {
     let allows_unready = object::text(budget, "/spec/unhealthyPodEvictionPolicy") == "AlwaysAllow"
         || (desired > 0 && healthy >= desired);
     if allows_unready && !is_ready(pod) {
-        return Ok(Next::Keep);
+        return Ok(WriteAction::Keep);
     }
     let name = object::name(budget);
     if number("/status/observedGeneration") < number("/metadata/generation") {
@@ -92,7 +92,7 @@ fn charge(call: &Call, budget: &Value, pod: &Value) -> Result<Next> {
         object::child_mut(status, "disruptedPods")
             .insert(object::name(pod).to_owned(), json!(timestamp(call.now())));
     }
-    Ok(Next::Put(budget))
+    Ok(WriteAction::Put(budget))
 }
 
 fn is_ready(pod: &Value) -> bool {

@@ -21,7 +21,7 @@ use crate::resource::Resource;
 use crate::server::Inner;
 use crate::status::{Result, Status};
 use crate::update::{settle, timestamp};
-use crate::write::{Next, Target};
+use crate::write::{Target, WriteAction};
 use crate::{crd, keys, namespace_defaults};
 
 /// The number of cleanup tasks or objects to read at a time.
@@ -78,7 +78,7 @@ pub(crate) fn put_chore(tx: &mut Transaction<'_>, chore: &str) {
 }
 
 /// Queues cleanup tasks in a transaction of their own.
-pub(crate) async fn order(server: &Inner, chores: Vec<String>) -> Result<()> {
+pub(crate) async fn enqueue_cleanup(server: &Inner, chores: Vec<String>) -> Result<()> {
     let ordered = server
         .store
         .write(move |tx| {
@@ -144,7 +144,7 @@ pub(crate) fn definition_chore(name: &str) -> String {
 }
 
 /// Returns the cleanup tasks for an object that was written.
-pub(crate) fn chores_of(resource: &Resource, key: &str, object: &Value) -> Vec<String> {
+pub(crate) fn cleanup_tasks_for(resource: &Resource, key: &str, object: &Value) -> Vec<String> {
     let mut chores = Vec::new();
     if !object::is_terminating(object) {
         return chores;
@@ -300,7 +300,7 @@ async fn release_from(
             let live = live.ok_or_else(|| Status::not_found(&target.resource, &target.name))?;
             let owners = object::owners(&live.value);
             if owners.iter().all(|owner| owner.uid != uid) {
-                return Ok(Next::Keep);
+                return Ok(WriteAction::Keep);
             }
             let mut kept = false;
             for owner in owners.iter().filter(|owner| owner.uid != uid) {
@@ -327,7 +327,7 @@ async fn release_from(
                     object::set_meta(&mut released, "ownerReferences", Value::Null);
                 }
             }
-            Ok(Next::Put(released))
+            Ok(WriteAction::Put(released))
         })
         .await;
     ignore_absence(result.map(|_| ()))
@@ -383,7 +383,7 @@ async fn drop_finalizer(server: &Arc<Inner>, target: &Target, finalizer: &str) -
                 .filter(|one| *one != finalizer)
                 .collect();
             if left.len() == object::finalizers(&live.value).count() {
-                return Ok(Next::Keep);
+                return Ok(WriteAction::Keep);
             }
             let mut released = live.value.clone();
             object::set_meta(
@@ -449,7 +449,7 @@ async fn empty_namespace(server: &Arc<Inner>, name: &str) -> Result<()> {
         .filter(|resource| resource.namespaced && !resource.review)
         .map(|resource| Arc::clone(&resource.storage))
         .collect();
-    let mut left = Left::default();
+    let mut left = RemainingObjects::default();
     // As in a cluster, everything else stays until the Pods are gone.
     empty(server, &keys::namespace_prefix("/pods", name), &mut left).await?;
     if left.objects.is_empty() {
@@ -459,7 +459,7 @@ async fn empty_namespace(server: &Arc<Inner>, name: &str) -> Result<()> {
     }
     if !left.objects.is_empty() {
         // The deletion of each remaining object queues this task again.
-        return tell_what_is_left(server, &namespace, &left).await;
+        return report_remaining_content(server, &namespace, &left).await;
     }
     let result = server
         .commit(&namespace, false, |live| {
@@ -481,7 +481,7 @@ async fn empty_namespace(server: &Arc<Inner>, name: &str) -> Result<()> {
                 spec.insert("finalizers".to_owned(), json!(others));
             }
             if emptied == live.value {
-                return Ok(Next::Keep);
+                return Ok(WriteAction::Keep);
             }
             Ok(settle(&namespace.resource, emptied))
         })
@@ -491,14 +491,14 @@ async fn empty_namespace(server: &Arc<Inner>, name: &str) -> Result<()> {
 
 /// Counts of the objects that still wait for their finalizers.
 #[derive(Default)]
-struct Left {
+struct RemainingObjects {
     /// The number of objects, by resource.
     objects: BTreeMap<String, usize>,
     /// The number of objects, by finalizer.
     finalizers: BTreeMap<String, usize>,
 }
 
-impl Left {
+impl RemainingObjects {
     fn add(&mut self, resource: &Resource, object: &Value) {
         let name = format!("{}.{}", resource.plural, resource.group);
         *self.objects.entry(name).or_default() += 1;
@@ -509,7 +509,11 @@ impl Left {
 }
 
 /// Reports the remaining objects and finalizers in the status of a namespace, as the namespace controller of a cluster does.
-async fn tell_what_is_left(server: &Arc<Inner>, namespace: &Target, left: &Left) -> Result<()> {
+async fn report_remaining_content(
+    server: &Arc<Inner>,
+    namespace: &Target,
+    left: &RemainingObjects,
+) -> Result<()> {
     let list = |counts: &BTreeMap<String, usize>, verb: &str| {
         let parts: Vec<String> = counts
             .iter()
@@ -577,14 +581,14 @@ async fn tell_what_is_left(server: &Arc<Inner>, namespace: &Target, left: &Left)
                 .collect();
             let mut object = live.value.clone();
             object::child_mut(&mut object, "status").insert("conditions".to_owned(), json!(told));
-            Ok(if object == live.value { Next::Keep } else { Next::Put(object) })
+            Ok(if object == live.value { WriteAction::Keep } else { WriteAction::Put(object) })
         })
         .await;
     ignore_absence(result.map(|_| ()))
 }
 
 /// Deletes all objects under a prefix, and counts those that still wait for their finalizers.
-async fn empty(server: &Arc<Inner>, prefix: &str, left: &mut Left) -> Result<()> {
+async fn empty(server: &Arc<Inner>, prefix: &str, left: &mut RemainingObjects) -> Result<()> {
     let mut after: Option<String> = None;
     loop {
         let mut batch = Vec::new();
@@ -631,7 +635,7 @@ async fn empty_definition(server: &Arc<Inner>, name: &str) -> Result<()> {
         return Ok(());
     };
     let storage = format!("{group}/{plural}");
-    let mut left = Left::default();
+    let mut left = RemainingObjects::default();
     empty(server, &keys::resource_prefix(&storage), &mut left).await?;
     if !left.objects.is_empty() {
         return Ok(());

@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex, PoisonError, RwLock};
 use bytes::Bytes;
 use tokio::sync::watch;
 
-use crate::object::Traits;
+use crate::object::SelectableFields;
 
 /// One change of one object.
 #[derive(Debug)]
@@ -25,9 +25,9 @@ pub(crate) struct Change {
     /// The object after the change. For a deletion, its last state with the revision of the deletion. This is a slice of `line`, so the
     /// object is in memory only once.
     pub(crate) object: Bytes,
-    pub(crate) traits: Traits,
+    pub(crate) traits: SelectableFields,
     /// The labels and selectable fields before the change. `None` if the object was created.
-    pub(crate) before: Option<Traits>,
+    pub(crate) before: Option<SelectableFields>,
     /// The previous object with the revision of the change, if its labels or selectable fields changed. A watcher receives it when the
     /// object stops matching the watcher's selector.
     pub(crate) left: Option<Bytes>,
@@ -236,7 +236,7 @@ mod tests {
             revision,
             line: Bytes::from(vec![b'x'; bytes]),
             object: Bytes::new(),
-            traits: Traits::default(),
+            traits: SelectableFields::default(),
             before: None,
             left: None,
         })

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::names::{label_key_fault, label_value_fault};
-use crate::object::Traits;
+use crate::object::SelectableFields;
 
 /// One part of a label selector.
 #[derive(Debug, Clone, PartialEq)]
@@ -17,7 +17,7 @@ pub(crate) enum LabelRequirement {
 }
 
 impl LabelRequirement {
-    pub(crate) fn matches(&self, traits: &Traits) -> bool {
+    pub(crate) fn matches(&self, traits: &SelectableFields) -> bool {
         let number = |key: &str| {
             traits
                 .label(key)

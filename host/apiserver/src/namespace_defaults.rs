@@ -9,10 +9,10 @@ use serde_json::{Value, json};
 use crate::bootstrap::own_object;
 use crate::certificate::Identity;
 use crate::delete::target_at;
-use crate::garbage::order;
+use crate::garbage::enqueue_cleanup;
 use crate::server::Inner;
 use crate::status::{Result, Status};
-use crate::write::{Next, Target};
+use crate::write::{Target, WriteAction};
 use crate::{keys, object};
 
 const SERVICE_ACCOUNT: &str = "default";
@@ -22,7 +22,7 @@ const NAMESPACES: &str = "/namespaces";
 const SERVICE_ACCOUNTS: &str = "/serviceaccounts";
 const CONFIG_MAPS: &str = "/configmaps";
 
-pub(crate) fn chore(namespace: &str) -> String {
+pub(crate) fn task_key(namespace: &str) -> String {
     format!("defaults {namespace}")
 }
 
@@ -30,11 +30,11 @@ pub(crate) fn chore(namespace: &str) -> String {
 pub(crate) fn chore_of(target: &Target, is_new: bool, is_removed: bool) -> Option<String> {
     let resource = &target.resource;
     if resource.is("", "namespaces") {
-        return (is_new && !is_removed).then(|| chore(&target.name));
+        return (is_new && !is_removed).then(|| task_key(&target.name));
     }
     let is_default = resource.is("", "serviceaccounts") && target.name == SERVICE_ACCOUNT
         || resource.is("", "configmaps") && target.name == ROOT_CA;
-    (is_default && !is_new).then(|| chore(&target.namespace))
+    (is_default && !is_new).then(|| task_key(&target.namespace))
 }
 
 /// Queues the task for every namespace, because namespaces may have been created before the option was enabled.
@@ -44,12 +44,12 @@ pub(crate) async fn order_all(server: &Inner) -> Result<()> {
         let prefix = keys::resource_prefix(NAMESPACES);
         state.scan(prefix.as_bytes(), None, &mut |key, _| {
             if let Some((_, name)) = keys::namespace_and_name(key) {
-                chores.push(chore(name));
+                chores.push(task_key(name));
             }
             ControlFlow::Continue(())
         })
     })??;
-    order(server, chores).await
+    enqueue_cleanup(server, chores).await
 }
 
 /// Creates the missing defaults of a namespace, unless it is terminating.
@@ -84,13 +84,13 @@ async fn ensure(server: &Arc<Inner>, key: &str, wanted: Value) -> Result<()> {
     let data = wanted.get("data");
     let written = server
         .commit(&target, false, |live| match live {
-            Some(live) if live.value.get("data") == data => Ok(Next::Keep),
+            Some(live) if live.value.get("data") == data => Ok(WriteAction::Keep),
             Some(live) => {
                 let mut restored = live.value.clone();
                 object::set_field(&mut restored, "data", data.cloned());
-                Ok(Next::Put(restored))
+                Ok(WriteAction::Put(restored))
             }
-            None => own_object(server, &target, wanted.clone()).map(Next::Put),
+            None => own_object(server, &target, wanted.clone()).map(WriteAction::Put),
         })
         .await;
     match written {

@@ -281,13 +281,13 @@ fn write_field(bytes: &mut Vec<u8>, key: &str, value: &Value) -> Result<()> {
 
 /// The labels and fields of an object that selectors match against.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct Traits {
+pub(crate) struct SelectableFields {
     pub(crate) labels: Vec<(String, String)>,
     /// One value for each of the resource's selectable fields.
     pub(crate) fields: Vec<String>,
 }
 
-impl Traits {
+impl SelectableFields {
     pub(crate) fn of(object: &Value, resource: &Resource) -> Self {
         let labels = at(object, "/metadata/labels").and_then(Value::as_object);
         let labels = labels
@@ -341,7 +341,10 @@ mod tests {
             r#"{"apiVersion":"a/v1","kind":"Foo","metadata":{"resourceVersion":"42","name":"x"},"Zeta":1,"alpha":[1]}"#
         );
         assert_eq!(stored_revision(&bytes), Some("42"));
-        assert_eq!(Traits::labels_of(&bytes).unwrap(), Traits::default());
+        assert_eq!(
+            SelectableFields::labels_of(&bytes).unwrap(),
+            SelectableFields::default()
+        );
         let managed = json!({"kind": "Foo", "metadata": {"managedFields": [{"fieldsV1": {"f:a": {}}, "manager": "m"}, {"manager": "n"}]}});
         let bytes = Encoded::new(&managed, "v1").unwrap().with_revision(1);
         assert_eq!(
@@ -351,7 +354,7 @@ mod tests {
         let labelled =
             br#"{"metadata":{"name":"x","labels":{"app":"\u0077eb"}},"spec":{"labels":1}}"#;
         assert_eq!(
-            Traits::labels_of(labelled).unwrap().label("app"),
+            SelectableFields::labels_of(labelled).unwrap().label("app"),
             Some("web")
         );
         assert!(with_api_version(&bytes, "a/v3").starts_with(br#"{"apiVersion":"a/v3","kind""#));

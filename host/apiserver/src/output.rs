@@ -1,13 +1,13 @@
 //! Objects in the form that the client asked for.
 
 use bytes::Bytes;
-use configurator_background::rest::rest_if_due;
+use configurator_background::rest::pause_if_due;
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
 use crate::conversion;
 use crate::media::Form;
-use crate::object::{self, Traits};
+use crate::object::{self, SelectableFields};
 use crate::pieces::Pieces;
 use crate::resource::Resource;
 use crate::status::Result;
@@ -117,7 +117,7 @@ impl Output {
             } else {
                 pieces.push(&item);
             }
-            rest_if_due();
+            pause_if_due();
         }
         pieces.push_slice(b"]}");
         Ok(pieces)
@@ -210,6 +210,9 @@ pub(crate) fn encode(value: &Value) -> Result<Bytes> {
 }
 
 /// Returns the labels and selectable fields of a stored object.
-pub(crate) fn traits_of(stored: &[u8], resource: &Resource) -> Result<Traits> {
-    Ok(Traits::of(&object::parse_stored(stored)?, resource))
+pub(crate) fn traits_of(stored: &[u8], resource: &Resource) -> Result<SelectableFields> {
+    Ok(SelectableFields::of(
+        &object::parse_stored(stored)?,
+        resource,
+    ))
 }

@@ -8,12 +8,12 @@ use configurator_schema::{FieldError, patch as patches};
 use http::StatusCode;
 use serde_json::{Value, json};
 
-use crate::create::{self, Recording};
+use crate::create::{self, WriteKind};
 use crate::object::{self, Live};
 use crate::server::{Call, Inner, Reply};
 use crate::status::{Result, Status};
 use crate::update::{self, Part};
-use crate::write::Next;
+use crate::write::WriteAction;
 use crate::{conversion, document};
 
 pub(crate) async fn patch(
@@ -61,7 +61,7 @@ pub(crate) async fn patch(
             let live = live.ok_or_else(|| Status::not_found(&call.resource, name))?;
             warnings.clear();
             let wanted = patched(call, live, kind, (&document, &repeated), &mut warnings)?;
-            update::change(server, call, live, wanted, part, Recording::Update)
+            update::change(server, call, live, wanted, part, WriteKind::Update)
         })
         .await?;
     Ok(Reply {
@@ -353,10 +353,10 @@ async fn apply(server: &Arc<Inner>, call: &Call, name: &str, part: Part) -> Resu
                 if let Some(Value::String(revision)) = revision {
                     object::set_meta(&mut wanted, "resourceVersion", json!(revision));
                 }
-                update::change(server, call, live, wanted, part, Recording::Applied)
+                update::change(server, call, live, wanted, part, WriteKind::Applied)
             }
-            None => create::prepare(server, call, wanted, Recording::Applied, &mut Vec::new())
-                .map(Next::Put),
+            None => create::prepare(server, call, wanted, WriteKind::Applied, &mut Vec::new())
+                .map(WriteAction::Put),
         }
     };
     if crate::quota::applies_to(server, call, name)? {

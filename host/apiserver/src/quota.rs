@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use crate::server::{Call, Inner};
 use crate::status::{Result, Status};
-use crate::write::Next;
+use crate::write::WriteAction;
 use crate::{object, read};
 
 /// The names under which a quota limits the number of Pods.
@@ -33,7 +33,7 @@ pub(crate) async fn admit(server: &Arc<Inner>, call: &Call, name: &str) -> Resul
     }
     for (target, _) in &quotas {
         let charged = server.commit(target, call.query.dry_run, |live| {
-            live.map_or(Ok(Next::Keep), |live| {
+            live.map_or(Ok(WriteAction::Keep), |live| {
                 charge(call, &live.value, name, active)
             })
         });
@@ -55,7 +55,7 @@ fn active_pods(server: &Inner, call: &Call) -> Result<i64> {
     Ok(i64::try_from(active.count()).unwrap_or(i64::MAX))
 }
 
-fn charge(call: &Call, quota: &Value, pod: &str, active: i64) -> Result<Next> {
+fn charge(call: &Call, quota: &Value, pod: &str, active: i64) -> Result<WriteAction> {
     let mut charged = quota.clone();
     for count in COUNTS {
         let number = |pointer: &str| {
@@ -80,8 +80,8 @@ fn charge(call: &Call, quota: &Value, pod: &str, active: i64) -> Result<Next> {
         }
     }
     Ok(if charged == *quota {
-        Next::Keep
+        WriteAction::Keep
     } else {
-        Next::Put(charged)
+        WriteAction::Put(charged)
     })
 }

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use crate::continuation::Continuation;
 use crate::history::ChangeKind;
 use crate::keys;
-use crate::object::{self, Traits};
+use crate::object::{self, SelectableFields};
 use crate::output::{ListMeta, Output, traits_of};
 use crate::pieces::Pieces;
 use crate::query::Query;
@@ -100,13 +100,13 @@ pub(crate) fn list(
         let current = state.revision();
         let revision = start.revision(current)?;
         let past = if revision == current {
-            Past::default()
+            ChangesSinceRevision::default()
         } else {
             let expired = || match &start.page {
                 Some(page) => page.expired(),
                 None => Status::expired(EXPIRED),
             };
-            Past::between(
+            ChangesSinceRevision::between(
                 channel.since(revision, usize::MAX).map_err(|_| expired())?,
                 current,
                 &scope,
@@ -163,7 +163,7 @@ impl Scope<'_> {
             return Ok(true);
         }
         let traits = if self.selector.needs_labels_only() {
-            Traits::labels_of(value)?
+            SelectableFields::labels_of(value)?
         } else {
             traits_of(value, self.resource)?
         };
@@ -228,14 +228,14 @@ impl Scope<'_> {
 
 /// The objects that were created or deleted since the revision of a list.
 #[derive(Default)]
-struct Past {
+struct ChangesSinceRevision {
     /// The keys of objects that did not exist at that revision.
     added: HashMap<String, ()>,
     /// The objects that existed at that revision and have been deleted since.
     deleted: BTreeMap<String, Bytes>,
 }
 
-impl Past {
+impl ChangesSinceRevision {
     fn between(
         changes: Vec<Arc<crate::history::Change>>,
         current: u64,
@@ -280,7 +280,7 @@ fn collect(
     state: &dyn Read,
     start: &Start,
     limit: usize,
-    mut past: Past,
+    mut past: ChangesSinceRevision,
 ) -> Result<Page> {
     let limit = if limit == 0 { usize::MAX } else { limit };
     let mut items: Vec<Bytes> = Vec::new();

@@ -6,7 +6,7 @@ use configurator_schema::{FieldError, patch as patches};
 use http::{Method, StatusCode};
 use serde_json::{Value, json};
 
-use crate::create::Recording;
+use crate::create::WriteKind;
 use crate::object::{self, Live};
 use crate::resource::{Resource, ScalePaths};
 use crate::server::{Call, Inner, Reply};
@@ -45,7 +45,7 @@ pub(crate) async fn answer(
                 patched(call, scale_of(paths, &live.value), &document)?
             };
             let wanted = scaled(resource, paths, live, &scale)?;
-            update::change(server, call, live, wanted, Part::Scale, Recording::Update)
+            update::change(server, call, live, wanted, Part::Scale, WriteKind::Update)
         })
         .await?;
     let body = scale_of(paths, &object::parse_stored(&outcome.object)?);

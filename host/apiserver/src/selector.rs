@@ -4,7 +4,7 @@ use memchr::memmem::Finder;
 use serde_json::json;
 
 use crate::labels::{self, LabelRequirement};
-use crate::object::Traits;
+use crate::object::SelectableFields;
 use crate::resource::Resource;
 use crate::status::{Result, Status};
 
@@ -96,7 +96,7 @@ impl Selector {
             .map(|r| r.value.as_str())
     }
 
-    pub(crate) fn matches(&self, namespace: &str, name: &str, traits: &Traits) -> bool {
+    pub(crate) fn matches(&self, namespace: &str, name: &str, traits: &SelectableFields) -> bool {
         self.matches_key(namespace, name)
             && self
                 .fields
@@ -188,7 +188,7 @@ mod tests {
 
     #[track_caller]
     fn check(labels: &str, fields: &str, expected: bool) {
-        let traits = Traits {
+        let traits = SelectableFields {
             labels: vec![("app".into(), "web".into()), ("tier".into(), "3".into())],
             fields: pods()
                 .fields

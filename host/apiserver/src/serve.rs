@@ -199,7 +199,7 @@ fn listen<A: Servable, S: Future<Output = ()> + Send + 'static>(
     shutdown: S,
 ) -> Result<(ServedAt, impl Future<Output = ()> + Send + 'static), ServeError> {
     let token = token.unwrap_or_else(|| identity.token.clone());
-    let door = Door {
+    let door = TlsServer {
         api,
         open_paths,
         acceptor: TlsAcceptor::from(Arc::new(identity.server_config()?)),
@@ -216,7 +216,7 @@ fn listen<A: Servable, S: Future<Output = ()> + Send + 'static>(
 }
 
 /// The acceptor of TLS connections.
-struct Door<A> {
+struct TlsServer<A> {
     api: A,
     /// The paths that need no token.
     open_paths: &'static [&'static str],
@@ -225,7 +225,7 @@ struct Door<A> {
     graceful: GracefulShutdown,
 }
 
-impl<A: Servable> Door<A> {
+impl<A: Servable> TlsServer<A> {
     async fn run(self, listener: TcpListener, shutdown: impl Future<Output = ()> + Send) {
         let places = Arc::new(Semaphore::new(CONNECTIONS));
         let mut shutdown = std::pin::pin!(shutdown);

@@ -388,7 +388,7 @@ async fn answer(
     }
     let resource = registry
         .resource(&path.group, &path.version, &path.resource)
-        .ok_or_else(|| discovery::nothing_at(&registry, &path.group))?;
+        .ok_or_else(|| discovery::not_found_in_group(&registry, &path.group))?;
     if !resource.namespaced && path.namespace.is_some() {
         return Err(Status::no_such_path());
     }

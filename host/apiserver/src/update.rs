@@ -7,12 +7,12 @@ use http::StatusCode;
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
-use crate::create::{self, Recording};
+use crate::create::{self, WriteKind};
 use crate::object::{self, Live};
 use crate::resource::Resource;
 use crate::server::{Call, Inner, Reply};
 use crate::status::{Result, Status};
-use crate::write::Next;
+use crate::write::WriteAction;
 use crate::{admission, crd};
 
 /// The part of an object that a request may change.
@@ -90,11 +90,11 @@ pub(crate) async fn replace(
                         &[error],
                     ));
                 }
-                change(server, call, live, document, part, Recording::Update)
+                change(server, call, live, document, part, WriteKind::Update)
             }
             None if creates && object::meta(&document, "resourceVersion").is_empty() => {
-                create::prepare(server, call, document, Recording::Update, &mut Vec::new())
-                    .map(Next::Put)
+                create::prepare(server, call, document, WriteKind::Update, &mut Vec::new())
+                    .map(WriteAction::Put)
             }
             None => Err(Status::not_found(&call.resource, name)),
         }
@@ -123,8 +123,8 @@ pub(crate) fn change(
     live: &Live,
     mut wanted: Value,
     part: Part,
-    recording: Recording,
-) -> Result<Next> {
+    recording: WriteKind,
+) -> Result<WriteAction> {
     let resource = &call.resource;
     let old = &live.value;
     let name = object::name(old);
@@ -150,7 +150,7 @@ pub(crate) fn change(
     let sent = object::metadata_mut(&mut wanted).remove("managedFields");
     let sent_entries = sent.as_ref().and_then(Value::as_array).map(Vec::as_slice);
     let has_entries = sent_entries.is_some_and(|entries| !entries.is_empty());
-    let cleared = recording == Recording::Update
+    let cleared = recording == WriteKind::Update
         && sent_entries.is_some_and(|entries| entries.is_empty() || entries == [json!({})]);
     wanted = keep_other_parts(resource, old, wanted, part);
     // Only the server sets these fields.
@@ -203,7 +203,7 @@ pub(crate) fn change(
     }
     if cleared {
         object::set_meta(&mut wanted, "managedFields", Value::Null);
-    } else if recording == Recording::Update {
+    } else if recording == WriteKind::Update {
         if part == Part::Main && has_entries {
             object::set_meta(&mut wanted, "managedFields", sent.unwrap_or_default());
         }
@@ -211,8 +211,8 @@ pub(crate) fn change(
     } else {
         object::set_meta(&mut wanted, "managedFields", sent.unwrap_or_default());
     }
-    if same_but_times(old, &wanted) {
-        return Ok(Next::Keep);
+    if equal_ignoring_timestamps(old, &wanted) {
+        return Ok(WriteAction::Keep);
     }
     Ok(settle(resource, wanted))
 }
@@ -232,16 +232,16 @@ fn registry_key(call: &Call, name: &str) -> String {
 }
 
 /// Returns the write for an object: a removal if it is terminating and has no finalizers left, otherwise a put.
-pub(crate) fn settle(resource: &Resource, object: Value) -> Next {
+pub(crate) fn settle(resource: &Resource, object: Value) -> WriteAction {
     let held_by_namespace = resource.is("", "namespaces")
         && object
             .pointer("/spec/finalizers")
             .and_then(Value::as_array)
             .is_some_and(|finalizers| !finalizers.is_empty());
     if object::is_terminating(&object) && !object::has_finalizers(&object) && !held_by_namespace {
-        Next::Finish(object)
+        WriteAction::Finish(object)
     } else {
-        Next::Put(object)
+        WriteAction::Put(object)
     }
 }
 
@@ -348,7 +348,7 @@ fn generation_counts(resource: &Resource, old: &Value, new: &Value, part: Part) 
 }
 
 /// Returns whether two objects are equal apart from their `apiVersion` and the timestamps of their managed fields.
-fn same_but_times(old: &Value, new: &Value) -> bool {
+fn equal_ignoring_timestamps(old: &Value, new: &Value) -> bool {
     fn metadata(object: &Value) -> &Value {
         object.get("metadata").unwrap_or(&Value::Null)
     }

@@ -12,7 +12,7 @@ use configurator_store::{Read, StoreError, Transaction, WriteError};
 use serde_json::Value;
 
 use crate::history::{self, Change, ChangeKind};
-use crate::object::{self, Encoded, Live, Traits};
+use crate::object::{self, Encoded, Live, SelectableFields};
 use crate::resource::Resource;
 use crate::server::Inner;
 use crate::status::{Result, Status};
@@ -35,7 +35,7 @@ impl Target {
 
 /// The write to perform on an object.
 #[derive(Debug)]
-pub(crate) enum Next {
+pub(crate) enum WriteAction {
     /// Leaves the object unchanged and writes nothing.
     Keep,
     Put(Value),
@@ -72,13 +72,13 @@ impl Inner {
         self: &Arc<Self>,
         target: &Target,
         dry_run: bool,
-        mut compute: impl FnMut(Option<&Live>) -> Result<Next>,
+        mut compute: impl FnMut(Option<&Live>) -> Result<WriteAction>,
     ) -> Result<Outcome> {
         for _ in 0..ATTEMPTS {
             let live = self.live(target)?;
             let mut answer = None;
             let (value, remove) = match compute(live.as_ref())? {
-                Next::Keep => {
+                WriteAction::Keep => {
                     let live =
                         live.ok_or_else(|| Status::not_found(&target.resource, &target.name))?;
                     return Ok(Outcome {
@@ -87,9 +87,9 @@ impl Inner {
                         removed: false,
                     });
                 }
-                Next::Put(value) => (value, false),
-                Next::Remove(value) => (value, true),
-                Next::Finish(value) => {
+                WriteAction::Put(value) => (value, false),
+                WriteAction::Remove(value) => (value, true),
+                WriteAction::Finish(value) => {
                     let Some(live) = &live else {
                         return Err(Status::not_found(&target.resource, &target.name));
                     };
@@ -106,7 +106,7 @@ impl Inner {
             let created = live.is_none();
             let plan = self.plan(target, live, &value, remove)?;
             if dry_run {
-                let object = self.store.read(|state| plan.rehearse(state))??;
+                let object = self.store.read(|state| plan.dry_run_write(state))??;
                 return Ok(Outcome {
                     object: answer.unwrap_or(object),
                     created,
@@ -195,13 +195,13 @@ impl Inner {
             .collect();
         let mut chores = Vec::new();
         if !remove {
-            chores.extend(garbage::chores_of(resource, &key, value));
+            chores.extend(garbage::cleanup_tasks_for(resource, &key, value));
         }
         if self.options.namespace_defaults {
             chores.extend(namespace_defaults::chore_of(target, old.is_none(), remove));
         }
-        let traits = Traits::of(value, resource);
-        let before = old.as_ref().map(|old| Traits::of(old, resource));
+        let traits = SelectableFields::of(value, resource);
+        let before = old.as_ref().map(|old| SelectableFields::of(old, resource));
         let left = match (&old, &before) {
             (Some(old), Some(before)) if !remove && *before != traits => {
                 Some(Encoded::new(old, &resource.stored_api_version)?)
@@ -317,8 +317,8 @@ struct Plan {
     encoded: Encoded,
     remove: bool,
     uid: String,
-    traits: Traits,
-    before: Option<Traits>,
+    traits: SelectableFields,
+    before: Option<SelectableFields>,
     left: Option<Encoded>,
     index_add: Vec<String>,
     index_remove: Vec<String>,
@@ -333,7 +333,7 @@ struct Plan {
 
 impl Plan {
     /// Performs a dry run: returns the object as it would be stored.
-    fn rehearse(&self, state: &dyn Read) -> Result<Bytes> {
+    fn dry_run_write(&self, state: &dyn Read) -> Result<Bytes> {
         self.check(state)?;
         Ok(match &self.expected {
             Some(live) => {

@@ -29,7 +29,7 @@ impl Part {
 ///
 /// On Linux 6.12 and later, this also lengthens the scheduler slice, so that a waking thread with a shorter slice preempts this thread.
 /// Otherwise the waking thread may wait for the next scheduler tick, about 4 ms.
-pub fn give_way(part: Part) {
+pub fn lower_priority(part: Part) {
     const SLICE: Duration = Duration::from_millis(50);
     // On Linux this affects the calling thread only.
     if let Ok(niceness) = nice(part.niceness()) {
@@ -100,7 +100,7 @@ mod tests {
     fn a_thread_that_gives_way_has_a_lower_priority_and_others_do_not() {
         let before = getpriority_process(None).unwrap();
         let given = std::thread::spawn(|| {
-            give_way(Part::Quarter);
+            lower_priority(Part::Quarter);
             getpriority_process(None).unwrap()
         });
         assert!(given.join().unwrap() > before);

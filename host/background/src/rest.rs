@@ -24,7 +24,7 @@ pub(crate) fn begin() {
 
 /// Pauses a [background](crate::work::Background) job if it has worked for 1 ms. Does nothing on other threads. Jobs call this between steps
 /// that each take less than 1 ms.
-pub fn rest_if_due() {
+pub fn pause_if_due() {
     let is_due = RESTED.get().is_some_and(|rested| rested.elapsed() >= WORK);
     if is_due {
         thread::sleep(REST);
@@ -39,13 +39,13 @@ mod tests {
     #[test]
     fn a_job_rests_after_each_millisecond() {
         // Other threads do not pause.
-        rest_if_due();
+        pause_if_due();
         assert!(RESTED.get().is_none());
         let job = thread::spawn(|| {
             begin();
             let began = RESTED.get();
             while RESTED.get() == began {
-                rest_if_due();
+                pause_if_due();
             }
             RESTED
                 .get()

@@ -180,10 +180,10 @@ fn started(workshop: &mut Workshop<'_>, name: &str, core: Vec<u8>) -> Result<Vec
     let (started, written) =
         preinitialise(&core, READY).map_err(|message| workshop.refused(name, message))?;
     for line in written.lines() {
-        workshop.say(line);
+        workshop.report_line(line);
     }
     Ok(started.unwrap_or_else(|| {
-        workshop.say(
+        workshop.report_line(
             "this version of Go seeds its generators only once: every call starts the runtime anew",
         );
         core

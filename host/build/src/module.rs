@@ -161,7 +161,7 @@ impl Workshop<'_> {
         (self.progress)(Progress::Step(what));
     }
 
-    pub(crate) fn say(&mut self, line: &str) {
+    pub(crate) fn report_line(&mut self, line: &str) {
         (self.progress)(Progress::Said(line));
     }
 

@@ -124,8 +124,9 @@ fn authorize_as(
     capabilities: &Capabilities,
     ceiling: &Ceiling,
 ) -> Result<AuthorizedOperation, Denied> {
-    let both =
-        |check: &dyn Fn(&Capabilities) -> Result<(), Fault>| held_by(capabilities, ceiling, check);
+    let both = |check: &dyn Fn(&Capabilities) -> Result<(), Fault>| {
+        check_all_rules(capabilities, ceiling, check)
+    };
     let mut kubernetes = None;
     let mut operation = operation.clone();
     let readable = match &mut operation {
@@ -144,7 +145,7 @@ fn authorize_as(
             all_or_identity(reads || may_read.is_ok())
         }
         Operation::Config(request) => {
-            leave_out_own(&mut request.partition, caller);
+            normalize_partition(&mut request.partition, caller);
             let partition = request.partition.as_deref();
             let mut each = Vec::with_capacity(request.operations.len());
             for operation in &request.operations {
@@ -157,7 +158,7 @@ fn authorize_as(
             Readable::Each(each)
         }
         Operation::Secret(request) => {
-            leave_out_own(&mut request.partition, caller);
+            normalize_partition(&mut request.partition, caller);
             both(&|rules| rules.check_secret(request, request.verb))?;
             let get = |rules: &Capabilities| rules.check_secret(request, SecretVerb::Get);
             all_or_identity(both(&get).is_ok())
@@ -180,7 +181,7 @@ fn authorize_as(
 }
 
 /// Clears `partition` if it names the Configurator's own partition, which is the default.
-fn leave_out_own(partition: &mut Option<String>, caller: Caller<'_>) {
+fn normalize_partition(partition: &mut Option<String>, caller: Caller<'_>) {
     let own = caller.partition;
     partition.take_if(|named| !own.is_empty() && named == own);
 }
@@ -196,7 +197,7 @@ fn all_or_identity(is_all: bool) -> Readable {
 ///
 /// # Errors
 /// Fails if `check` fails.
-pub fn held_by(
+pub fn check_all_rules(
     capabilities: &Capabilities,
     ceiling: &Ceiling,
     check: impl Fn(&Capabilities) -> Result<(), Fault>,

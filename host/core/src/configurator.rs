@@ -143,12 +143,12 @@ pub struct SetOptions {
     /// The limits of the history of each set. `None`: the host keeps no history.
     pub undo: Option<UndoOptions>,
     /// Set while the Configurator is being deleted. Its sets then end, although their owners remain.
-    pub ending: Option<Ending>,
+    pub ending: Option<SetTeardown>,
 }
 
 /// The termination of the sets of a Configurator that is being deleted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Ending {
+pub struct SetTeardown {
     /// The time when the Configurator's deletion started.
     pub since: Timestamp,
     /// True if the members remain and only lose the marks of their sets. Otherwise they are deleted.
@@ -228,7 +228,7 @@ impl Configurator {
 
     /// Returns how the sets end if the Configurator is being deleted, or `None` if they do not end.
     #[must_use]
-    pub fn ending(&self) -> Option<Ending> {
+    pub fn ending(&self) -> Option<SetTeardown> {
         self.sets.as_ref()?.ending
     }
 }

@@ -54,7 +54,7 @@ fn own_fields<'a>(managed_fields: Option<&'a Value>, own: &str) -> Vec<&'a Map<S
             entry
                 .get("manager")
                 .and_then(Value::as_str)
-                .is_some_and(|manager| field_manager::is_of(own, manager))
+                .is_some_and(|manager| field_manager::belongs_to(own, manager))
         })
         .filter_map(|entry| entry.get("fieldsV1").and_then(Value::as_object))
         .collect()

@@ -126,7 +126,7 @@ impl FaultKind {
 
     /// Returns whether the request itself is wrong, as opposed to the state of the server.
     #[must_use]
-    pub const fn is_of_request(self) -> bool {
+    pub const fn is_request_error(self) -> bool {
         match self {
             Self::ResourceGeneric
             | Self::ResourceMutation

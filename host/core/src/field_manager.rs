@@ -77,13 +77,13 @@ pub fn of_released(configurator: &ObjectRef) -> String {
 
 /// Returns whether `manager` writes on behalf of any Configurator.
 #[must_use]
-pub fn is_of_any(manager: &str) -> bool {
+pub fn is_configurator_manager(manager: &str) -> bool {
     manager.starts_with(NAMESPACED) || manager.starts_with(CLUSTER)
 }
 
 /// Returns whether `manager` belongs to the Configurator whose request manager is `own`.
 #[must_use]
-pub fn is_of(own: &str, manager: &str) -> bool {
+pub fn belongs_to(own: &str, manager: &str) -> bool {
     manager
         .strip_prefix(own)
         .is_some_and(|rest| matches!(rest, "" | STATUS | STATE | SET | MARK | RELEASED))
@@ -114,13 +114,13 @@ mod tests {
                 of_marks(own),
                 of_released(own),
             ] {
-                assert!(is_of_any(&manager));
+                assert!(is_configurator_manager(&manager));
                 for other in [&team, &cluster] {
-                    assert_eq!(is_of(&of_requests(other), &manager), own == other);
+                    assert_eq!(belongs_to(&of_requests(other), &manager), own == other);
                 }
             }
         }
-        assert!(!is_of_any("kubectl"));
+        assert!(!is_configurator_manager("kubectl"));
     }
 
     #[test]

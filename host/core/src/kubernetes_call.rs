@@ -208,7 +208,7 @@ impl KubernetesCall {
     ///
     /// # Errors
     /// Fails if the call's body is not a whole object.
-    pub fn pinned(&self, uid: &str) -> Result<Self, String> {
+    pub fn with_uid_precondition(&self, uid: &str) -> Result<Self, String> {
         let mut request = self.request.clone();
         request
             .precondition

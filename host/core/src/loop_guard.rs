@@ -11,10 +11,10 @@ pub const FREE_ECHOES: u32 = 5;
 /// The time after a write within which a change counts as its echo.
 pub const ECHO_WINDOW: Duration = Duration::from_secs(10);
 /// The maximum delay between two runs.
-pub const MAX_SPACE: Duration = Duration::from_secs(300);
+pub const MAX_DELAY: Duration = Duration::from_secs(300);
 
 /// The loop detector for one object. An echo is a change of the object right after one of its runs wrote something. From the sixth
-/// consecutive echo, the next run waits 1 s, 2 s, and so on, up to [`MAX_SPACE`].
+/// consecutive echo, the next run waits 1 s, 2 s, and so on, up to [`MAX_DELAY`].
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct LoopGuard {
     echoes: u32,
@@ -72,7 +72,7 @@ impl LoopGuard {
     fn space(&self) -> Duration {
         match self.echoes.checked_sub(FREE_ECHOES + 1) {
             None => Duration::ZERO,
-            Some(steps) => doubled(Duration::from_secs(1), steps, MAX_SPACE),
+            Some(steps) => doubled(Duration::from_secs(1), steps, MAX_DELAY),
         }
     }
 }

@@ -38,6 +38,8 @@ pub struct OutputRules<'a> {
     pub applied: &'a Applied,
     /// True if the handler is a leaf of a machine's tree. A leaf may be entered again, wait, and name the next phase.
     pub is_leaf: bool,
+    /// True if the handler is a leaf with `once`. Only then can the host promise to send a request at most once.
+    pub is_once: bool,
     /// The rule that allows or forbids a desired set.
     pub sets: SetRule<'a>,
     /// The namespace whose store partition is the default. Empty for the partition of cluster-scoped Configurators.
@@ -329,9 +331,9 @@ fn apply_of(request: &Request) -> Option<(&Request, &KubernetesRequest)> {
 const NO_URL: &str = "the URL is none of http or https with a host";
 
 fn check_request(request: &Request, rules: OutputRules<'_>) -> Result<(), Fault> {
-    if request.once && !rules.is_leaf {
+    if request.once && !rules.is_once {
         return Err(unsupported(
-            "`once` is valid in nodes of a machine only".to_owned(),
+            "`once` needs a node of a machine that has `once: true`".to_owned(),
         ));
     }
     if request.is_declarative && !request.operation.is_mutating() {

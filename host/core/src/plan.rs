@@ -368,7 +368,7 @@ impl Failure {
             request_name: request_name.into(),
             reaction: fault.kind.reaction(),
             server: fault.kind.sink().map(Server::behind).map(Box::new),
-            is_of_module: fault.kind.is_of_request(),
+            is_of_module: fault.kind.is_request_error(),
             fault,
         }
     }

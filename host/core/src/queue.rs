@@ -23,7 +23,7 @@ pub use objects::Observed;
 use batches::{Lane, OpenBatch};
 use lines::{Lines, Running};
 use pace::Pace;
-use slot::{Live, Slot, Vain, Work};
+use slot::{Live, RetryState, Slot, Work};
 use timers::{Timer, TimerKey};
 
 mod batches;
@@ -101,7 +101,7 @@ pub enum Action<R> {
         uid: String,
     },
     /// The object has failed permanently. The queue stops retrying until the object changes.
-    GiveUp {
+    FailPermanently {
         /// The namespace and name of the object.
         key: ObjectRef,
         /// The uid of the object.
@@ -463,7 +463,7 @@ impl<R> Queue<R> {
     /// permanently. Runs that are in progress or paused continue, and the new runs follow them. A run that waits for objects is abandoned,
     /// because those objects may never become ready.
     pub fn renew(&mut self, is_one: impl Fn(&str) -> bool, now: Timestamp) -> Vec<Action<R>> {
-        self.begin_waiting_anew(&is_one, now);
+        self.restart_waits(&is_one, now);
         let all = self.slots.iter();
         let all: Vec<(ObjectRef, Work)> = all.map(|(key, slot)| (key.clone(), slot.work)).collect();
         for (key, work) in all {
@@ -474,7 +474,7 @@ impl<R> Queue<R> {
                 match work {
                     Work::Running(_) | Work::Paused(_) => live.renews = true,
                     Work::Idle | Work::Queued(_) | Work::Delayed(_) => {
-                        live.vain = Vain::default();
+                        live.vain = RetryState::default();
                         live.pending.get_or_insert(WatchEvent::Resync);
                         self.wake(&key, now);
                     }
@@ -490,11 +490,11 @@ impl<R> Queue<R> {
         is_one: impl Fn(&str) -> bool,
         now: Timestamp,
     ) -> Vec<Action<R>> {
-        self.begin_waiting_anew(&is_one, now);
+        self.restart_waits(&is_one, now);
         self.finish_call(now)
     }
 
-    fn begin_waiting_anew(&mut self, is_one: &impl Fn(&str) -> bool, now: Timestamp) {
+    fn restart_waits(&mut self, is_one: &impl Fn(&str) -> bool, now: Timestamp) {
         let paused = self.paused.values();
         let waiting = paused.filter(|paused| paused.awaits != AwaitedObjects::None);
         let members = waiting.flat_map(|paused| &paused.members);
@@ -512,7 +512,7 @@ impl<R> Queue<R> {
     /// Immediately retries this object, at a person's request.
     fn retry_now(&mut self, key: &ObjectRef, now: Timestamp) -> Vec<Action<R>> {
         if let Some(live) = self.live_mut(key) {
-            live.vain = Vain::default();
+            live.vain = RetryState::default();
             live.completed = None;
             live.pending = Some(WatchEvent::Resync);
         }

@@ -155,7 +155,7 @@ struct Known {
 }
 
 #[derive(Debug)]
-struct Held {
+struct HeldShard {
     /// The time at which the last successful renewal was sent.
     renewed: Timestamp,
     is_draining: bool,
@@ -165,14 +165,14 @@ struct Held {
 
 /// A marker for the state of the ring at the time of a query to the server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Asked(u64);
+pub struct QueryMarker(u64);
 
 /// One host's part in sharing the objects.
 #[derive(Debug)]
 pub struct Ring {
     options: RingOptions,
     known: BTreeMap<LeaseId, Known>,
-    held: BTreeMap<u16, Held>,
+    held: BTreeMap<u16, HeldShard>,
     /// The time at which this host's own lease was last renewed.
     alive: Option<Timestamp>,
     /// Leases that are being written.
@@ -214,12 +214,12 @@ impl Ring {
     /// Returns a marker for a Lease query that is sent now. The response is newer than everything that the ring knows at this point,
     /// regardless of its versions.
     #[must_use]
-    pub const fn asked(&self) -> Asked {
-        Asked(self.learned)
+    pub const fn asked(&self) -> QueryMarker {
+        QueryMarker(self.learned)
     }
 
     /// Records the server's response to a listing of all Leases.
-    pub fn listed(&mut self, leases: Vec<(LeaseId, Lease)>, asked: Asked, now: Timestamp) {
+    pub fn listed(&mut self, leases: Vec<(LeaseId, Lease)>, asked: QueryMarker, now: Timestamp) {
         let there: BTreeSet<LeaseId> = leases.iter().map(|(id, _)| id.clone()).collect();
         self.known
             .retain(|id, known| there.contains(id) || known.learned > asked.0);
@@ -241,7 +241,7 @@ impl Ring {
     /// The versions of a server only increase. If the response has an older version than the ring knew before the query, the server was
     /// restored from a backup. The ring then accepts the response. If this host held a shard under the lease, it loses the shard, because
     /// other hosts may rely on the restored state.
-    pub fn found(&mut self, id: LeaseId, lease: Lease, asked: Asked, now: Timestamp) {
+    pub fn found(&mut self, id: LeaseId, lease: Lease, asked: QueryMarker, now: Timestamp) {
         let is_rolled_back = self.known.get(&id).is_some_and(|known| {
             let reuses_version = lease.version == known.lease.version && lease != known.lease;
             known.learned <= asked.0
@@ -311,7 +311,7 @@ impl Ring {
                 } else if now < sent.after(self.options.lease) && self.is_mine(id) {
                     let is_draining = false;
                     let renewed = sent;
-                    let held = Held {
+                    let held = HeldShard {
                         renewed,
                         is_draining,
                         is_void: false,

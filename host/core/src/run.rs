@@ -416,6 +416,7 @@ impl Run {
             max_requests: self.configurator.max_requests,
             applied: &self.applied,
             is_leaf: self.role().is_some_and(|role| role != Role::Upkeep),
+            is_once: self.leaf.as_ref().is_some_and(|leaf| leaf.entry.once),
             sets: self.set_rule(),
             partition: &self.configurator.key.namespace,
         }
@@ -506,7 +507,7 @@ impl Run {
         // The next leaf sees errors caught here.
         let is_last = self.leaf.is_none() && self.position + 1 >= self.phases().len();
         let mut concluded = plan::conclude(&plan, results, is_last, self.is_batch());
-        self.spare_the_whole(&mut concluded);
+        self.park_whole_batch(&mut concluded);
         let leaving: BTreeSet<&ObjectRef> = concluded.charged.keys().collect();
         let (leavers, members) = std::mem::take(&mut self.members)
             .into_iter()
@@ -601,7 +602,7 @@ impl Run {
     }
 
     /// Makes the batch wait as a whole if a server temporarily refused every one of its objects.
-    fn spare_the_whole(&self, concluded: &mut Conclusion) {
+    fn park_whole_batch(&self, concluded: &mut Conclusion) {
         let charged = &mut concluded.charged;
         let parks = |member: &Member| {
             let failure = charged.get(&member.key);

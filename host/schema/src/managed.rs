@@ -263,7 +263,7 @@ impl Managed {
         id: Id,
         now: Timestamp,
     ) {
-        let nothing = schema.hollow(after);
+        let nothing = schema.empty_object_for(after);
         let found = schema.root.compare(before.unwrap_or(&nothing), after);
         let mut touched = found.added.union(&found.modified);
         if schema.builtin && id.subresource.is_empty() {
@@ -343,7 +343,7 @@ impl Managed {
 impl Schema {
     /// Returns the empty object that a create is compared against. Built-in types always contain some nested objects, even if empty, so no
     /// manager gains ownership of `spec` itself.
-    fn hollow(&self, after: &Value) -> Value {
+    fn empty_object_for(&self, after: &Value) -> Value {
         let mut object = Map::new();
         object.insert("metadata".to_owned(), json!({}));
         if self.builtin {

@@ -55,7 +55,7 @@ pub fn build(args: &BuildArgs) -> anyhow::Result<ExitCode> {
     };
     match build.run(&mut shown) {
         Ok(built) => {
-            tell(&built, since);
+            print_built(&built, since);
             Ok(ExitCode::SUCCESS)
         }
         // The compiler output was already printed above.
@@ -83,7 +83,7 @@ pub(super) fn shown(progress: Progress<'_>) {
 }
 
 /// Prints a summary of the built module.
-pub(super) fn tell(built: &Built, since: Instant) {
+pub(super) fn print_built(built: &Built, since: Instant) {
     let Built {
         path,
         size,

@@ -14,9 +14,9 @@ use configurator_guest::functions::CompiledFunctions;
 use notify::{EventKind, RecursiveMode, Watcher as _};
 use tokio::sync::watch;
 
-use super::build::{shown, tell, work_folder};
+use super::build::{print_built, shown, work_folder};
 use super::manifests;
-use super::run::{self, Renewed, RunArgs};
+use super::run::{self, RunArgs, WatchedManifest};
 use super::simulate::Player;
 use super::terminal::{BAD, FAINT, GOOD};
 
@@ -84,7 +84,7 @@ pub fn dev(args: DevArgs) -> anyhow::Result<ExitCode> {
         anyhow::ensure!(workbench.wait(&changed), "its folder cannot be watched");
     }
     run.with_module(
-        Renewed {
+        WatchedManifest {
             file: declaration,
             changed: renewals,
         },
@@ -94,7 +94,7 @@ pub fn dev(args: DevArgs) -> anyhow::Result<ExitCode> {
     thread::Builder::new().name("dev".into()).spawn(move || {
         while workbench.wait(&changed) {
             match workbench.work() {
-                Ok(true) if workbench.is_declared_anew() => {
+                Ok(true) if workbench.has_declaration_changed() => {
                     declared.send_replace(());
                 }
                 Ok(_) => {}
@@ -157,7 +157,7 @@ impl Workbench {
                 tools: Tools::from_env(),
             },
         };
-        workbench.is_declared_anew();
+        workbench.has_declaration_changed();
         Ok(workbench)
     }
 
@@ -169,7 +169,7 @@ impl Workbench {
         let since = Instant::now();
         match self.build.run(&mut shown) {
             Ok(built) => {
-                tell(&built, since);
+                print_built(&built, since);
                 self.has_built = true;
                 self.play(&built);
                 Ok(true)
@@ -187,7 +187,7 @@ impl Workbench {
     }
 
     /// Returns whether the Configurator has changed since the last call.
-    fn is_declared_anew(&mut self) -> bool {
+    fn has_declaration_changed(&mut self) -> bool {
         let now = fs::read(self.build.folder.join(DECLARATION)).unwrap_or_default();
         let is_other = now != self.declaration;
         self.declaration = now;

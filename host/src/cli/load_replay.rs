@@ -14,7 +14,7 @@ use serde::Serialize;
 
 use super::table::table;
 use super::{key_of, replay};
-use crate::recording::{Recording, kept, module_path, said};
+use crate::recording::{Recording, kept, module_path, result_as_json};
 
 const PERCENTILES: [(&str, usize); 5] = [
     ("p50", 50),
@@ -139,7 +139,7 @@ fn compare(args: &LoadReplayArgs) -> anyhow::Result<Comparison> {
             comparison.new_errors +=
                 usize::from(has_failed(&new.result) && !has_failed(&old.result));
             comparison.differing_calls +=
-                usize::from(said(&kept(old.result)) != said(&kept(new.result)));
+                usize::from(result_as_json(&kept(old.result)) != result_as_json(&kept(new.result)));
             for result in &call.results {
                 if let Some((request, finished)) =
                     call.request(&result.request_name).zip(result.finished)

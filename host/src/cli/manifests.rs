@@ -252,7 +252,7 @@ fn holds(live: &Value, wanted: &Value) -> bool {
 }
 
 /// Returns whether a cluster error is transient, that is, whether it may clear without a local change.
-pub fn may_pass(error: &anyhow::Error) -> bool {
+pub fn is_transient(error: &anyhow::Error) -> bool {
     match error.downcast_ref::<ObjectError>() {
         Some(ObjectError::Client(_)) => true,
         Some(ObjectError::Refused(status)) => {

@@ -95,7 +95,7 @@ enum Command {
         #[command(flatten)]
         object: flow::Object,
         #[command(flatten)]
-        giver: flow::Giver,
+        giver: flow::RequesterArgs,
     },
     /// Show the workflow of an object. Same as `flow show`.
     Show {

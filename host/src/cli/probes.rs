@@ -37,9 +37,9 @@ pub async fn serve(
         let trouble = trouble.borrow().clone();
         async move {
             let waiting: Vec<&str> = report
-                .keepers
+                .reconcilers
                 .iter()
-                .filter(|(_, keeper)| !keeper.is_bootstrapped)
+                .filter(|(_, reconciler)| !reconciler.is_bootstrapped)
                 .map(|(name, _)| name.as_str())
                 .collect();
             if report.is_ready() {

@@ -21,7 +21,7 @@ use serde::Serialize;
 use super::manifests::{self, Manifest};
 use super::settings::Settings;
 use super::{embedded, servers};
-use crate::rights::{self, On, Rights, Scope, Watched};
+use crate::rights::{self, Rights, RuleTarget, Scope, WatchedResource};
 use crate::{declaration, objects};
 
 /// The maximum length of a comment line.
@@ -134,7 +134,7 @@ async fn kinds(kubeconfig: Option<&Path>, manifests: Vec<Manifest>) -> anyhow::R
 }
 
 /// Looks up the API resource of the watched kind.
-async fn watched(client: &Client, watch: &Watch) -> anyhow::Result<Watched> {
+async fn watched(client: &Client, watch: &Watch) -> anyhow::Result<WatchedResource> {
     let kind = GroupVersionKind::gvk(&watch.group, &watch.version, &watch.kind);
     let (resource, capabilities) = match discovery::pinned_kind(client, &kind).await {
         Err(error) if objects::is_missing(&error) => bail!(
@@ -144,7 +144,7 @@ async fn watched(client: &Client, watch: &Watch) -> anyhow::Result<Watched> {
         ),
         found => found.context("the cluster cannot be asked for its kinds")?,
     };
-    Ok(Watched::of(&resource, &capabilities))
+    Ok(WatchedResource::of(&resource, &capabilities))
 }
 
 /// The permissions of the host and of each ServiceAccount that it acts as.
@@ -157,7 +157,7 @@ struct AllRights {
 impl Rights {
     /// Returns the rules of one scope. Resources with the same names and verbs are merged into one rule. Names with the same resources and
     /// verbs are merged as well.
-    fn rules(granted: &BTreeMap<On, BTreeSet<&'static str>>) -> Vec<Rule> {
+    fn rules(granted: &BTreeMap<RuleTarget, BTreeSet<&'static str>>) -> Vec<Rule> {
         let mut rules: Vec<Rule> = Vec::new();
         for (on, verbs) in granted {
             let new = Rule {

@@ -40,7 +40,7 @@ pub fn replay(args: &ReplayArgs) -> anyhow::Result<ExitCode> {
         Some(file) => Some(load(&guest, file)?),
     };
     let mut modules = HashMap::new();
-    let mut made = Made::default();
+    let mut made = ReplayTotals::default();
     for path in &found {
         let recording = match Recording::read(path) {
             Ok(recording) => recording,
@@ -77,7 +77,7 @@ pub fn replay(args: &ReplayArgs) -> anyhow::Result<ExitCode> {
             }
         }
     }
-    made.tell();
+    made.print();
     Ok(match made.is_good() {
         true => ExitCode::SUCCESS,
         false => ExitCode::FAILURE,
@@ -128,7 +128,7 @@ fn replay_run(
 
 /// The running totals of a replay.
 #[derive(Default)]
-struct Made {
+struct ReplayTotals {
     runs: usize,
     calls: usize,
     differing: usize,
@@ -137,12 +137,12 @@ struct Made {
     unread: usize,
 }
 
-impl Made {
+impl ReplayTotals {
     const fn is_good(&self) -> bool {
         self.differing == 0 && self.unread == 0
     }
 
-    fn tell(&self) {
+    fn print(&self) {
         let Self {
             runs,
             calls,

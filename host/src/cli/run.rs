@@ -151,7 +151,7 @@ pub struct RunArgs {
     /// A manifest to reapply whenever it changes.
     #[arg(skip)]
     #[serde(skip)]
-    renewed: Option<Renewed>,
+    renewed: Option<WatchedManifest>,
     /// Send traces to this URL, using OTLP over HTTP.
     #[arg(long, value_name = "URL")]
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -160,7 +160,7 @@ pub struct RunArgs {
 
 /// A manifest that is reapplied on each change notification.
 #[derive(Clone)]
-pub struct Renewed {
+pub struct WatchedManifest {
     /// The file.
     pub file: PathBuf,
     /// The channel that signals changes to the file.
@@ -172,7 +172,7 @@ impl RunArgs {
     /// `functions`.
     pub fn with_module(
         &mut self,
-        declaration: Renewed,
+        declaration: WatchedManifest,
         look: Duration,
         functions: CompiledFunctions,
     ) {
@@ -191,7 +191,7 @@ impl RunArgs {
     }
 }
 
-impl Renewed {
+impl WatchedManifest {
     /// Reapplies the manifest after each change and prints the result.
     async fn keep(mut self, client: &Client) {
         while self.changed.changed().await.is_ok() {
@@ -395,7 +395,7 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
     let running = tokio::spawn(host.run(stop.clone().cancelled_owned()));
     if !objects.is_empty() {
         let number = objects.len();
-        if let Err(error) = manifests::apply(&cluster::patient(&client), objects).await {
+        if let Err(error) = manifests::apply(&cluster::with_retries(&client), objects).await {
             stop.cancel();
             running.await.context("the host broke off")?;
             return Err(error);
@@ -415,7 +415,7 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
             let _ = report
                 .wait_for(|report| {
                     let is_seen = |name: &String| {
-                        report.keepers.contains_key(name) || report.outside.contains(name)
+                        report.reconcilers.contains_key(name) || report.outside.contains(name)
                     };
                     declared.iter().all(is_seen) && report.is_ready() && report.is_settled()
                 })
@@ -472,11 +472,11 @@ async fn define(
 ) -> anyhow::Result<()> {
     let mut wait = FIRST_WAIT;
     loop {
-        let Err(error) = manifests::apply_crds(&cluster::patient(client)).await else {
+        let Err(error) = manifests::apply_crds(&cluster::with_retries(client)).await else {
             trouble.send_replace(None);
             return Ok(());
         };
-        let Some(url) = awaited.filter(|_| manifests::may_pass(&error)) else {
+        let Some(url) = awaited.filter(|_| manifests::is_transient(&error)) else {
             return Err(error);
         };
         let error = format!("{url}: {}", objects::explained(error.as_ref()));

@@ -142,7 +142,7 @@ pub fn sharding(settings: &Settings, client: &Client) -> Option<Sharding> {
     let given = &settings.sharding;
     let shards = given.shards?;
     let namespace = given.namespace.as_deref();
-    let host = given.host.clone().unwrap_or_else(machine);
+    let host = given.host.clone().unwrap_or_else(default_host_name);
     let mut sharding = Sharding::new(namespace.unwrap_or(client.default_namespace()), &host);
     sharding.shards = shards;
     if let Some(name) = &given.name {
@@ -155,7 +155,7 @@ pub fn sharding(settings: &Settings, client: &Client) -> Option<Sharding> {
 }
 
 /// Returns the name of the machine or Pod, converted to a valid Kubernetes name.
-fn machine() -> String {
+fn default_host_name() -> String {
     let name = std::env::var("HOSTNAME")
         .or_else(|_| std::fs::read_to_string("/etc/hostname"))
         .unwrap_or_default();

@@ -12,7 +12,7 @@ use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 
 use super::settings::user_folder;
 use super::terminal::{BAD, FAINT, GOOD, WAITING};
-use crate::simulator::explore::{Exploration, Explored};
+use crate::simulator::explore::{Exploration, ExplorationReport};
 use crate::simulator::scenario::Scenario;
 use crate::simulator::{Simulator, SimulatorError};
 
@@ -56,7 +56,7 @@ struct Played {
     description: String,
     took: Duration,
     mistakes: Vec<String>,
-    explored: Option<Explored>,
+    explored: Option<ExplorationReport>,
 }
 
 /// Runs the scenarios and prints the failures. A scenario that cannot be read or run counts as failed and does not stop the others.
@@ -246,7 +246,7 @@ fn print(played: &Played, is_changed: bool) {
     };
     anstream::println!("{style}{mark}{style:#} {name}{changed} {FAINT}{took:.1?}{about}{FAINT:#}");
     if let Some(explored) = explored {
-        let Explored {
+        let ExplorationReport {
             singles,
             pairs,
             calls,

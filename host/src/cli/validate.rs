@@ -14,7 +14,7 @@ use super::manifests::{self, Manifest};
 use super::servers;
 use super::settings::{ByteSize, Settings};
 use super::terminal::{BAD, FAINT, GOOD};
-use crate::controller::keeper::{check_memory, check_module};
+use crate::controller::reconciler::{check_memory, check_module};
 use crate::declaration::{self, FlowSet};
 use crate::module_source::{ModuleDirectory, ModulePolicies, ModuleSource as _};
 use crate::resource;

@@ -240,7 +240,7 @@ async fn patch_status(client: &Client, key: &ObjectRef, body: &serde_json::Value
 
 /// An API request to make for a Command.
 #[derive(Debug)]
-pub(crate) enum Errand {
+pub(crate) enum CommandTask {
     /// Checks whether the target exists. Holds the Command's uid, then the target's key and uid.
     Ask(String, ObjectRef, String),
     /// Marks a Command as refused for this reason.
@@ -254,15 +254,15 @@ pub(crate) enum Errand {
 }
 
 /// Runs errands concurrently with a worker's loop, a limited number at a time.
-pub(crate) struct Errands {
+pub(crate) struct CommandTasks {
     client: Client,
     machine: Option<Arc<MachineContext>>,
     clock: SharedClock,
-    waiting: VecDeque<Errand>,
+    waiting: VecDeque<CommandTask>,
     under_way: FuturesUnordered<BoxFuture<'static, Option<(String, bool)>>>,
 }
 
-impl Errands {
+impl CommandTasks {
     pub(crate) fn new(
         client: Client,
         machine: Option<Arc<MachineContext>>,
@@ -277,7 +277,7 @@ impl Errands {
         }
     }
 
-    pub(crate) fn push(&mut self, errand: Errand) {
+    pub(crate) fn push(&mut self, errand: CommandTask) {
         self.waiting.push_back(errand);
         self.begin();
     }
@@ -320,13 +320,13 @@ impl Errands {
 }
 
 async fn run(
-    errand: Errand,
+    errand: CommandTask,
     client: Client,
     machine: Option<Arc<MachineContext>>,
     clock: SharedClock,
 ) -> Option<(String, bool)> {
     match errand {
-        Errand::Ask(command, target, uid) => {
+        CommandTask::Ask(command, target, uid) => {
             let machine = machine?;
             loop {
                 match machine.store.object(&target, &uid).await {
@@ -338,13 +338,13 @@ async fn run(
                 }
             }
         }
-        Errand::Refuse(command, why) => {
+        CommandTask::Refuse(command, why) => {
             answer(&client, &command, Answer::Refused(&why), clock.now()).await;
         }
-        Errand::Wait(command, why) => {
+        CommandTask::Wait(command, why) => {
             answer(&client, &command, Answer::Pending(&why), clock.now()).await;
         }
-        Errand::LookUp(command, version, target) => {
+        CommandTask::LookUp(command, version, target) => {
             let machine = machine?;
             let uid = loop {
                 match machine.store.uid(&target).await {
@@ -367,7 +367,7 @@ async fn run(
             });
             patch_status(&client, &command.key, &body).await;
         }
-        Errand::Delete(own, uid) => {
+        CommandTask::Delete(own, uid) => {
             let api: Api<Command> = Api::namespaced(client, &own.namespace);
             let params = DeleteParams::default().preconditions(Preconditions {
                 uid: Some(uid),

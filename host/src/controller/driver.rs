@@ -32,20 +32,20 @@ use super::awaited::Sought;
 use super::call_mode::CallMode;
 use super::finalizer::Finalizer;
 use super::handler_status::HandlerStatus;
-use super::machine_run::{Checkpoint, MachineContext, SetClaim, Standing};
+use super::machine_run::{Checkpoint, MachineContext, MachineMemory, SetClaim};
 use super::places::PlaceUser;
 use super::rollout::Rollout;
-use crate::answers::{AnswerBudget, RestingAnswers, RunAnswers};
+use crate::answers::{AnswerBudget, PausedAnswers, RunAnswers};
 use crate::clock::SharedClock;
 use crate::events::{CONFIGURE, HostEvent, Publisher, Subject};
 use crate::executor::{Executor, GraphPlan, ReadyConditions, Sending};
 use crate::idempotency::{Effects, KeyedPlan, RunEffects};
-use crate::kubernetes_faults::{fault_of, is_of_another};
+use crate::kubernetes_faults::{fault_of, is_uid_mismatch};
 use crate::ledger::Ledger;
 use crate::metrics::Metrics;
 use crate::objects;
 use crate::observer::SharedObserver;
-use crate::recording::{Recorder, Taking};
+use crate::recording::{Recorder, RecordingInProgress};
 use crate::redaction::Redactor;
 use crate::sets::{SetRun, Sets};
 use crate::shards::Permit;
@@ -148,7 +148,7 @@ impl RunContext {
         let params = PatchParams::apply(&field_manager::of_status(&configurator.key));
         match objects::apply_status(&api, &key.name, &params, &body).await {
             Ok(object) => Ok(Some(object)),
-            Err(kube::Error::Api(status)) if status.code == 404 || is_of_another(&status) => {
+            Err(kube::Error::Api(status)) if status.code == 404 || is_uid_mismatch(&status) => {
                 Ok(None)
             }
             Err(error) => Err(fault_of(&format!("the status of {key}"), true, &error)),
@@ -158,19 +158,19 @@ impl RunContext {
 
 /// The state needed to resume a paused run or machine.
 #[derive(Debug)]
-pub(crate) enum Resting {
+pub(crate) enum PausedWork {
     /// A run of the chain.
     Run(Box<Run>),
-    /// A turn of a machine, with the object's failed attempts. The remaining state is in its [`Standing`].
+    /// A turn of a machine, with the object's failed attempts. The remaining state is in its [`MachineMemory`].
     Turn(Tries),
 }
 
 /// The result of a run, or of a turn of a machine.
 pub(crate) struct RunReport {
     /// The outcome.
-    pub(crate) outcome: RunOutcome<Resting>,
+    pub(crate) outcome: RunOutcome<PausedWork>,
     /// For a turn: the state to pass to the next turn, if it is still cached then.
-    pub(crate) standing: Option<Box<Standing>>,
+    pub(crate) standing: Option<Box<MachineMemory>>,
     /// For a turn: the objects that the machine waits for.
     pub(crate) awaited: Vec<Sought>,
 }
@@ -180,7 +180,7 @@ pub(crate) struct RunReport {
 pub(crate) type SendingGate = mpsc::Sender<(u64, oneshot::Sender<()>)>;
 
 /// The parts of a machine that a leaf uses.
-pub(crate) struct OfMachine {
+pub(crate) struct LeafContext {
     pub(crate) gate: SendingGate,
     pub(crate) status: Arc<HandlerStatus>,
     /// Until this checkpoint is due, an entry that continues immediately defers its status write.
@@ -198,7 +198,7 @@ pub(crate) async fn drive(
     mut run: Run,
     step: Step,
     permit: Option<Arc<Permit>>,
-    machine: Option<OfMachine>,
+    machine: Option<LeafContext>,
     place: PlaceUser,
 ) -> RunOutcome<Run> {
     let span = tracing::info_span!(
@@ -235,7 +235,7 @@ pub(crate) async fn drive(
 }
 
 /// Takes back the memory reservation for the responses that the run kept while paused.
-fn kept_by(run: &mut Run) -> RestingAnswers {
+fn kept_by(run: &mut Run) -> PausedAnswers {
     let kept = run.detach().and_then(|kept| kept.downcast().ok());
     kept.and_then(Arc::into_inner).unwrap_or_default()
 }
@@ -243,7 +243,7 @@ fn kept_by(run: &mut Run) -> RestingAnswers {
 struct Drive {
     context: Arc<RunContext>,
     answers: RunAnswers,
-    taking: Option<Taking<Arc<Module>>>,
+    taking: Option<RecordingInProgress<Arc<Module>>>,
     run: Run,
     redactor: Arc<Redactor>,
     effects: RunEffects,
@@ -251,7 +251,7 @@ struct Drive {
     has_written: bool,
     holds_readiness: bool,
     permit: Option<Arc<Permit>>,
-    machine: Option<OfMachine>,
+    machine: Option<LeafContext>,
     place: PlaceUser,
 }
 

@@ -11,7 +11,7 @@ use kube::{Client, ResourceExt};
 use serde::Deserialize;
 use serde_json::json;
 
-use crate::kubernetes_faults::{fault_of, is_of_another};
+use crate::kubernetes_faults::{fault_of, is_uid_mismatch};
 use crate::objects;
 
 /// The maximum number of attempts for a change that conflicts with another writer.
@@ -103,10 +103,10 @@ impl Finalizer {
     }
 
     /// Forgets the matching objects, because another host now manages their finalizers.
-    pub fn let_go(&self, is_let_go: impl Fn(&str) -> bool) {
+    pub fn release_objects(&self, is_released: impl Fn(&str) -> bool) {
         let mut known = self.known();
-        known.placed.retain(|uid| !is_let_go(uid));
-        known.ended.retain(|uid| !is_let_go(uid));
+        known.placed.retain(|uid| !is_released(uid));
+        known.ended.retain(|uid| !is_released(uid));
     }
 
     /// Adds the finalizer if it is missing, and returns whether this call added it. Skips an object that is deleted or being deleted.
@@ -276,7 +276,7 @@ impl Finalizer {
                 Err(kube::Error::Api(status)) if status.code == 404 => {
                     return Ok(Changed::default());
                 }
-                Err(kube::Error::Api(status)) if status.code == 409 || is_of_another(&status) => {
+                Err(kube::Error::Api(status)) if status.code == 409 || is_uid_mismatch(&status) => {
                     last = Some(status.message.clone())
                 }
                 Err(error) => return Err(fault_of("patch for the finalizer", true, &error)),

@@ -2,8 +2,8 @@
 
 mod checkpoint;
 mod entries;
+mod memory;
 mod set_claims;
-mod standing;
 mod storing;
 mod upkeep;
 
@@ -37,18 +37,18 @@ use tokio_util::sync::CancellationToken;
 
 pub(crate) use self::checkpoint::Checkpoint;
 pub(crate) use self::entries::missing_handler;
+pub(crate) use self::memory::MachineMemory;
+use self::memory::{Parked, Rest};
 pub(crate) use self::set_claims::SetClaim;
-pub(crate) use self::standing::Standing;
-use self::standing::{Parked, Rest};
 use self::upkeep::UPKEEP;
 use super::awaited::Sought;
 use super::commands::{self, Answer};
-use super::driver::{Resting, RunContext, RunReport, SendingGate};
-use super::earlier::Earlier;
+use super::driver::{PausedWork, RunContext, RunReport, SendingGate};
 use super::inbox::{Inbox, Wake};
 use super::notices;
+use super::pinned_modules::PinnedModules;
 use super::places::Place;
-use super::state_store::{Found, Held, StateStore};
+use super::state_store::{Found, StateHandle, StateStore};
 use crate::clock::until;
 use crate::objects;
 use crate::shards::Permit;
@@ -65,13 +65,13 @@ type Results = Vec<(String, ResultEntry)>;
 /// The state that all machines of one Configurator share.
 pub(crate) struct MachineContext {
     pub(crate) store: StateStore,
-    earlier: Earlier,
+    earlier: PinnedModules,
     /// The compiled conditions, by source text.
     conditions: BTreeMap<String, Result<Condition, ConditionError>>,
 }
 
 impl MachineContext {
-    pub(crate) fn new(store: StateStore, earlier: Earlier) -> Self {
+    pub(crate) fn new(store: StateStore, earlier: PinnedModules) -> Self {
         let mut conditions = BTreeMap::new();
         for phase in &store.machine().phases {
             let PhaseKind::Stable(checks) = &phase.kind else {
@@ -124,7 +124,7 @@ pub(crate) struct TurnParts {
     pub(crate) start: RunStart,
     pub(crate) inbox: Arc<Inbox>,
     /// The in-memory state from the previous turn.
-    pub(crate) standing: Option<Box<Standing>>,
+    pub(crate) standing: Option<Box<MachineMemory>>,
     pub(crate) permit: Option<Arc<Permit>>,
     /// Shared by the runs of its entries.
     pub(crate) place: Arc<Place>,
@@ -143,7 +143,7 @@ struct MachineRun {
     permit: Option<Arc<Permit>>,
     place: Arc<Place>,
     stop: CancellationToken,
-    standing: Box<Standing>,
+    standing: Box<MachineMemory>,
     events: VecDeque<Event>,
     leaves: FuturesUnordered<BoxFuture<'static, Option<LeafEnd>>>,
     aborts: HashMap<u64, AbortHandle>,
@@ -209,7 +209,7 @@ pub(crate) async fn take_turn(parts: TurnParts) -> RunReport {
         outcome: RunOutcome {
             own_writes: written.own_writes,
             has_written: written.has_written,
-            ..RunOutcome::new(end, Resting::Turn(tries), start.members)
+            ..RunOutcome::new(end, PausedWork::Turn(tries), start.members)
         },
         standing: standing.filter(|standing| standing.is_worth_keeping()),
         awaited: awaited.unwrap_or_default(),
@@ -217,7 +217,7 @@ pub(crate) async fn take_turn(parts: TurnParts) -> RunReport {
 }
 
 /// Awaits `doing` while the entries in progress keep running.
-async fn beside<T>(
+async fn await_while_polling_leaves<T>(
     leaves: &mut FuturesUnordered<BoxFuture<'static, Option<LeafEnd>>>,
     ended: &mut VecDeque<LeafEnd>,
     doing: impl Future<Output = T>,
@@ -280,7 +280,7 @@ fn untrusted(start: &RunStart, why: &str) -> Finish {
 }
 
 impl MachineRun {
-    async fn begin(parts: TurnParts) -> Result<Self, (TurnEnd, Option<Box<Standing>>)> {
+    async fn begin(parts: TurnParts) -> Result<Self, (TurnEnd, Option<Box<MachineMemory>>)> {
         let TurnParts {
             context,
             own,
@@ -299,9 +299,9 @@ impl MachineRun {
             Err(fault) => return Err((TurnEnd::Ended(end_by(&start, fault)), standing)),
         };
         let mut events = VecDeque::new();
-        let mut begin = |held: Box<Held>, state: Box<State>| {
+        let mut begin = |held: Box<StateHandle>, state: Box<State>| {
             events.push_back(Event::Recovered);
-            Standing::new(*held, *state)
+            MachineMemory::new(*held, *state)
         };
         let mut standing = match found {
             Found::Gone => return Err((Finish::Succeeded.into(), None)),
@@ -318,7 +318,7 @@ impl MachineRun {
                 let Some(Wake::Command(resource, command)) = order else {
                     return Err((untrusted(&start, &why).into(), None));
                 };
-                let mut standing = Standing::new(*held, State::default());
+                let mut standing = MachineMemory::new(*held, State::default());
                 standing.commands.insert(command.uid.clone(), resource);
                 events.push_back(Event::Command(command));
                 standing
@@ -397,7 +397,7 @@ impl MachineRun {
         }
     }
 
-    async fn go(mut self) -> (TurnEnd, Option<Box<Standing>>, Written) {
+    async fn go(mut self) -> (TurnEnd, Option<Box<MachineMemory>>, Written) {
         let end = loop {
             match self.step().await {
                 Ok(()) => {}
@@ -504,7 +504,7 @@ impl MachineRun {
                     self.standing.commands.insert(uid.clone(), resource);
                     if self.standing.state.commands.contains(&uid) {
                         let notice = Notice::CommandDone { uid };
-                        self.standing.pending.push_back(Action::Tell(notice));
+                        self.standing.pending.push_back(Action::Notify(notice));
                         continue;
                     }
                     Event::Command(command)
@@ -590,7 +590,7 @@ impl MachineRun {
                     return Err(end);
                 }
             }
-            Action::Tell(notice) => self.tell(&notice).await,
+            Action::Notify(notice) => self.publish_notice(&notice).await,
             // The next turn treats these actions as interrupted and starts with them. Concurrent work in progress is finished first.
             Action::Enter(_) | Action::Check { .. } if self.stop.is_cancelled() => {}
             Action::Enter(entry) => {
@@ -635,12 +635,12 @@ impl MachineRun {
         }))
     }
 
-    async fn tell(&mut self, notice: &Notice) {
+    async fn publish_notice(&mut self, notice: &Notice) {
         if let Notice::PhaseEntered { from, .. } = notice {
             self.leave(from);
         }
         let configurator = &self.start.configurator.key;
-        self.context.metrics.told(configurator, notice);
+        self.context.metrics.count_notice(configurator, notice);
         self.context
             .observer
             .told(configurator, &self.member.key, notice);

@@ -1,7 +1,7 @@
 //! Watches objects and drives their runs.
 //!
-//! A [`supervisor`] watches the Configurators and starts a reconciler ([`keeper`]) for each. The reconciler loads the module, keeps one
-//! [`worker`] running, and writes the status through its status reporter ([`voice`]). The worker watches the objects and takes the next one
+//! A [`supervisor`] watches the Configurators and starts a reconciler ([`reconciler`]) for each. The reconciler loads the module, keeps one
+//! [`worker`] running, and writes the status through its status reporter ([`status_reporter`]). The worker watches the objects and takes the next one
 //! from the queue of `configurator-core`. The [`driver`] takes each run through its phases. In a machine, a run is a turn of one object's
 //! machine: `machine_run` executes the machine's actions and uses the driver for each handler entry.
 
@@ -11,11 +11,9 @@ pub mod canary;
 mod cleanup;
 pub(crate) mod commands;
 pub mod driver;
-mod earlier;
 pub mod finalizer;
 mod handler_status;
 mod inbox;
-pub mod keeper;
 mod kinds;
 mod machine_run;
 mod mailbox;
@@ -27,10 +25,12 @@ pub(crate) mod parameters;
 pub mod parking;
 pub(crate) mod partitions;
 pub mod pending;
+mod pinned_modules;
 mod places;
 pub(crate) mod policies;
 pub(crate) mod quota_usage;
 pub(crate) mod rbac_changes;
+pub mod reconciler;
 mod related;
 pub mod report;
 pub(crate) mod requesters;
@@ -38,13 +38,13 @@ pub mod rights;
 pub mod rollout;
 mod round_robin;
 pub(crate) mod run_rates;
-pub(crate) mod state_books;
+pub(crate) mod state_records;
 mod state_schema;
 pub(crate) mod state_store;
 pub mod status;
+pub mod status_reporter;
 pub mod supervisor;
 mod sweep;
-pub mod voice;
 pub mod worker;
 
 pub(crate) use self::machine_run::missing_handler;

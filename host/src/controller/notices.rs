@@ -13,7 +13,7 @@ pub(crate) fn event_of(
     member: &Member,
     notice: &Notice,
 ) -> Option<HostEvent> {
-    let (is_warning, reason, message) = told(notice)?;
+    let (is_warning, reason, message) = describe(notice)?;
     Some(HostEvent {
         subject: Subject::watched(configurator, &member.key, &member.uid),
         is_warning,
@@ -43,7 +43,7 @@ fn about(notice: &Notice) -> &str {
     }
 }
 
-fn told(notice: &Notice) -> Option<(bool, &'static str, String)> {
+fn describe(notice: &Notice) -> Option<(bool, &'static str, String)> {
     Some(match notice {
         Notice::PhaseEntered { from, to } if from.is_empty() => {
             (false, "PhaseEntered", format!("the object begins in {to}"))

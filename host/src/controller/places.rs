@@ -30,11 +30,11 @@ struct State {
     active: usize,
     /// Users that do not need the place now, because their handler is computing or they are reading a large response.
     lenders: usize,
-    held: Held,
+    held: PlaceState,
 }
 
 #[derive(Default)]
-enum Held {
+enum PlaceState {
     #[default]
     Yes,
     /// Other runs may use the place.
@@ -92,20 +92,20 @@ impl Place {
 
     fn lend_if_unused(&self, state: &mut State) {
         let has_it = match &state.held {
-            Held::Yes => true,
-            Held::Lent => false,
-            Held::Reclaimed(grant) => grant.peek().is_some(),
+            PlaceState::Yes => true,
+            PlaceState::Lent => false,
+            PlaceState::Reclaimed(grant) => grant.peek().is_some(),
         };
         if has_it && state.active == 0 && state.lenders > 0 {
-            state.held = Held::Lent;
+            state.held = PlaceState::Lent;
             self.lending.post(PlaceNews::Lent(self.ticket));
         }
     }
 
     /// Takes the place back immediately. Users that wait for the place also continue.
     fn take_back(&self, state: &mut State) {
-        if !matches!(state.held, Held::Yes) {
-            state.held = Held::Yes;
+        if !matches!(state.held, PlaceState::Yes) {
+            state.held = PlaceState::Yes;
             self.lending.post(PlaceNews::TakenBack(self.ticket));
         }
     }
@@ -113,12 +113,12 @@ impl Place {
     /// Requests the place back. Returns the grant to wait for, or `None` if the place is already held.
     fn reclaim(&self, state: &mut State) -> Option<Grant> {
         match &state.held {
-            Held::Yes => None,
-            Held::Reclaimed(grant) => Some(grant.clone()),
-            Held::Lent => {
+            PlaceState::Yes => None,
+            PlaceState::Reclaimed(grant) => Some(grant.clone()),
+            PlaceState::Lent => {
                 let (grant, granted) = oneshot::channel();
                 let granted = granted.shared();
-                state.held = Held::Reclaimed(granted.clone());
+                state.held = PlaceState::Reclaimed(granted.clone());
                 self.lending.post(PlaceNews::Reclaimed(self.ticket, grant));
                 Some(granted)
             }
@@ -149,7 +149,7 @@ impl LentPlace<'_> {
         if let Some(granted) = granted {
             // When a worker ends, it lets all its runs continue.
             let _ = granted.await;
-            place.state().held = Held::Yes;
+            place.state().held = PlaceState::Yes;
         }
     }
 }

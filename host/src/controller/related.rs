@@ -16,7 +16,7 @@ use kube::runtime::watcher::Event;
 
 use super::object_watches::ObjectEvent;
 use crate::clock::{SharedClock, until};
-use crate::watched::Watched;
+use crate::watched::LazyObject;
 
 /// The most events that one poll reads, so that a busy kind does not hold up the worker.
 const EVENTS_PER_POLL: usize = 256;
@@ -54,7 +54,7 @@ impl RelatedWatch {
         throttle(changes, interval, clock)
     }
 
-    fn affected_by(&self, object: &Watched) -> BTreeSet<Affected> {
+    fn affected_by(&self, object: &LazyObject) -> BTreeSet<Affected> {
         let namespace = match self.is_owner_namespaced {
             true => object.key().namespace,
             false => String::new(),

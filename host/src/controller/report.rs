@@ -15,7 +15,7 @@ pub struct HostReport {
     /// True once the Configurators are listed.
     pub is_listed: bool,
     /// The report of each Configurator, keyed by `NAMESPACE/NAME`, or by `NAME` for a ClusterConfigurator.
-    pub keepers: BTreeMap<String, KeeperReport>,
+    pub reconcilers: BTreeMap<String, ReconcilerReport>,
     /// The Configurators that are outside the host's scope, named in the same way.
     pub outside: BTreeSet<String>,
     /// The reason why the Configurators currently cannot be watched.
@@ -24,7 +24,7 @@ pub struct HostReport {
 
 /// The readiness report of one Configurator's reconciler.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct KeeperReport {
+pub struct ReconcilerReport {
     /// True if every object that existed at startup has settled, or if the Configurator cannot run.
     pub is_bootstrapped: bool,
     /// True if nothing is running, queued or waiting for a retry.
@@ -38,20 +38,30 @@ impl HostReport {
     /// Returns whether every Configurator has settled every object that existed at startup.
     #[must_use]
     pub fn is_ready(&self) -> bool {
-        self.is_listed && self.keepers.values().all(|keeper| keeper.is_bootstrapped)
+        self.is_listed
+            && self
+                .reconcilers
+                .values()
+                .all(|reconciler| reconciler.is_bootstrapped)
     }
 
     /// Returns whether nothing is running, queued or waiting for a retry. Ignores runs that have been polling for a while for external
     /// objects that are still not ready.
     #[must_use]
     pub fn is_settled(&self) -> bool {
-        self.is_listed && self.keepers.values().all(|keeper| keeper.is_settled)
+        self.is_listed
+            && self
+                .reconcilers
+                .values()
+                .all(|reconciler| reconciler.is_settled)
     }
 
     /// Returns whether runs have been polling for a while for objects that are still not ready.
     #[must_use]
     pub fn reads_in_vain(&self) -> bool {
-        self.keepers.values().any(|keeper| keeper.reads_in_vain)
+        self.reconcilers
+            .values()
+            .any(|reconciler| reconciler.reads_in_vain)
     }
 }
 
@@ -72,15 +82,15 @@ impl Reporter {
             name: name.into(),
             is_retired: Arc::default(),
         };
-        reporter.say(KeeperReport::default());
+        reporter.publish(ReconcilerReport::default());
         reporter
     }
 
     /// Replaces the Configurator's entry in the report.
-    pub fn say(&self, report: KeeperReport) {
+    pub fn publish(&self, report: ReconcilerReport) {
         self.reports.send_if_modified(|known| {
             !self.is_retired.load(Ordering::Relaxed)
-                && known.keepers.insert(self.name.to_string(), report) != Some(report)
+                && known.reconcilers.insert(self.name.to_string(), report) != Some(report)
         });
     }
 
@@ -88,7 +98,7 @@ impl Reporter {
     pub fn retire(&self) {
         self.reports.send_if_modified(|known| {
             let was_retired = self.is_retired.swap(true, Ordering::Relaxed);
-            !was_retired && known.keepers.remove(&*self.name).is_some()
+            !was_retired && known.reconcilers.remove(&*self.name).is_some()
         });
     }
 }
@@ -97,26 +107,29 @@ impl Reporter {
 mod tests {
     use super::*;
 
-    const SETTLED: KeeperReport = KeeperReport {
+    const SETTLED: ReconcilerReport = ReconcilerReport {
         is_bootstrapped: true,
         is_settled: true,
         reads_in_vain: false,
     };
 
     #[test]
-    fn a_keeper_that_ends_says_nothing_of_the_next_one() {
+    fn a_reconciler_that_ends_says_nothing_of_the_next_one() {
         let (reports, report) = watch::channel(HostReport::default());
         let first = Reporter::new(reports.clone(), "a");
         let clone = first.clone();
-        clone.say(SETTLED);
-        assert_eq!(report.borrow().keepers["a"], SETTLED);
+        clone.publish(SETTLED);
+        assert_eq!(report.borrow().reconcilers["a"], SETTLED);
         first.retire();
-        assert!(report.borrow().keepers.is_empty());
+        assert!(report.borrow().reconcilers.is_empty());
         let second = Reporter::new(reports, "a");
-        clone.say(SETTLED);
+        clone.publish(SETTLED);
         clone.retire();
-        assert_eq!(report.borrow().keepers["a"], KeeperReport::default());
+        assert_eq!(
+            report.borrow().reconcilers["a"],
+            ReconcilerReport::default()
+        );
         second.retire();
-        assert!(report.borrow().keepers.is_empty());
+        assert!(report.borrow().reconcilers.is_empty());
     }
 }

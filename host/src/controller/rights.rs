@@ -26,7 +26,7 @@ use crate::clock::{SharedClock, until};
 use crate::impersonation::acting_as;
 use crate::objects;
 use crate::resource::FailureStatus;
-use crate::rights::{Right, Rights, Watched};
+use crate::rights::{Right, Rights, WatchedResource};
 
 /// The maximum number of concurrent access checks in one review.
 const CONCURRENCY: usize = 8;
@@ -143,7 +143,7 @@ pub struct Reviewed {
 #[derive(Clone)]
 struct Subject {
     configurator: Arc<Configurator>,
-    watched: Watched,
+    watched: WatchedResource,
     /// True if a status write was denied. The host learns that a handler writes statuses only when it does so.
     writes_statuses: bool,
 }
@@ -191,7 +191,7 @@ impl RightsReview {
     }
 
     /// Starts reviews for a newly running generation. The first review is due immediately.
-    pub fn begin(&mut self, configurator: Arc<Configurator>, watched: Watched) {
+    pub fn begin(&mut self, configurator: Arc<Configurator>, watched: WatchedResource) {
         self.subject = Some(Subject {
             configurator,
             watched,

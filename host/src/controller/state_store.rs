@@ -35,8 +35,8 @@ use serde_json::{Map, Value, json};
 use tokio::sync::OnceCell;
 
 use super::commands::namespace_beside;
-use super::state_books::{Entry, StateBooks};
-use crate::kubernetes_faults::{fault_of, is_of_another};
+use super::state_records::{Entry, StateRecords};
+use crate::kubernetes_faults::{fault_of, is_uid_mismatch};
 use crate::objects;
 use crate::seal::HostKey;
 use crate::sinks::configstore::{ConfigStore, Fence};
@@ -58,13 +58,13 @@ pub(crate) struct StateStore {
     kept: OnceCell<()>,
     place: StatePlace,
     configurator: ObjectRef,
-    books: StateBooks,
+    books: StateRecords,
     key: Arc<HostKey>,
 }
 
 /// An object, and the metadata of its stored state.
 #[derive(Debug, Clone)]
-pub(crate) struct Held {
+pub(crate) struct StateHandle {
     key: ObjectRef,
     uid: String,
     /// The newest observed version of the object.
@@ -84,7 +84,7 @@ pub(crate) struct Held {
     begins_anew: bool,
 }
 
-impl Held {
+impl StateHandle {
     /// Returns whether a state is stored, and thus visible to others.
     pub(crate) const fn is_stored(&self) -> bool {
         self.stored.is_some()
@@ -104,9 +104,9 @@ pub(crate) enum Found {
     /// The object was deleted.
     Gone,
     /// The stored state, or the default state if nothing is stored yet.
-    State(Box<Held>, Box<State>),
+    State(Box<StateHandle>, Box<State>),
     /// The stored state was not written by a host, or is an older state. The string gives the reason.
-    Untrusted(Box<Held>, String),
+    Untrusted(Box<StateHandle>, String),
 }
 
 /// The result of storing a state.
@@ -122,7 +122,7 @@ pub(crate) enum Saved {
 
 /// The parts of a stored state.
 #[derive(Default)]
-struct Carried {
+struct StoredParts {
     version: String,
     phase: Option<String>,
     nodes: Option<Value>,
@@ -145,7 +145,7 @@ impl StateStore {
             kept: OnceCell::new(),
             place: mode.place.clone(),
             configurator: configurator.key.clone(),
-            books: StateBooks::new(config, &configurator.key),
+            books: StateRecords::new(config, &configurator.key),
             key,
         })
     }
@@ -161,7 +161,7 @@ impl StateStore {
         };
         let carried = self.carried(key, uid, &object).await?;
         let booked = self.books.entry(uid).await?;
-        let mut held = Box::new(Held {
+        let mut held = Box::new(StateHandle {
             key: key.clone(),
             uid: uid.to_owned(),
             object,
@@ -173,7 +173,7 @@ impl StateStore {
             booked,
             begins_anew: false,
         });
-        let untrusted = |mut held: Box<Held>, why: &str| {
+        let untrusted = |mut held: Box<StateHandle>, why: &str| {
             held.begins_anew = true;
             Ok(Found::Untrusted(held, why.to_owned()))
         };
@@ -231,7 +231,7 @@ impl StateStore {
         let machine = self.machine();
         for (phase, root) in &state.nodes {
             let is_needed = *phase == state.phase || state.unfinished.as_ref() == Some(phase);
-            if let Some(digest) = machine.lacks(phase, root)
+            if let Some(digest) = machine.missing_tree(phase, root)
                 && !self.recall(digest).await?
                 && is_needed
             {
@@ -278,7 +278,7 @@ impl StateStore {
     /// Fails if a request to a server fails. The state may or may not be stored then, and storing it again is safe.
     pub(crate) async fn save(
         &self,
-        held: &mut Held,
+        held: &mut StateHandle,
         state: &State,
         fences: &[Fence],
     ) -> Result<Saved, Fault> {
@@ -339,7 +339,7 @@ impl StateStore {
     /// Stores a state whose place is the config store, and books it, all in one transaction.
     async fn save_here(
         &self,
-        held: &mut Held,
+        held: &mut StateHandle,
         memento: &Memento,
         text: String,
         seal: String,
@@ -374,7 +374,7 @@ impl StateStore {
     }
 
     /// Books a new entry for a state that has no stored predecessor. From then on, the host detects a removal of the state.
-    async fn begin(&self, held: &mut Held, fences: &[Fence]) -> Result<Entry, Fault> {
+    async fn begin(&self, held: &mut StateHandle, fences: &[Fence]) -> Result<Entry, Fault> {
         let entry = Entry::begin(&held.key, held.revision)?;
         self.replace(held, entry.clone(), fences).await?;
         held.begins_anew = false;
@@ -385,7 +385,7 @@ impl StateStore {
     ///
     /// # Errors
     /// Fails if the config store cannot be written, or if another writer has booked a state of the object.
-    pub(crate) async fn book(&self, held: &mut Held, fences: &[Fence]) -> Result<(), Fault> {
+    pub(crate) async fn book(&self, held: &mut StateHandle, fences: &[Fence]) -> Result<(), Fault> {
         let Some(booked) = &held.booked else {
             return Ok(());
         };
@@ -396,7 +396,12 @@ impl StateStore {
         self.replace(held, entry, fences).await
     }
 
-    async fn replace(&self, held: &mut Held, entry: Entry, fences: &[Fence]) -> Result<(), Fault> {
+    async fn replace(
+        &self,
+        held: &mut StateHandle,
+        entry: Entry,
+        fences: &[Fence],
+    ) -> Result<(), Fault> {
         let known = held.booked.as_ref();
         let booked = self
             .books
@@ -413,7 +418,7 @@ impl StateStore {
     }
 
     /// Returns the records in the config store.
-    pub(crate) const fn books(&self) -> &StateBooks {
+    pub(crate) const fn books(&self) -> &StateRecords {
         &self.books
     }
 
@@ -450,7 +455,7 @@ impl StateStore {
     ///
     /// # Errors
     /// Fails if the API request fails.
-    pub(crate) async fn refresh(&self, held: &mut Held) -> Result<bool, Fault> {
+    pub(crate) async fn refresh(&self, held: &mut StateHandle) -> Result<bool, Fault> {
         let Some(object) = self.object(&held.key, &held.uid).await? else {
             return Ok(false);
         };
@@ -461,7 +466,7 @@ impl StateStore {
 
     /// Adopts the resource version of a newer object, so that the next state write does not conflict. Ignores an object that holds a
     /// different state, because the write must detect that.
-    pub(crate) fn note_version(&self, held: &mut Held, object: &Value) {
+    pub(crate) fn note_version(&self, held: &mut StateHandle, object: &Value) {
         if let StatePlace::Status { memento, .. } = &self.place
             && at(object, memento).and_then(Value::as_str) == held.stored.as_deref()
         {
@@ -480,7 +485,7 @@ impl StateStore {
     /// Fails if the object is nested too deeply.
     pub(crate) fn shown(
         &self,
-        held: &Held,
+        held: &StateHandle,
         configurator: &Configurator,
     ) -> Result<Document, Fault> {
         let mut object = held.object.clone();
@@ -503,7 +508,12 @@ impl StateStore {
         })
     }
 
-    async fn carried(&self, key: &ObjectRef, uid: &str, object: &Value) -> Result<Carried, Fault> {
+    async fn carried(
+        &self,
+        key: &ObjectRef,
+        uid: &str,
+        object: &Value,
+    ) -> Result<StoredParts, Fault> {
         match &self.place {
             StatePlace::Status { .. } => Ok(carried_by(&self.place, object)),
             StatePlace::ConfigMap => {
@@ -520,12 +530,12 @@ impl StateStore {
             }
             StatePlace::ConfigStore => {
                 let Some(stored) = self.books.pointer(uid).await? else {
-                    return Ok(Carried::default());
+                    return Ok(StoredParts::default());
                 };
-                Ok(Carried {
+                Ok(StoredParts {
                     phase: text_of(stored.get("phase")),
                     memento: text_of(stored.get("memento")),
-                    ..Carried::default()
+                    ..StoredParts::default()
                 })
             }
         }
@@ -533,7 +543,7 @@ impl StateStore {
 
     async fn write(
         &self,
-        held: &mut Held,
+        held: &mut StateHandle,
         phase: &str,
         nodes: Value,
         text: &str,
@@ -549,7 +559,7 @@ impl StateStore {
                     }
                     return Ok(Saved::Stored);
                 }
-                Err(kube::Error::Api(status)) if status.code == 404 || is_of_another(&status) => {
+                Err(kube::Error::Api(status)) if status.code == 404 || is_uid_mismatch(&status) => {
                     return Ok(Saved::Gone);
                 }
                 Err(kube::Error::Api(status)) if status.code == 409 => {
@@ -577,7 +587,7 @@ impl StateStore {
 
     async fn send(
         &self,
-        held: &Held,
+        held: &StateHandle,
         phase: &str,
         nodes: &Value,
         text: &str,
@@ -666,14 +676,14 @@ pub(crate) fn read_unverified(place: &StatePlace, carrier: &Value) -> Result<Sta
     memento.into_state().map_err(|error| error.to_string())
 }
 
-fn carried_by(place: &StatePlace, carrier: &Value) -> Carried {
+fn carried_by(place: &StatePlace, carrier: &Value) -> StoredParts {
     let version = objects::text(carrier, "/metadata/resourceVersion").to_owned();
     match place {
         StatePlace::Status {
             phase,
             state,
             memento,
-        } => Carried {
+        } => StoredParts {
             version,
             phase: text_of(at(carrier, phase)),
             nodes: at(carrier, state).cloned(),
@@ -681,14 +691,14 @@ fn carried_by(place: &StatePlace, carrier: &Value) -> Carried {
         },
         StatePlace::ConfigMap => {
             let field = |name: &str| text_of(carrier.get("data").and_then(|data| data.get(name)));
-            Carried {
+            StoredParts {
                 version,
                 phase: field("phase"),
                 nodes: field("state").and_then(|text| serde_json::from_str(&text).ok()),
                 memento: field("memento"),
             }
         }
-        StatePlace::ConfigStore => Carried::default(),
+        StatePlace::ConfigStore => StoredParts::default(),
     }
 }
 

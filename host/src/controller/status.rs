@@ -108,7 +108,7 @@ impl Refusal {
 
 /// The observed state of a Configurator, from which its status is built.
 #[derive(Debug, Clone, Default)]
-pub struct Known {
+pub struct ObservedState {
     /// The newest generation.
     pub generation: i64,
     /// How objects pass through the phases of the newest generation.
@@ -137,7 +137,7 @@ pub struct Known {
     pub permitted: Option<Verdict>,
 }
 
-impl Known {
+impl ObservedState {
     /// Returns the refusal that keeps the newest generation from running. Returns `None` if only a newer module of the running generation
     /// was refused, because that generation continues with its current module.
     fn obstacle(&self) -> Option<&Refusal> {
@@ -153,18 +153,30 @@ impl Known {
 /// keep their transition times from `before`.
 #[must_use]
 pub fn status_of(
-    known: &Known,
+    known: &ObservedState,
     others: &[HostStatus],
     before: &[Transition],
     now: Timestamp,
 ) -> ConfiguratorStatus {
     let conditions = [
         (conditions::READY, told_ready(ready(known, others))),
-        (conditions::RECONCILING, told(reconciling(known, others))),
-        (conditions::STALLED, told(stalled(known))),
-        (conditions::MODULE_LOADED, told(module_loaded(known))),
-        (conditions::BOOTSTRAPPED, told(bootstrapped(known, others))),
-        (conditions::DEGRADED, told(degraded(known, others))),
+        (
+            conditions::RECONCILING,
+            boolean_condition(reconciling(known, others)),
+        ),
+        (conditions::STALLED, boolean_condition(stalled(known))),
+        (
+            conditions::MODULE_LOADED,
+            boolean_condition(module_loaded(known)),
+        ),
+        (
+            conditions::BOOTSTRAPPED,
+            boolean_condition(bootstrapped(known, others)),
+        ),
+        (
+            conditions::DEGRADED,
+            boolean_condition(degraded(known, others)),
+        ),
         (conditions::PERMITTED, permitted(known)),
     ];
     let conditions = conditions
@@ -201,7 +213,7 @@ pub fn status_of(
 
 /// Builds this host's entry in the status. `hosts` is the number of hosts that share the objects.
 #[must_use]
-pub fn host_status(known: &Known, name: &str, shards: u16, hosts: usize) -> HostStatus {
+pub fn host_status(known: &ObservedState, name: &str, shards: u16, hosts: usize) -> HostStatus {
     // Each host has two lists.
     let room = MAX_HOST_LISTS_SIZE / hosts.max(1) / 2;
     let report = &known.report;
@@ -229,7 +241,7 @@ pub fn host_status(known: &Known, name: &str, shards: u16, hosts: usize) -> Host
 
 /// Returns the digest of the stable module. While nothing runs, it is the one that ran before the host started, so that a canary can start
 /// beside it.
-fn module_digest(known: &Known) -> Option<String> {
+fn module_digest(known: &ObservedState) -> Option<String> {
     let running = known.running.as_ref().map(|(_, digest)| digest);
     running.or(known.stable.as_ref()).cloned()
 }
@@ -240,7 +252,7 @@ fn short(digest: &str) -> String {
     digits.chars().take(SHORT_DIGEST).collect()
 }
 
-fn counts(known: &Known, others: &[HostStatus]) -> CountsStatus {
+fn counts(known: &ObservedState, others: &[HostStatus]) -> CountsStatus {
     let own = known.report.counts;
     let mut counts = CountsStatus {
         objects: own.objects as u64,
@@ -255,13 +267,13 @@ fn counts(known: &Known, others: &[HostStatus]) -> CountsStatus {
     counts
 }
 
-fn failures(known: &Known, others: &[HostStatus]) -> Vec<FailureStatus> {
+fn failures(known: &ObservedState, others: &[HostStatus]) -> Vec<FailureStatus> {
     let others = others.iter().flat_map(|other| &other.failures);
     let all = known.report.failures.iter().chain(others).cloned();
     newest(all.collect(), |failure| &failure.time, MAX_LIST_SIZE)
 }
 
-fn delayed(known: &Known, others: &[HostStatus]) -> Vec<DelayStatus> {
+fn delayed(known: &ObservedState, others: &[HostStatus]) -> Vec<DelayStatus> {
     let others = others.iter().flat_map(|other| &other.delayed);
     let all = known.report.delayed.iter().chain(others).cloned();
     newest(all.collect(), |delay| &delay.time, MAX_LIST_SIZE)
@@ -281,7 +293,7 @@ fn newest<T: Serialize>(mut all: Vec<T>, time: impl Fn(&T) -> &str, mut room: us
     all.split_off(all.len().saturating_sub(shown))
 }
 
-fn ready(known: &Known, others: &[HostStatus]) -> (bool, &'static str, String) {
+fn ready(known: &ObservedState, others: &[HostStatus]) -> (bool, &'static str, String) {
     match (&known.running, known.obstacle()) {
         (None, Some(refusal)) => (false, refusal.reason, refusal.message.clone()),
         (None, None) => (false, "Loading", "the module is being loaded".into()),
@@ -321,11 +333,11 @@ fn told_ready(
 ) -> (&'static str, &'static str, String) {
     match reason {
         "Loading" | "Listing" => ("Unknown", reason, message),
-        _ => told((is_ready, reason, message)),
+        _ => boolean_condition((is_ready, reason, message)),
     }
 }
 
-fn reconciling(known: &Known, others: &[HostStatus]) -> (bool, &'static str, String) {
+fn reconciling(known: &ObservedState, others: &[HostStatus]) -> (bool, &'static str, String) {
     if let Some(refusal) = known.obstacle() {
         return match refusal.is_final() {
             false => (true, refusal.reason, refusal.message.clone()),
@@ -338,14 +350,14 @@ fn reconciling(known: &Known, others: &[HostStatus]) -> (bool, &'static str, Str
     }
 }
 
-fn stalled(known: &Known) -> (bool, &'static str, String) {
+fn stalled(known: &ObservedState) -> (bool, &'static str, String) {
     match known.obstacle() {
         Some(refusal) if refusal.is_final() => (true, refusal.reason, refusal.message.clone()),
         _ => (false, "AsExpected", String::new()),
     }
 }
 
-fn module_loaded(known: &Known) -> (bool, &'static str, String) {
+fn module_loaded(known: &ObservedState) -> (bool, &'static str, String) {
     match (&known.refusal, &known.running) {
         (Some(refusal), Some((generation, _))) => (
             false,
@@ -377,7 +389,7 @@ fn module_loaded(known: &Known) -> (bool, &'static str, String) {
     }
 }
 
-fn bootstrapped(known: &Known, others: &[HostStatus]) -> (bool, &'static str, String) {
+fn bootstrapped(known: &ObservedState, others: &[HostStatus]) -> (bool, &'static str, String) {
     if known.report.is_bootstrapped && others.iter().all(|other| other.is_bootstrapped) {
         (
             true,
@@ -393,7 +405,7 @@ fn bootstrapped(known: &Known, others: &[HostStatus]) -> (bool, &'static str, St
     }
 }
 
-fn degraded(known: &Known, others: &[HostStatus]) -> (bool, &'static str, String) {
+fn degraded(known: &ObservedState, others: &[HostStatus]) -> (bool, &'static str, String) {
     let report = &known.report;
     if let (Some(refusal), Some(_)) = (&known.refusal, &known.running) {
         return (true, refusal.reason, refusal.message.clone());
@@ -455,7 +467,7 @@ fn degraded(known: &Known, others: &[HostStatus]) -> (bool, &'static str, String
     (false, "AsExpected", String::new())
 }
 
-fn permitted(known: &Known) -> (&'static str, &'static str, String) {
+fn permitted(known: &ObservedState) -> (&'static str, &'static str, String) {
     match &known.permitted {
         Some(verdict) => verdict.condition(),
         None => (
@@ -467,7 +479,7 @@ fn permitted(known: &Known) -> (&'static str, &'static str, String) {
 }
 
 /// Converts the boolean of a condition into `True` or `False`.
-fn told(
+fn boolean_condition(
     (is_true, reason, message): (bool, &'static str, String),
 ) -> (&'static str, &'static str, String) {
     (if is_true { "True" } else { "False" }, reason, message)

@@ -13,8 +13,8 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use super::canary::ROLLBACK_ANNOTATION;
-use super::keeper::{self, KeeperLife, RETRY_ANNOTATION};
 use super::kinds::{KindEvent, Scope, watch_both};
+use super::reconciler::{self, RETRY_ANNOTATION, ReconcilerLife};
 use super::report::{HostReport, Reporter};
 use super::sweep::sweep;
 use crate::declaration::FlowSet;
@@ -28,23 +28,23 @@ use crate::tasks::Tasks;
 /// The annotation in which `kubectl apply` stores a copy of the resource.
 const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
 
-struct Kept {
+struct RunningReconciler {
     uid: String,
     desired: watch::Sender<Arc<Configurator>>,
     hosts: watch::Sender<Vec<HostStatus>>,
     reporter: Reporter,
     leaving: CancellationToken,
-    life: KeeperLife,
+    life: ReconcilerLife,
 }
 
 pub(crate) struct Supervisor {
     shared: Arc<Shared>,
     tasks: Tasks,
-    kept: BTreeMap<ObjectRef, Kept>,
+    kept: BTreeMap<ObjectRef, RunningReconciler>,
     /// Configurators that are not in the scope of this host.
     outside: BTreeMap<ObjectRef, Arc<Configurator>>,
     /// The reconcilers that are shutting down. A new reconciler with the same name waits for its predecessor.
-    ending: BTreeMap<ObjectRef, KeeperLife>,
+    ending: BTreeMap<ObjectRef, ReconcilerLife>,
     reports: watch::Sender<HostReport>,
     /// The Configurators found by the listings in progress.
     listing: BTreeMap<Scope, Vec<ObjectRef>>,
@@ -196,12 +196,12 @@ impl Supervisor {
                     "the Configurators cannot be watched; the host retries"
                 );
                 self.errors.insert(scope, error);
-                return self.say_watched();
+                return self.report_watched();
             }
         };
         // `Init` only means that a new listing starts, so it does not clear the error.
         if !matches!(event, Event::Init) && self.errors.remove(&scope).is_some() {
-            self.say_watched();
+            self.report_watched();
         }
         match event {
             Event::Init => {
@@ -212,7 +212,7 @@ impl Supervisor {
                 self.keep(object);
             }
             Event::Apply(object) => self.keep(object),
-            Event::Delete(object) => self.let_go(&key_of(&object)),
+            Event::Delete(object) => self.stop_reconciler(&key_of(&object)),
             Event::InitDone => self.on_listed(scope),
         }
     }
@@ -228,7 +228,7 @@ impl Supervisor {
         }
         let gone: Vec<ObjectRef> = self.kept.keys().filter(is_gone).cloned().collect();
         for key in gone {
-            self.let_go(&key);
+            self.stop_reconciler(&key);
         }
         self.listed.insert(scope);
         if self.listed.len() < Scope::ALL.len() {
@@ -244,7 +244,7 @@ impl Supervisor {
     }
 
     /// Ends the reconciler of a deleted Configurator.
-    fn let_go(&mut self, key: &ObjectRef) {
+    fn stop_reconciler(&mut self, key: &ObjectRef) {
         self.forget_outside(key);
         if self.end(key, false) {
             self.sweep_due.get_or_insert(false);
@@ -361,14 +361,14 @@ impl Supervisor {
                 });
             }
             _ => {
-                self.let_go(&key);
+                self.stop_reconciler(&key);
                 self.shared.quota_usage.add(&key, &resource.metadata);
                 let before = self.ending.remove(&key);
                 let (desired, receiver) = watch::channel(resource);
                 let (hosts, said) = watch::channel(hosts);
                 let reporter = Reporter::new(self.reports.clone(), &key.to_string());
                 let leaving = CancellationToken::new();
-                let life = keeper::start(
+                let life = reconciler::start(
                     &self.shared,
                     &self.tasks,
                     receiver,
@@ -379,7 +379,7 @@ impl Supervisor {
                 );
                 self.kept.insert(
                     key,
-                    Kept {
+                    RunningReconciler {
                         uid,
                         desired,
                         hosts,
@@ -392,7 +392,7 @@ impl Supervisor {
         }
     }
 
-    fn say_watched(&self) {
+    fn report_watched(&self) {
         let error = self.errors.values().next().cloned();
         self.reports.send_if_modified(|report| {
             let is_new = report.watch_error != error;

@@ -13,7 +13,7 @@ use configurator_core::request::ObjectRef;
 use kube::ResourceExt as _;
 use kube::api::{ApiResource, ListParams};
 
-use super::state_books::StateBooks;
+use super::state_records::StateRecords;
 use crate::host::Shared;
 use crate::idempotency::Effects;
 use crate::kubernetes_faults::fault_of;
@@ -57,7 +57,7 @@ async fn retire(shared: &Shared, owner: &str) -> Result<(), Fault> {
         return Ok(());
     };
     let fences = Permit::fences_of(permit.as_ref());
-    let books = StateBooks::of_owner(shared.config_store.clone(), owner);
+    let books = StateRecords::of_owner(shared.config_store.clone(), owner);
     let now = shared.clock.now();
     books.retire(now, fences).await?;
     match shared.state_retention.is_zero() {
@@ -75,9 +75,9 @@ pub(super) async fn sweep(shared: Arc<Shared>, is_thorough: bool) {
         if is_thorough {
             kept.uids.extend(Ledger::owners(store).await?);
             kept.uids.extend(Effects::owners(store).await?);
-            kept.owners = StateBooks::owners(store).await?;
+            kept.owners = StateRecords::owners(store).await?;
         }
-        let retired = StateBooks::retired(store).await?;
+        let retired = StateRecords::retired(store).await?;
         kept.owners.extend(retired.keys().cloned());
         let claims = shared.claims.as_ref().filter(|_| is_thorough);
         let claimed = match claims {
@@ -104,7 +104,7 @@ pub(super) async fn sweep(shared: Arc<Shared>, is_thorough: bool) {
                 continue;
             };
             let fences = Permit::fences_of(permit.as_ref());
-            let books = StateBooks::of_owner(shared.config_store.clone(), owner);
+            let books = StateRecords::of_owner(shared.config_store.clone(), owner);
             match (there.owners.contains(owner), retired.get(owner)) {
                 (true, None) => {}
                 (true, Some(_)) => books.resume(fences).await?,

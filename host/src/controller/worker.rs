@@ -35,10 +35,10 @@ pub use self::handle::WorkerHandle;
 pub use self::report::WorkerReport;
 use super::awaited::Awaited;
 use super::cleanup::Cleanups;
-use super::commands::{CommandEvent, Errands};
-use super::driver::{Resting, RunContext, RunReport};
+use super::commands::{CommandEvent, CommandTasks};
+use super::driver::{PausedWork, RunContext, RunReport};
 use super::inbox::{Inbox, Wake};
-use super::machine_run::Standing;
+use super::machine_run::MachineMemory;
 use super::mailbox::Mailbox;
 use super::namespaces::SelectedNamespaces;
 use super::object_watches::{ObjectEvent, ObjectWatches};
@@ -161,7 +161,7 @@ pub fn start(parts: WorkerParts) -> WorkerHandle {
         inboxes: HashMap::new(),
         standings: HashMap::new(),
         pending: PendingCommands::new(parts.command_limits),
-        errands: Errands::new(
+        errands: CommandTasks::new(
             parts.host_client.clone(),
             parts.context.machine.clone(),
             parts.context.clock.clone(),
@@ -208,7 +208,7 @@ struct EndedRun {
 
 struct Worker {
     parts: WorkerParts,
-    queue: Queue<Resting>,
+    queue: Queue<PausedWork>,
     stop: CancellationToken,
     retry: Arc<Notify>,
     renewals: Arc<Mailbox<Renewal>>,
@@ -243,11 +243,11 @@ struct Worker {
     /// With a machine: the mailboxes of objects that are in a run or about to start one.
     inboxes: HashMap<ObjectRef, Arc<Inbox>>,
     /// With a machine: the in-memory state of each object's machine.
-    standings: HashMap<ObjectRef, Box<Standing>>,
+    standings: HashMap<ObjectRef, Box<MachineMemory>>,
     /// With a machine: Commands that wait for their object or have finished.
     pending: PendingCommands,
     /// The API requests for those Commands.
-    errands: Errands,
+    errands: CommandTasks,
     /// True once the state records of objects that were deleted while no host was running have been swept.
     has_swept: bool,
     /// The watches of the objects.
@@ -271,7 +271,7 @@ struct Worker {
 }
 
 /// The next event for the worker.
-enum News<E> {
+enum WorkerEvent<E> {
     /// The worker must stop.
     Stop,
     /// The shards of this host have changed.
@@ -382,7 +382,7 @@ impl Worker {
     }
 
     /// Waits for the next event. Returns `None` when a deadline is reached.
-    async fn next(&mut self, is_draining: bool) -> Option<News<EndedRun>> {
+    async fn next(&mut self, is_draining: bool) -> Option<WorkerEvent<EndedRun>> {
         let report_due = self.is_unreported.then_some(self.report_due);
         let next = [
             self.queue.next_deadline(),
@@ -416,30 +416,30 @@ impl Worker {
         let news = pin!(next_news(&mut self.turns, &mut self.runs, watches));
         tokio::select! {
             biased;
-            () = stop, if !is_draining => Some(News::Stop),
-            () = shards, if !is_draining => Some(News::Shards),
-            () = namespaces, if !is_draining => Some(News::Namespaces),
+            () = stop, if !is_draining => Some(WorkerEvent::Stop),
+            () = shards, if !is_draining => Some(WorkerEvent::Shards),
+            () = namespaces, if !is_draining => Some(WorkerEvent::Namespaces),
             changed = unavailable => Some(match changed {
-                Ok(()) => News::Availability,
-                Err(_) => News::Stop,
+                Ok(()) => WorkerEvent::Availability,
+                Err(_) => WorkerEvent::Stop,
             }),
-            () = retry => Some(News::Retry),
-            renewals = renewals => Some(News::Renewals(renewals)),
-            news = places => Some(News::Places(news)),
-            () = kinds, if !is_draining => Some(News::MemberKinds),
+            () = retry => Some(WorkerEvent::Retry),
+            renewals = renewals => Some(WorkerEvent::Renewals(renewals)),
+            news = places => Some(WorkerEvent::Places(news)),
+            () = kinds, if !is_draining => Some(WorkerEvent::MemberKinds),
             Some(owner) = if_some(self.drifts.as_mut().map(StreamExt::next)), if !is_draining => {
-                Some(News::Drift(owner))
+                Some(WorkerEvent::Drift(owner))
             }
-            (command, exists) = asked, if !is_draining => Some(News::Asked(command, exists)),
+            (command, exists) = asked, if !is_draining => Some(WorkerEvent::Asked(command, exists)),
             news = news => Some(news),
             () = deadline => None,
         }
     }
 
-    async fn on(&mut self, news: News<EndedRun>) {
+    async fn on(&mut self, news: WorkerEvent<EndedRun>) {
         match news {
-            News::Stop => self.stop.cancel(),
-            News::Shards => {
+            WorkerEvent::Stop => self.stop.cancel(),
+            WorkerEvent::Shards => {
                 if let Some(claim) = self.parts.claim.clone() {
                     self.share(&claim).await;
                     // List the Commands again, because those for another host's objects were skipped.
@@ -447,37 +447,39 @@ impl Worker {
                 }
             }
             // Objects that are no longer selected are missing from the new listing, so they count as deleted.
-            News::Namespaces => self.list().await,
-            News::Availability => self.on_availability().await,
-            News::Retry => {
+            WorkerEvent::Namespaces => self.list().await,
+            WorkerEvent::Availability => self.on_availability().await,
+            WorkerEvent::Retry => {
                 let now = self.now();
                 let actions = self.queue.retry_given_up(now);
                 self.act(actions).await;
             }
-            News::Renewals(renewals) => {
+            WorkerEvent::Renewals(renewals) => {
                 for renewal in renewals {
                     self.on_renewal(renewal).await;
                 }
             }
-            News::Places(news) => self.on_places(news).await,
-            News::Asked(command, exists) => self.on_asked(&command, exists),
-            News::Ended(ended) => self.on_ended(ended).await,
-            News::Object(event) => {
+            WorkerEvent::Places(news) => self.on_places(news).await,
+            WorkerEvent::Asked(command, exists) => self.on_asked(&command, exists),
+            WorkerEvent::Ended(ended) => self.on_ended(ended).await,
+            WorkerEvent::Object(event) => {
                 let (scope, event) = *event;
                 self.on_event(&scope, event).await;
             }
-            News::Related(changes) => self.on_related(changes).await,
-            News::Order(event) => self.on_command_event(*event).await,
-            News::Awaited(machine, seen) => self.tell(&machine, Wake::Changed(seen)).await,
-            News::MemberKinds => {
+            WorkerEvent::Related(changes) => self.on_related(changes).await,
+            WorkerEvent::Order(event) => self.on_command_event(*event).await,
+            WorkerEvent::Awaited(machine, seen) => {
+                self.wake_machine(&machine, Wake::Changed(seen)).await
+            }
+            WorkerEvent::MemberKinds => {
                 if let (Some(sets), Some(watches)) =
                     (&self.parts.context.sets, &mut self.member_watches)
                 {
                     watches.watch(sets.watched());
                 }
             }
-            News::Drift(owner) => self.on_members(owner).await,
-            News::Member(event) => {
+            WorkerEvent::Drift(owner) => self.on_members(owner).await,
+            WorkerEvent::Member(event) => {
                 let now = self.now();
                 let (Some(sets), Some(watches)) =
                     (&self.parts.context.sets, &mut self.member_watches)
@@ -496,7 +498,7 @@ impl Worker {
     }
 
     /// Delivers an event to an object's machine, and schedules a turn unless one is running.
-    async fn tell(&mut self, key: &ObjectRef, wake: Wake) {
+    async fn wake_machine(&mut self, key: &ObjectRef, wake: Wake) {
         self.inboxes.entry(key.clone()).or_default().put(wake);
         let now = self.now();
         let actions = self.queue.nudge(key, now);
@@ -541,7 +543,7 @@ async fn next_news<E>(
     turns: &mut RoundRobin,
     runs: &mut (impl Stream<Item = E> + Unpin + Send),
     mut watches: Option<Watches<'_>>,
-) -> News<E> {
+) -> WorkerEvent<E> {
     /// Treats a stream that has ended, or is empty, as pending.
     fn item<T>(polled: Poll<Option<T>>) -> Poll<T> {
         match polled {
@@ -551,7 +553,7 @@ async fn next_news<E>(
     }
     poll_fn(|context| {
         let Some(watches) = &mut watches else {
-            return item(runs.poll_next_unpin(context)).map(News::Ended);
+            return item(runs.poll_next_unpin(context)).map(WorkerEvent::Ended);
         };
         let Watches {
             streams,
@@ -563,30 +565,32 @@ async fn next_news<E>(
         turns.poll(
             context,
             [
-                &mut |context| item(runs.poll_next_unpin(context)).map(News::Ended),
+                &mut |context| item(runs.poll_next_unpin(context)).map(WorkerEvent::Ended),
                 &mut |context| {
                     item(streams.poll_next_unpin(context))
-                        .map(|event| News::Object(Box::new(event)))
+                        .map(|event| WorkerEvent::Object(Box::new(event)))
                 },
                 &mut |context| match related {
-                    Some(related) => item(related.poll_next_unpin(context)).map(News::Related),
+                    Some(related) => {
+                        item(related.poll_next_unpin(context)).map(WorkerEvent::Related)
+                    }
                     None => Poll::Pending,
                 },
                 &mut |context| match orders {
                     Some(orders) => item(orders.poll_next_unpin(context))
-                        .map(|event| News::Order(Box::new(event))),
+                        .map(|event| WorkerEvent::Order(Box::new(event))),
                     None => Poll::Pending,
                 },
                 &mut |context| match awaited {
                     Some(awaited) => awaited
                         .poll(context)
-                        .map(|(machine, seen)| News::Awaited(machine, seen)),
+                        .map(|(machine, seen)| WorkerEvent::Awaited(machine, seen)),
                     None => Poll::Pending,
                 },
                 &mut |context| match member_watches {
                     Some(watches) => watches
                         .poll(context)
-                        .map(|event| News::Member(Box::new(event))),
+                        .map(|event| WorkerEvent::Member(Box::new(event))),
                     None => Poll::Pending,
                 },
             ],
@@ -671,10 +675,10 @@ mod tests {
             };
             let news = next_news(&mut turns, &mut runs, Some(watches)).await;
             seen.push(match news {
-                News::Ended(()) => "run",
-                News::Object(_) => "object",
-                News::Order(_) => "Command",
-                News::Awaited(..) => "awaited",
+                WorkerEvent::Ended(()) => "run",
+                WorkerEvent::Object(_) => "object",
+                WorkerEvent::Order(_) => "Command",
+                WorkerEvent::Awaited(..) => "awaited",
                 _ => "other",
             });
         }

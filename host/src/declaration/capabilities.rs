@@ -5,7 +5,7 @@ use configurator_core::capability::{
 };
 use configurator_core::request::{ConfigVerb, KubernetesVerb, SecretVerb};
 
-use super::{DeclarationError, wrong};
+use super::{DeclarationError, invalid_field};
 use crate::resource::{CapabilitiesSpec, ConfigVerbSpec, KubernetesVerbSpec, SecretVerbSpec};
 
 /// Validates the capabilities of a Configurator or of a host's policy.
@@ -20,7 +20,10 @@ pub fn capabilities(spec: &CapabilitiesSpec) -> Result<Capabilities, Declaration
             .find(|method| **method != method.to_ascii_uppercase())
         {
             let path = format!("spec.capabilities.http[{index}].methods");
-            return Err(wrong(&path, &format!("{method:?} must be upper case")));
+            return Err(invalid_field(
+                &path,
+                &format!("{method:?} must be upper case"),
+            ));
         }
     }
     Ok(Capabilities {

@@ -3,13 +3,13 @@
 use configurator_core::configurator::{BatchOptions, Phase};
 
 use super::handler::handler_ref;
-use super::{DeclarationError, check_name, count, span, wrong};
+use super::{DeclarationError, check_name, count, invalid_field, span};
 use crate::resource::{BatchSpec, ChainPhaseSpec};
 
 /// Checks `spec.chain.phases`.
 pub(super) fn root_chain(specs: &[ChainPhaseSpec]) -> Result<Vec<Phase>, DeclarationError> {
     if specs.is_empty() {
-        return Err(wrong(
+        return Err(invalid_field(
             "spec.chain.phases",
             "a chain needs at least one phase, the root phase",
         ));

@@ -6,7 +6,7 @@ use configurator_core::document::Document;
 use configurator_core::pipeline::{HandlerRef, MAX_STEPS, PipelineStep};
 use serde_json::Value;
 
-use super::{DeclarationError, wrong};
+use super::{DeclarationError, invalid_field};
 use crate::resource::PipelineStepSpec;
 
 /// Returns the handler or the pipeline, whichever is set. `path` is the path of the pipeline's field.
@@ -18,19 +18,22 @@ pub(super) fn handler_ref(
     match (handler, pipeline) {
         (handler, None) => Ok(handler.map(HandlerRef::from)),
         (None, Some(specs)) => Ok(Some(HandlerRef::Pipeline(steps(path, specs)?))),
-        (Some(_), Some(_)) => Err(wrong(path, "set a handler or a pipeline, not both")),
+        (Some(_), Some(_)) => Err(invalid_field(path, "set a handler or a pipeline, not both")),
     }
 }
 
 fn steps(path: &str, specs: &[PipelineStepSpec]) -> Result<Vec<PipelineStep>, DeclarationError> {
     if !(1..=MAX_STEPS).contains(&specs.len()) {
-        return Err(wrong(path, &format!("must have 1 to {MAX_STEPS} steps")));
+        return Err(invalid_field(
+            path,
+            &format!("must have 1 to {MAX_STEPS} steps"),
+        ));
     }
     let mut steps: Vec<PipelineStep> = Vec::with_capacity(specs.len());
     for (index, spec) in specs.iter().enumerate() {
         let (path, name) = (format!("{path}[{index}]"), &spec.name);
         if name.is_empty() || name.contains('/') {
-            return Err(wrong(
+            return Err(invalid_field(
                 &format!("{path}.name"),
                 "must not be empty or contain /",
             ));
@@ -38,7 +41,7 @@ fn steps(path: &str, specs: &[PipelineStepSpec]) -> Result<Vec<PipelineStep>, De
         if steps.iter().any(|other| other.name == *name) {
             let message =
                 format!("two steps are named {name:?}; rename one, and set its `handler`");
-            return Err(wrong(&format!("{path}.name"), &message));
+            return Err(invalid_field(&format!("{path}.name"), &message));
         }
         steps.push(PipelineStep {
             name: name.clone(),
@@ -59,7 +62,7 @@ pub(super) fn parameters(
     (!spec.is_empty())
         .then(|| Document::of(&parameters))
         .transpose()
-        .map_err(|error| wrong(&format!("{path}.parameters"), &error.to_string()))
+        .map_err(|error| invalid_field(&format!("{path}.parameters"), &error.to_string()))
 }
 
 #[cfg(test)]

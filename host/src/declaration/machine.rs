@@ -14,7 +14,7 @@ use configurator_schema::cel::Condition;
 
 use self::tree::Trees;
 use super::handler::{handler_ref, parameters};
-use super::{DeclarationError, Flows, span, wrong};
+use super::{DeclarationError, Flows, invalid_field, span};
 use crate::resource::machine::{
     ErrorActionSpec, ErrorCodeSpec, MachineSpec, ModuleUpgradeSpec, NodeSpec, PhaseSpec,
     StatePlaceSpec, StateSpec,
@@ -28,7 +28,7 @@ const REMEDY_ATTEMPTS: u32 = 3;
 /// Checks `spec.machine`.
 pub(super) fn check(spec: &MachineSpec, shared: &Flows) -> Result<MachineMode, DeclarationError> {
     if spec.phases.is_empty() {
-        return Err(wrong(
+        return Err(invalid_field(
             "spec.machine.phases",
             "a machine needs at least one phase",
         ));
@@ -45,7 +45,7 @@ pub(super) fn check(spec: &MachineSpec, shared: &Flows) -> Result<MachineMode, D
     };
     to_phase("spec.machine.initialPhase", &initial, &names)?;
     let requeue_after = match spec.requeue_after {
-        Some(wait) => more_than_nothing("spec.machine.requeueAfter", wait)?,
+        Some(wait) => positive_duration("spec.machine.requeueAfter", wait)?,
         None => REQUEUE_AFTER,
     };
     let trees = Trees::new(&spec.flows, shared);
@@ -125,7 +125,7 @@ fn phase(
     ];
     let has_work = has_work.contains(&true);
     if spec.name.contains('/') {
-        return Err(wrong(
+        return Err(invalid_field(
             &format!("{path}.name"),
             "must not contain /, which separates the names of nodes in a path",
         ));
@@ -141,7 +141,7 @@ fn phase(
     let is_at_rest = match (spec.stable, spec.terminal) {
         (true, true) => {
             let message = "a phase is stable or terminal, not both";
-            return Err(wrong(&format!("{path}.terminal"), message));
+            return Err(invalid_field(&format!("{path}.terminal"), message));
         }
         (true, false) => Some("stable"),
         (false, true) => Some("terminal"),
@@ -151,7 +151,7 @@ fn phase(
         let at = |field: &str| format!("{path}.{field}");
         if has_work {
             let message = format!("nothing is done in a {kind} phase: it has no tree");
-            return Err(wrong(path, &message));
+            return Err(invalid_field(path, &message));
         }
         for (field, is_there) in [
             ("onDone", spec.on_done.is_some()),
@@ -161,7 +161,7 @@ fn phase(
             if is_there {
                 let message =
                     format!("nothing is done in a {kind} phase, so nothing follows from it");
-                return Err(wrong(&at(field), &message));
+                return Err(invalid_field(&at(field), &message));
             }
         }
     }
@@ -173,11 +173,11 @@ fn phase(
     if is_at_rest.is_none() && upkeep.is_some() {
         let message =
             "only a stable or terminal phase has an upkeep: elsewhere, the nodes return the set";
-        return Err(wrong(&format!("{path}.upkeep"), message));
+        return Err(invalid_field(&format!("{path}.upkeep"), message));
     }
     if !spec.stable && !spec.events.is_empty() {
         let message = "only a stable phase has events: say stable: true";
-        return Err(wrong(&format!("{path}.events"), message));
+        return Err(invalid_field(&format!("{path}.events"), message));
     }
     let kind = if spec.terminal {
         PhaseKind::Terminal
@@ -206,13 +206,13 @@ fn checks(path: &str, spec: &PhaseSpec, names: &[&str]) -> Result<Vec<Check>, De
         let when = match (&event.when, &event.handler) {
             (Some(expression), None) => {
                 Condition::compile(expression)
-                    .map_err(|error| wrong(&format!("{path}.when"), &error.to_string()))?;
+                    .map_err(|error| invalid_field(&format!("{path}.when"), &error.to_string()))?;
                 When::Expression(expression.clone())
             }
             (None, Some(handler)) => When::Handler(handler.clone()),
-            (None, None) => return Err(wrong(&path, "say when, or handler")),
+            (None, None) => return Err(invalid_field(&path, "say when, or handler")),
             (Some(_), Some(_)) => {
-                return Err(wrong(
+                return Err(invalid_field(
                     &format!("{path}.handler"),
                     "say when or handler, not both",
                 ));
@@ -249,7 +249,10 @@ fn reached(spec: &MachineSpec, initial: &str) -> Result<(), DeclarationError> {
                 "nothing leads to the phase {:?}; where a handler names it in `next`, its phase must say so in `next`",
                 phase.name
             );
-            return Err(wrong(&format!("spec.machine.phases[{index}]"), &message));
+            return Err(invalid_field(
+                &format!("spec.machine.phases[{index}]"),
+                &message,
+            ));
         }
     }
     Ok(())
@@ -260,7 +263,7 @@ fn to_phase(path: &str, to: &str, names: &[&str]) -> Result<(), DeclarationError
         return Ok(());
     }
     let message = format!("there is no phase {to:?}; there are {}", names.join(", "));
-    Err(wrong(path, &message))
+    Err(invalid_field(path, &message))
 }
 
 fn error_code(path: &str, spec: &ErrorCodeSpec) -> Result<ErrorCode, DeclarationError> {
@@ -268,11 +271,11 @@ fn error_code(path: &str, spec: &ErrorCodeSpec) -> Result<ErrorCode, Declaration
         (ErrorActionSpec::Manual, None) => Remedy::Manual,
         (ErrorActionSpec::Manual, Some(_)) => {
             let message = "a handler needs action: Remediate";
-            return Err(wrong(&format!("{path}.handler"), message));
+            return Err(invalid_field(&format!("{path}.handler"), message));
         }
         (ErrorActionSpec::Remediate, None) => {
             let message = "Remediate needs a handler";
-            return Err(wrong(&format!("{path}.handler"), message));
+            return Err(invalid_field(&format!("{path}.handler"), message));
         }
         (ErrorActionSpec::Remediate, Some(handler)) => Remedy::Handler {
             handler: handler.clone(),
@@ -280,7 +283,10 @@ fn error_code(path: &str, spec: &ErrorCodeSpec) -> Result<ErrorCode, Declaration
         },
     };
     if spec.attempts == Some(0) {
-        return Err(wrong(&format!("{path}.attempts"), "must be at least 1"));
+        return Err(invalid_field(
+            &format!("{path}.attempts"),
+            "must be at least 1",
+        ));
     }
     Ok(ErrorCode {
         guidance: spec.guidance.clone(),
@@ -310,7 +316,7 @@ fn place(spec: Option<&StateSpec>) -> Result<StatePlace, DeclarationError> {
         let is_within = |other: &Vec<String>| other.starts_with(one) || one.starts_with(other);
         if others.into_iter().any(is_within) {
             let message = "the phase, the state and the memento are different fields, none of them within another";
-            return Err(wrong(path, message));
+            return Err(invalid_field(path, message));
         }
     }
     Ok(StatePlace::Status {
@@ -337,18 +343,18 @@ fn status_field(path: &str, text: &str) -> Result<Vec<String>, DeclarationError>
     let is_in_status = names.first().is_some_and(|first| first == "status");
     if names.len() < 2 || !is_in_status || !names.iter().all(is_plain) {
         let message = format!("{text:?} is no field of the status such as .status.phase");
-        return Err(wrong(path, &message));
+        return Err(invalid_field(path, &message));
     }
     Ok(names)
 }
 
-fn more_than_nothing(
+fn positive_duration(
     path: &str,
     duration: kube::core::Duration,
 ) -> Result<Duration, DeclarationError> {
     let duration = span(path, duration)?;
     if duration.is_zero() {
-        return Err(wrong(path, "must be longer than zero"));
+        return Err(invalid_field(path, "must be longer than zero"));
     }
     Ok(duration)
 }

@@ -2,7 +2,7 @@
 
 use configurator_core::configurator::Configurator;
 
-use super::{DeclarationError, wrong};
+use super::{DeclarationError, invalid_field};
 use crate::resource::{ConfiguratorSpec, DeclaredModule};
 
 const MAX_MODULES: usize = 16;
@@ -10,7 +10,7 @@ const MAX_MODULES: usize = 16;
 /// Checks the sources of all modules.
 pub(super) fn check_sources(spec: &ConfiguratorSpec) -> Result<(), DeclarationError> {
     if spec.modules.len() > MAX_MODULES {
-        return Err(wrong(
+        return Err(invalid_field(
             "spec.modules",
             &format!("must have at most {MAX_MODULES} entries"),
         ));
@@ -29,7 +29,7 @@ pub(super) fn check_uses(
             .as_ref()
             .is_some_and(|mode| mode.pins_modules)
     {
-        return Err(wrong(
+        return Err(invalid_field(
             "spec.modules",
             "is not valid with `moduleUpgrade: Pinned`, which can pin only spec.module",
         ));
@@ -39,7 +39,7 @@ pub(super) fn check_uses(
             .module
             .filter(|key| !spec.modules.contains_key(*key))
         {
-            return Err(wrong(
+            return Err(invalid_field(
                 "spec.modules",
                 &format!("lacks {key:?}, which a step of {place} names"),
             ));
@@ -62,23 +62,26 @@ fn check_source(module: DeclaredModule<'_>) -> Result<(), DeclarationError> {
     match (named.next(), named.next()) {
         (Some((_, false)), None) => {}
         (Some((name, true)), None) => {
-            return Err(wrong(&format!("{path}.{name}"), "must not be empty"));
+            return Err(invalid_field(
+                &format!("{path}.{name}"),
+                "must not be empty",
+            ));
         }
         _ => {
-            return Err(wrong(
+            return Err(invalid_field(
                 &path,
                 "a module needs one source: file, configMap or oci",
             ));
         }
     }
     if map.is_some() && spec.digest.is_none() {
-        return Err(wrong(
+        return Err(invalid_field(
             &format!("{path}.digest"),
             "a module in a ConfigMap needs a digest",
         ));
     }
     if module.key.is_some() && !spec.rollout.is_at_once() {
-        return Err(wrong(
+        return Err(invalid_field(
             &format!("{path}.rollout"),
             "only spec.module can have a canary",
         ));

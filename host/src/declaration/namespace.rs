@@ -5,7 +5,7 @@ use configurator_core::configurator::Watch;
 use configurator_core::partition::is_namespace;
 use configurator_core::service_account::ServiceAccount;
 
-use super::{DeclarationError, wrong};
+use super::{DeclarationError, invalid_field};
 use crate::resource::{ConfiguratorSpec, DeclaredModule, ParametersSourceSpec};
 
 /// The field with the name of the ServiceAccount.
@@ -22,7 +22,7 @@ pub(super) fn service_account(
     if namespace.is_empty() {
         return match named {
             None => Ok(None),
-            Some(_) => Err(wrong(
+            Some(_) => Err(invalid_field(
                 ACCOUNT,
                 "a ClusterConfigurator acts as the host: leave it out, or use a Configurator",
             )),
@@ -42,7 +42,7 @@ pub(super) fn check_account_name(name: &str) -> Result<(), DeclarationError> {
     let is_name =
         |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b"-.".contains(&byte);
     if name.is_empty() || name.len() > 253 || !name.bytes().all(is_name) {
-        return Err(wrong(
+        return Err(invalid_field(
             ACCOUNT,
             &format!(
                 "{name:?} is no name of a ServiceAccount: use up to 253 lower-case letters, digits, - and ."
@@ -66,7 +66,7 @@ pub(super) fn confine_watch(watch: &mut Watch, namespace: &str) -> Result<(), De
         ),
     ];
     if let Some((path, _)) = selects.iter().find(|(_, is_there)| *is_there) {
-        return Err(wrong(
+        return Err(invalid_field(
             path,
             &format!(
                 "a Configurator watches only its namespace, {namespace}: leave it out, or use a ClusterConfigurator"
@@ -99,7 +99,7 @@ pub(super) fn confine_rules(
 pub(super) fn check_partitions(rules: &mut Capabilities) -> Result<(), DeclarationError> {
     for (path, namespaces) in partitions(rules) {
         if let Some(other) = namespaces.iter().find(|name| !is_namespace(name)) {
-            return Err(wrong(
+            return Err(invalid_field(
                 &path,
                 &format!(
                     "{other:?} is no name of a namespace: a ClusterConfigurator reaches only the partitions of namespaces that a rule names in full"
@@ -161,7 +161,7 @@ fn check<'a>(
 ) -> Result<(), DeclarationError> {
     match named.into_iter().find(|named| *named != namespace) {
         None => Ok(()),
-        Some(other) => Err(wrong(
+        Some(other) => Err(invalid_field(
             path,
             &format!(
                 "a Configurator reaches only its namespace, {namespace}, not {other:?}: leave it out, or use a ClusterConfigurator"

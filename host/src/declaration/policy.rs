@@ -10,7 +10,9 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use kube::core::Selector;
 
 use super::namespace::check_account_name;
-use super::{DeclarationError, bytes, capabilities, count, format_bytes, span, watch, wrong};
+use super::{
+    DeclarationError, bytes, capabilities, count, format_bytes, invalid_field, span, watch,
+};
 use crate::module_source::ModulePolicy;
 use crate::resource::policy::{ConfiguratorPolicySpec, ModulePolicySpec, PolicyLimitsSpec};
 
@@ -93,7 +95,7 @@ impl PolicyLimits {
             let message = format!(
                 "is {value}, and the ConfiguratorPolicies of the namespace allow {most} at most"
             );
-            Err(wrong(path, &message))
+            Err(invalid_field(path, &message))
         };
         match self {
             Self {
@@ -161,7 +163,7 @@ impl Policy {
             signers,
         } = &spec.modules;
         let modules = ModulePolicy::of_resource(name, registries.clone(), signers);
-        let modules = modules.map_err(|error| wrong("spec.modules.signers", &error))?;
+        let modules = modules.map_err(|error| invalid_field("spec.modules.signers", &error))?;
         Ok(Self {
             service_account: spec.service_account_name.clone(),
             service_accounts: spec.service_accounts.clone(),

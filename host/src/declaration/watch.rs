@@ -9,7 +9,7 @@ use configurator_core::related::{RelatedKind, Relation};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use kube::core::{GroupVersionKind, Selector};
 
-use super::{DeclarationError, span, wrong};
+use super::{DeclarationError, invalid_field, span};
 use crate::resource::{EventSpec, RelatedSpec, RelationSpec, WatchSpec};
 
 /// The shortest `interval` of a related kind. It bounds the rate of a handler that changes a related object in every run.
@@ -22,13 +22,13 @@ pub(super) fn watch(spec: &WatchSpec) -> Result<Watch, DeclarationError> {
         version,
         kind,
     } = spec.group_version_kind().ok_or_else(|| {
-        wrong(
+        invalid_field(
             "spec.watch.apiVersion",
             "must be `VERSION` or `GROUP/VERSION`",
         )
     })?;
     if kind.is_empty() {
-        return Err(wrong("spec.watch.kind", "must not be empty"));
+        return Err(invalid_field("spec.watch.kind", "must not be empty"));
     }
     let resync = span("spec.watch.resyncPeriod", spec.resync_period)?;
     Ok(Watch {
@@ -52,7 +52,7 @@ pub(super) fn watch(spec: &WatchSpec) -> Result<Watch, DeclarationError> {
             .collect(),
         resync_period: (!resync.is_zero()).then_some(resync),
         fields: Projection::parse(&spec.fields)
-            .map_err(|error| wrong("spec.watch.fields", &error.to_string()))?,
+            .map_err(|error| invalid_field("spec.watch.fields", &error.to_string()))?,
         related: spec
             .related
             .iter()
@@ -68,12 +68,12 @@ fn related((index, spec): (usize, &RelatedSpec)) -> Result<RelatedKind, Declarat
         group,
         version,
         kind,
-    } = spec
-        .group_version_kind()
-        .ok_or_else(|| wrong(&path("apiVersion"), "must be `VERSION` or `GROUP/VERSION`"))?;
+    } = spec.group_version_kind().ok_or_else(|| {
+        invalid_field(&path("apiVersion"), "must be `VERSION` or `GROUP/VERSION`")
+    })?;
     let interval = span(&path("interval"), spec.interval)?;
     if interval < MIN_INTERVAL {
-        return Err(wrong(
+        return Err(invalid_field(
             &path("interval"),
             &format!("must be at least {MIN_INTERVAL:?}"),
         ));
@@ -105,7 +105,7 @@ pub(super) fn selector(path: &str, spec: &LabelSelector) -> Result<Selector, Dec
                 "{:?} is no operator: use In, NotIn, Exists or DoesNotExist",
                 expression.operator
             );
-            return Err(wrong(path, &message));
+            return Err(invalid_field(path, &message));
         }
         let has_values = expression
             .values
@@ -116,7 +116,7 @@ pub(super) fn selector(path: &str, spec: &LabelSelector) -> Result<Selector, Dec
                 "{} of {:?} needs values",
                 expression.operator, expression.key
             );
-            return Err(wrong(path, &message));
+            return Err(invalid_field(path, &message));
         }
     }
     let expressions =
@@ -127,7 +127,7 @@ pub(super) fn selector(path: &str, spec: &LabelSelector) -> Result<Selector, Dec
     };
     if let Some(text) = labels.chain(expressions).find(|text| !is_label(text)) {
         let message = format!("{text:?} is neither the key nor the value of a label");
-        return Err(wrong(path, &message));
+        return Err(invalid_field(path, &message));
     }
-    Selector::try_from(spec.clone()).map_err(|error| wrong(path, &error.to_string()))
+    Selector::try_from(spec.clone()).map_err(|error| invalid_field(path, &error.to_string()))
 }

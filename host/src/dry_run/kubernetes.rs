@@ -196,7 +196,7 @@ impl DryRunKubernetes {
             Ok(answer) => answer.query_objects.first().map(Document::to_value),
             Err(fault) => {
                 let why = self
-                    .excuse(request, &fault, earlier.as_ref())
+                    .dry_run_limitation(request, &fault, earlier.as_ref())
                     .await
                     .ok_or(fault)?;
                 return Ok(predict(call, earlier.or(before), why));
@@ -260,7 +260,7 @@ impl DryRunKubernetes {
     }
 
     /// Returns the reason why the server rejected a dry run even though the real write may succeed.
-    async fn excuse(
+    async fn dry_run_limitation(
         &self,
         request: &KubernetesRequest,
         fault: &Fault,

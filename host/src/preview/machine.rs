@@ -134,12 +134,12 @@ impl MachinePreview<'_> {
                 let is_so = self.results.is_empty() && self.check(token, index).await?;
                 return Ok(Some(Event::Checked { token, is_so }));
             }
-            Action::Tell(Notice::PhaseEntered { from, .. }) => {
+            Action::Notify(Notice::PhaseEntered { from, .. }) => {
                 if let Some(tree) = self.machine.tree(&from) {
                     self.previous = tree.last();
                 }
             }
-            Action::Abandon { .. } | Action::Persist | Action::Tell(_) => {}
+            Action::Abandon { .. } | Action::Persist | Action::Notify(_) => {}
         }
         Ok(None)
     }

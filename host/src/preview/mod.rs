@@ -25,7 +25,7 @@ use self::owners::{Owner, Owners};
 pub use self::report::{OwnerPreview, Preview};
 pub use self::request::{DEFAULT_LIMIT, DEFAULT_TIMEOUT_SECONDS, PreviewRequest, Subject};
 use self::runner::Runner;
-use crate::controller::keeper::preview::{Previewed, load};
+use crate::controller::reconciler::preview::{Previewed, load};
 pub use crate::dry_run::change::{Approximation, Change, ChangeAction, FieldChange};
 use crate::host::Shared;
 use crate::impersonation::{acting_as, acting_as_user};

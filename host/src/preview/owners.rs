@@ -11,7 +11,7 @@ use kube::{Client, ResourceExt as _};
 use serde_json::{Value, json};
 
 use super::{PreviewError, Subject};
-use crate::controller::keeper::preview::Previewed;
+use crate::controller::reconciler::preview::Previewed;
 use crate::dry_run::dry_run_client;
 use crate::objects::{self, key_of, text};
 

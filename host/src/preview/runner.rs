@@ -15,10 +15,10 @@ use tokio::sync::mpsc;
 
 use super::owners::{Origin, Owner};
 use super::{Approximation, ChangeAction, OwnerPreview, machine};
-use crate::answers::RestingAnswers;
+use crate::answers::PausedAnswers;
 use crate::controller::call_mode::CallMode;
 use crate::controller::finalizer::finalizer_name;
-use crate::controller::keeper::preview::Previewed;
+use crate::controller::reconciler::preview::Previewed;
 use crate::declarative::DeclarativeRequests;
 use crate::dry_run::{
     Attributed, ConfigOverlay, DryRunKubernetes, Journal, SecretOverlay, Unsent, diff,
@@ -34,7 +34,7 @@ use crate::sinks::Sinks;
 use crate::sinks::configstore::ConfigstoreSink;
 use crate::sinks::secretstore::SecretstoreSink;
 use crate::tasks::Tasks;
-use crate::watched::Watched;
+use crate::watched::LazyObject;
 
 /// The environment of one owner's preview. Its sinks, stores, metrics and Events are separate from those of the host.
 pub(super) struct Runner<'a> {
@@ -221,7 +221,8 @@ impl<'a> Runner<'a> {
             module,
             ..
         } = self.previewed;
-        let watched: Watched = serde_json::from_str(&owner.object.to_string()).map_err(Halt::of)?;
+        let watched: LazyObject =
+            serde_json::from_str(&owner.object.to_string()).map_err(Halt::of)?;
         let observed = watched
             .observe(configurator, &finalizer_name(&configurator.key))
             .map_err(Halt::of)?;
@@ -256,7 +257,7 @@ impl<'a> Runner<'a> {
         owner: &Owner,
     ) -> Result<(), Halt> {
         let Shared { clock, answers, .. } = self.shared;
-        let answers = answers.resume(RestingAnswers::default());
+        let answers = answers.resume(PausedAnswers::default());
         let yields = matches!(self.shared.call_mode, CallMode::Parallel);
         let mut refusals = Vec::new();
         let failure = loop {

@@ -1,6 +1,7 @@
 //! Recordings: runs stored as files, from which their calls can be replayed bit for bit.
 
 mod backlog;
+mod in_progress;
 mod index;
 mod parts;
 mod recorder;
@@ -8,16 +9,15 @@ mod replay;
 mod ring;
 mod scenario;
 mod stand_in;
-mod taking;
 
 pub use self::backlog::Backlog;
+pub(crate) use self::in_progress::RecordingInProgress;
 pub use self::index::{Index, IndexEntry};
 pub use self::recorder::{DEFAULT_RECORDING_AGE, DEFAULT_RECORDINGS, RecordError, Recorder};
-pub(crate) use self::replay::said;
+pub(crate) use self::replay::result_as_json;
 pub use self::replay::{Difference, Exactness, ReadError, Replayed};
 pub(crate) use self::ring::make_folder;
 pub use self::ring::{MODULES, module_path};
-pub(crate) use self::taking::Taking;
 
 use configurator_core::desired::Content;
 use configurator_core::document::Document;

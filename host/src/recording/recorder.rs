@@ -13,8 +13,8 @@ use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use prometheus_client::metrics::counter::Counter;
 
+use super::in_progress::RecordingInProgress;
 use super::ring::Ring;
-use super::taking::Taking;
 use super::{Backlog, IndexEntry, Recording, VERSION};
 use crate::clock::SharedClock;
 use crate::mutex::lock;
@@ -156,7 +156,7 @@ impl Recorder {
         run: &Run,
         secrets: impl IntoIterator<Item = &'a configurator_core::document::Document>,
         now: Timestamp,
-    ) -> Taking<M> {
+    ) -> RecordingInProgress<M> {
         let configurator = run.configurator();
         let recording = Recording {
             version: VERSION,
@@ -178,7 +178,7 @@ impl Recorder {
             calls: Vec::new(),
             end: String::new(),
         };
-        let mut taking = Taking::new(self.clone(), self.key, recording);
+        let mut taking = RecordingInProgress::new(self.clone(), self.key, recording);
         taking.learn(secrets);
         taking
     }

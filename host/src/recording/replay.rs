@@ -158,7 +158,10 @@ impl Recording {
                     !of_the_machine(result) && !of_the_machine(&found),
                     *result == found,
                 ),
-                Exactness::Values => (!of_the_machine(result), said(result) == said(&found)),
+                Exactness::Values => (
+                    !of_the_machine(result),
+                    result_as_json(result) == result_as_json(&found),
+                ),
             };
             if !is_compared {
                 replayed.not_compared += 1;
@@ -188,7 +191,7 @@ fn of_the_machine(result: &Result<HandlerOutput, CallFault>) -> bool {
 }
 
 /// Converts a result to a JSON value, so that documents compare by content.
-pub(crate) fn said(result: &Result<HandlerOutput, CallFault>) -> Value {
+pub(crate) fn result_as_json(result: &Result<HandlerOutput, CallFault>) -> Value {
     match result {
         Ok(output) => serde_json::to_value(output),
         Err(fault) => serde_json::to_value(fault).map(|fault| serde_json::json!({"fault": fault})),
@@ -203,14 +206,14 @@ fn shown(
 ) -> (String, String) {
     let both = [recorded, found];
     let [one, other] = both.map(|result| {
-        let mut value = said(result);
+        let mut value = result_as_json(result);
         open(&mut value);
         yaml(&value)
     });
     if one != other {
         return (one, other);
     }
-    let [one, other] = both.map(|result| yaml(&said(result)));
+    let [one, other] = both.map(|result| yaml(&result_as_json(result)));
     if one != other {
         return (one, other);
     }
@@ -291,11 +294,21 @@ mod tests {
             (r#"{"a":"{\"b\":1}"}"#, r#"{"a":"{ \"b\": 1 }"}"#),
         ];
         for (one, other) in differ {
-            assert_ne!(said(&patch(one)), said(&patch(other)), "{one} {other}");
+            assert_ne!(
+                result_as_json(&patch(one)),
+                result_as_json(&patch(other)),
+                "{one} {other}"
+            );
         }
         let one = r#"{"a":1,"b":[2]}"#;
-        assert_eq!(said(&patch(one)), said(&patch(r#"{"b": [2], "a": 1}"#)));
-        assert_ne!(said(&put(one)), said(&put(r#"{"b": [2], "a": 1}"#)));
+        assert_eq!(
+            result_as_json(&patch(one)),
+            result_as_json(&patch(r#"{"b": [2], "a": 1}"#))
+        );
+        assert_ne!(
+            result_as_json(&put(one)),
+            result_as_json(&put(r#"{"b": [2], "a": 1}"#))
+        );
     }
 
     #[test]

@@ -23,7 +23,7 @@ const WRITTEN: [&str; 6] = [
 ];
 
 /// The namespaces that every API starts with.
-const BORN: [&str; 4] = ["default", "kube-node-lease", "kube-public", "kube-system"];
+const BUILT_IN_NAMESPACES: [&str; 4] = ["default", "kube-node-lease", "kube-public", "kube-system"];
 
 /// The external state that a run observed. It becomes the scenario's initial state.
 #[derive(Default)]
@@ -156,7 +156,7 @@ impl World {
 
     /// Records that this namespace must exist.
     fn is_in(&mut self, namespace: &str) {
-        if !namespace.is_empty() && !BORN.contains(&namespace) {
+        if !namespace.is_empty() && !BUILT_IN_NAMESPACES.contains(&namespace) {
             self.namespaces.insert(namespace.to_owned());
         }
     }

@@ -16,7 +16,7 @@ use serde_json::Value;
 
 use super::corrections::Corrections;
 use super::live::{Conditions, LiveSet, Wanted};
-use super::registry::{Sets, Shown, WatchedKind};
+use super::registry::{MemberObservation, Sets, WatchedKind};
 use super::seen::{ReadFor, Seen, content_hash, is_known};
 use crate::clock::SharedClock;
 use crate::metrics::{CountedIdle, SetMetrics};
@@ -117,7 +117,12 @@ impl IdleSet {
     }
 
     /// Applies a watch event or poll result, and returns whether a member may have changed.
-    pub(super) fn show(&mut self, hasher: &RandomState, key: &MemberKey, shown: &Shown) -> bool {
+    pub(super) fn show(
+        &mut self,
+        hasher: &RandomState,
+        key: &MemberKey,
+        shown: &MemberObservation,
+    ) -> bool {
         let key = hasher.hash_one(key);
         let Ok(index) = self.members.binary_search_by_key(&key, |member| member.key) else {
             return false;
@@ -126,10 +131,14 @@ impl IdleSet {
             return false;
         };
         let is_same = match shown {
-            Shown::Object(object) => member.is_same(object),
-            Shown::Watched(object) if is_known(member.seen.version, object.version()) => true,
-            Shown::Watched(object) => member.is_same(&object.to_value()),
-            Shown::Unselected => false,
+            MemberObservation::Object(object) => member.is_same(object),
+            MemberObservation::Watched(object)
+                if is_known(member.seen.version, object.version()) =>
+            {
+                true
+            }
+            MemberObservation::Watched(object) => member.is_same(&object.to_value()),
+            MemberObservation::Unselected => false,
         };
         member.is_doubted |= !is_same;
         self.is_doubted |= !is_same;

@@ -51,7 +51,7 @@ impl SetRun<'_> {
     }
 
     /// Publishes an Event for each member that was changed or deleted externally, once per drift. Returns whether any member has drifted.
-    pub(super) fn tell_of_drift(
+    pub(super) fn report_drift(
         self,
         set: &mut LiveSet,
         checked: &CheckedSet,

@@ -15,7 +15,7 @@ use serde_json::Value;
 
 use super::inventory::Stored;
 use super::live::LiveSet;
-use super::reconcile::{SetRun, begun_again, invalid};
+use super::reconcile::{SetRun, invalid, restart_instead_of_resend};
 use crate::cipher::Cipher;
 use crate::executor::{IdempotencyKeys, Sending};
 use crate::objects::text;
@@ -66,7 +66,7 @@ impl Preparation {
     }
 
     fn failed(failure: Failure, redactor: &Redactor) -> Self {
-        let mut failure = begun_again(failure);
+        let mut failure = restart_instead_of_resend(failure);
         failure.fault.message = redactor.redact(&failure.fault.message);
         let reason = format!(
             "the request {:?} of `pre-terminate` has failed: {}",

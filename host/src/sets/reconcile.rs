@@ -128,7 +128,7 @@ impl<'a> SetRun<'a> {
             message: self.redactor.redact(&fault.message),
             ..fault
         };
-        begun_again(Failure::of_request("desired", fault))
+        restart_instead_of_resend(Failure::of_request("desired", fault))
     }
 
     async fn try_reconcile(
@@ -436,7 +436,7 @@ fn check_size(set: &DesiredSet, max_entries: usize) -> Result<(), Fault> {
 }
 
 /// Turns a resend into a restart, because a failed set operation is retried from the root phase.
-pub(super) fn begun_again(failure: Failure) -> Failure {
+pub(super) fn restart_instead_of_resend(failure: Failure) -> Failure {
     match failure.reaction {
         Reaction::Resend => Failure {
             reaction: Reaction::Restart,

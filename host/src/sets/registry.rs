@@ -23,7 +23,7 @@ use super::stores::Stores;
 use crate::metrics::{SetCounts, SetMetrics};
 use crate::resource::object_set::SetOwner;
 use crate::seal::HostKey;
-use crate::watched::Watched;
+use crate::watched::LazyObject;
 
 /// The sets of one Configurator. Each set is either taken by a run or held here.
 pub(crate) struct Sets {
@@ -87,17 +87,17 @@ pub(crate) struct WatchedKind {
 /// Collects the events of members whose set is in a run.
 #[derive(Default)]
 pub(super) struct Inbox {
-    news: Mutex<News>,
+    news: Mutex<PendingEvents>,
     told: Notify,
 }
 
 /// The events that the run has not processed yet.
 #[derive(Default)]
-struct News {
-    members: HashMap<MemberKey, Shown>,
+struct PendingEvents {
+    members: HashMap<MemberKey, MemberObservation>,
     listings: Vec<Arc<Listing>>,
     /// Events of members whose creation is in flight. Each is probably the echo of that write, so the write's response makes it redundant.
-    deferred: HashMap<MemberKey, Shown>,
+    deferred: HashMap<MemberKey, MemberObservation>,
 }
 
 /// A watch's listing of all objects of a kind that carry the set label.
@@ -114,11 +114,11 @@ pub(super) struct PolledMember {
 }
 
 /// The last event of a member.
-pub(crate) enum Shown {
+pub(crate) enum MemberObservation {
     /// The object as a poll read it.
     Object(Box<Value>),
     /// The object as a watch reported it.
-    Watched(Box<Watched>),
+    Watched(Box<LazyObject>),
     /// The object no longer carries the set label, or does not exist.
     Unselected,
 }
@@ -127,7 +127,7 @@ impl Inbox {
     /// Applies the collected events, and returns whether anything changed that a plan depends on.
     pub(super) fn take_in(&self, set: &mut LiveSet, now: Timestamp) -> bool {
         let mut news = self.news();
-        let News {
+        let PendingEvents {
             members, deferred, ..
         } = &mut *news;
         members.extend(deferred.extract_if(|key, _| !set.is_creating(key)));
@@ -138,16 +138,14 @@ impl Inbox {
     /// Works like [`take_in`](Self::take_in), but leaves the deferred events for the next plan.
     pub(super) fn take_in_new(&self, set: &mut LiveSet, now: Timestamp) -> bool {
         let mut news = self.news();
-        let News {
+        let PendingEvents {
             members,
             listings,
             deferred,
         } = &mut *news;
-        deferred.extend(
-            members.extract_if(|key, shown| {
-                matches!(shown, Shown::Watched(_)) && set.is_creating(key)
-            }),
-        );
+        deferred.extend(members.extract_if(|key, shown| {
+            matches!(shown, MemberObservation::Watched(_)) && set.is_creating(key)
+        }));
         let (members, listings) = (std::mem::take(members), std::mem::take(listings));
         drop(news);
         let mut is_news = false;
@@ -161,11 +159,11 @@ impl Inbox {
     }
 
     /// Waits until an event arrives.
-    pub(super) async fn told(&self) {
+    pub(super) async fn notified(&self) {
         self.told.notified().await;
     }
 
-    fn put(&self, key: MemberKey, shown: Shown) {
+    fn put(&self, key: MemberKey, shown: MemberObservation) {
         let mut news = self.news();
         news.deferred.remove(&key);
         news.members.insert(key, shown);
@@ -178,7 +176,7 @@ impl Inbox {
         self.told.notify_one();
     }
 
-    fn news(&self) -> MutexGuard<'_, News> {
+    fn news(&self) -> MutexGuard<'_, PendingEvents> {
         self.news.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -199,7 +197,7 @@ impl Listing {
             .collect();
         let mut is_news = false;
         for key in missing {
-            is_news |= show(set, &key, &Shown::Unselected, now);
+            is_news |= show(set, &key, &MemberObservation::Unselected, now);
         }
         is_news
     }
@@ -362,12 +360,12 @@ impl Sets {
     }
 
     /// Forgets the sets of owners that another host has taken over.
-    pub(crate) fn let_go(&self, is_let_go: impl Fn(&str) -> bool) {
+    pub(crate) fn release_owners(&self, is_released: impl Fn(&str) -> bool) {
         let mut known = self.known();
-        for (_, slot) in known.sets.extract_if(|uid, _| is_let_go(uid)) {
+        for (_, slot) in known.sets.extract_if(|uid, _| is_released(uid)) {
             self.metrics.count(slot.counts.as_ref(), None);
         }
-        known.owners.retain(|_, uid| !is_let_go(uid));
+        known.owners.retain(|_, uid| !is_released(uid));
         self.wanted.notify_one();
     }
 
@@ -407,7 +405,7 @@ impl Sets {
         &self,
         id: &str,
         key: MemberKey,
-        shown: Shown,
+        shown: MemberObservation,
         now: Timestamp,
     ) -> Option<ObjectRef> {
         let mut known = self.known();
@@ -471,7 +469,7 @@ impl Drop for Sets {
 }
 
 /// Applies a watch event, and returns whether anything changed that a plan depends on.
-fn show(set: &mut LiveSet, key: &MemberKey, shown: &Shown, now: Timestamp) -> bool {
+fn show(set: &mut LiveSet, key: &MemberKey, shown: &MemberObservation, now: Timestamp) -> bool {
     let is_known = set
         .members
         .get(key)
@@ -479,11 +477,13 @@ fn show(set: &mut LiveSet, key: &MemberKey, shown: &Shown, now: Timestamp) -> bo
     match shown {
         // An object that carries the label without a record is found when its entry is written.
         _ if !is_known => false,
-        Shown::Object(object) => set.observe(key, Some(object), ReadFor::Look, now),
+        MemberObservation::Object(object) => set.observe(key, Some(object), ReadFor::Look, now),
         // This version was already read.
-        Shown::Watched(object) if set.has_version(key, object.version()) => false,
-        Shown::Watched(object) => set.observe(key, Some(&object.to_value()), ReadFor::Look, now),
-        Shown::Unselected => {
+        MemberObservation::Watched(object) if set.has_version(key, object.version()) => false,
+        MemberObservation::Watched(object) => {
+            set.observe(key, Some(&object.to_value()), ReadFor::Look, now)
+        }
+        MemberObservation::Unselected => {
             set.doubt(key);
             true
         }

@@ -133,7 +133,7 @@ impl SetRun<'_> {
                 match (hold, goal) {
                     (Some(Hold::Suspended), _) => status::suspend(&mut status),
                     (Some(Hold::Unattended), Goal::Wanted(_, _, checked, _)) => {
-                        if self.tell_of_drift(set, checked, &held) {
+                        if self.report_drift(set, checked, &held) {
                             status::drift(&mut status);
                         }
                     }
@@ -165,7 +165,7 @@ impl SetRun<'_> {
                             break;
                         }
                     }
-                    () = inbox.told() => {
+                    () = inbox.notified() => {
                         // Most events are the echoes of the actions.
                         if inbox.take_in_new(set, self.clock.now()) {
                             break;
@@ -237,7 +237,7 @@ impl SetRun<'_> {
             Done::Repaired(object, message) => {
                 set.observe(key, Some(&object), ReadFor::Write, now);
                 let is_fight = set.corrected(key, now);
-                self.tell_of_repair(key, message.as_deref(), is_fight);
+                self.report_repair(key, message.as_deref(), is_fight);
                 None
             }
             Done::NoKind => {
@@ -287,7 +287,7 @@ impl SetRun<'_> {
     }
 
     /// Reports that a member was corrected, and which manager's fields were taken back.
-    fn tell_of_repair(self, key: &MemberKey, conflict: Option<&str>, is_fight: bool) {
+    fn report_repair(self, key: &MemberKey, conflict: Option<&str>, is_fight: bool) {
         let (Some(owner), None) = (self.run.members().first(), self.journal) else {
             return;
         };

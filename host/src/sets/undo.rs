@@ -1,7 +1,7 @@
 //! Keeps the history of each set in the secret store, because its entries may contain secrets.
 
 use configurator_core::configurator::Configurator;
-use configurator_core::desired::history::{History, Returned, Undo};
+use configurator_core::desired::history::{History, ReturnedSet, Undo};
 use configurator_core::desired::{DesiredSet, marks};
 use configurator_core::digest::digest_of;
 use configurator_core::document::Document;
@@ -138,7 +138,7 @@ impl SetRun<'_> {
             journal.learn(|redactor| redactor.learn_needles(stored.history.secrets()));
         }
         let undo = stored.requested(self.sets.key.get().await?, owner);
-        let returned = Returned {
+        let returned = ReturnedSet {
             set: (!request.is_partial).then_some(&request.set),
             requests: &requests,
             secrets: self.redactor.needles(),

@@ -17,12 +17,12 @@ use kube::api::{Api, ApiResource, ListParams};
 use kube::runtime::watcher::{self, Event};
 use kube::runtime::{WatchStreamExt, watcher as watch_kind};
 
-use super::registry::{Sets, Shown, WatchedKind};
+use super::registry::{MemberObservation, Sets, WatchedKind};
 use crate::clock::SharedClock;
 use crate::cluster::WatchBackoff;
 use crate::kubernetes_faults::watch_status;
 use crate::objects;
-use crate::watched::Watched;
+use crate::watched::LazyObject;
 
 /// The number of namespaces from which a kind is watched cluster-wide. The cluster-wide watch stays until the number drops to half of this.
 const WIDE_FROM: usize = 8;
@@ -31,7 +31,7 @@ const PAGE: u32 = 500;
 /// The number of listings after a refused watch before the host tries to watch the kind again.
 const LISTINGS: u32 = 10;
 
-type WatchResult = watcher::Result<Event<Watched>>;
+type WatchResult = watcher::Result<Event<LazyObject>>;
 
 /// How members are watched.
 pub(crate) struct WatchOptions {
@@ -151,7 +151,7 @@ impl MemberWatches {
             plural: watched.plural.clone(),
         };
         let client = self.client.clone();
-        let api: Api<Watched> = match watched.namespace.as_str() {
+        let api: Api<LazyObject> = match watched.namespace.as_str() {
             "" => Api::all_with(client, &resource),
             namespace => Api::namespaced_with(client, namespace, &resource),
         };
@@ -222,7 +222,7 @@ impl MemberWatches {
             Ok(Event::Delete(object)) => {
                 let key = key_of(&watched, &object);
                 let id = object.label(marks::PART_OF);
-                id.and_then(|id| sets.show(&id, key, Shown::Unselected, now))
+                id.and_then(|id| sets.show(&id, key, MemberObservation::Unselected, now))
                     .into_iter()
                     .collect()
             }
@@ -269,7 +269,7 @@ impl MemberWatches {
 
 /// Lists the objects `rounds` times. Each listing yields the same events as a restarted watch.
 fn listings(
-    api: Api<Watched>,
+    api: Api<LazyObject>,
     selector: String,
     options: &WatchOptions,
     rounds: u32,
@@ -301,7 +301,7 @@ fn listings(
 }
 
 /// Lists all objects that a selector selects.
-async fn list(api: &Api<Watched>, selector: &str) -> Result<Vec<Watched>, kube::Error> {
+async fn list(api: &Api<LazyObject>, selector: &str) -> Result<Vec<LazyObject>, kube::Error> {
     let mut params = ListParams::default().labels(selector).limit(PAGE);
     let mut objects = Vec::new();
     loop {
@@ -316,7 +316,7 @@ async fn list(api: &Api<Watched>, selector: &str) -> Result<Vec<Watched>, kube::
 
 fn show(
     watched: &WatchedKind,
-    mut object: Watched,
+    mut object: LazyObject,
     sets: &Sets,
     now: Timestamp,
 ) -> Option<ObjectRef> {
@@ -324,10 +324,10 @@ fn show(
     let id = object.label(marks::PART_OF)?;
     let api_version = api_version(&watched.group, &watched.version);
     object.complete(&api_version, &watched.kind);
-    sets.show(&id, key, Shown::Watched(Box::new(object)), now)
+    sets.show(&id, key, MemberObservation::Watched(Box::new(object)), now)
 }
 
-fn key_of(watched: &WatchedKind, object: &Watched) -> MemberKey {
+fn key_of(watched: &WatchedKind, object: &LazyObject) -> MemberKey {
     let ObjectRef { namespace, name } = object.key();
     MemberKey::Kubernetes {
         group: watched.group.clone(),

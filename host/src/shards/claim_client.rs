@@ -25,7 +25,7 @@ use tokio::time::Instant;
 use super::leases::{self, GROUP_LABEL, fence_name, wall_clock};
 use super::{ConfiguratorClaim, Shards};
 use crate::controller::status::MANAGER;
-use crate::sinks::configstore::{ConfigStore, StandingFence};
+use crate::sinks::configstore::{ConfigStore, CurrentFence};
 
 /// The name prefix of claims, followed by the Configurator's uid. All groups use the same prefix.
 const PREFIX: &str = "configurator-claim-";
@@ -303,7 +303,7 @@ impl ClaimClient {
             let transitions = transitions.and_then(|number| u32::try_from(number).ok());
             let raise = async {
                 let store = self.store.as_ref();
-                let standing = StandingFence::read(store, &fence_name(group, shard)).await?;
+                let standing = CurrentFence::read(store, &fence_name(group, shard)).await?;
                 let fence = standing.next(self.shards.identity(), transitions.unwrap_or_default());
                 fence.raise(store, &standing).await
             };

@@ -10,7 +10,7 @@ use std::time::Duration;
 use configurator_core::backoff::jittered;
 use configurator_core::fault::Fault;
 use configurator_core::request::ObjectRef;
-use configurator_core::ring::{Asked, Lease, LeaseId, Ring, RingAction};
+use configurator_core::ring::{Lease, LeaseId, QueryMarker, Ring, RingAction};
 use configurator_core::time::Timestamp;
 use futures::future::{AbortHandle, BoxFuture, abortable};
 use futures::stream::FuturesUnordered;
@@ -29,7 +29,7 @@ use crate::clock::SharedClock;
 use crate::controller::status::MANAGER;
 use crate::events::{HostEvent, Publisher, Subject};
 use crate::metrics::Metrics;
-use crate::sinks::configstore::{ConfigStore, Fence, StandingFence};
+use crate::sinks::configstore::{ConfigStore, CurrentFence, Fence};
 use crate::tasks::Tasks;
 
 /// One host's part in the election.
@@ -45,9 +45,9 @@ pub(crate) struct Election {
     listing: Vec<(LeaseId, Lease)>,
     /// The shards whose end the ring awaits. The ring is notified once each is quiet.
     ending: BTreeSet<u16>,
-    listing_asked: Asked,
+    listing_asked: QueryMarker,
     /// The fence of each shard, as it was read before the shard was claimed.
-    standing: BTreeMap<u16, StandingFence>,
+    standing: BTreeMap<u16, CurrentFence>,
     /// The task that each shard waits for before it starts runs, such as raising its fence.
     unfenced: BTreeMap<u16, AbortHandle>,
     /// The shards whose Lease was rolled back, each with the time until which another host may still work in it. They are not released
@@ -66,7 +66,7 @@ enum Done {
     /// The current state of a Lease, read after a write failed with a conflict.
     Looked {
         lease: LeaseId,
-        asked: Asked,
+        asked: QueryMarker,
         found: Result<Option<api::Lease>, kube::Error>,
     },
     /// The fence of a shard was raised. `is_behind` is true if the Lease is older than the previous fence.
@@ -86,7 +86,7 @@ struct Written {
     /// `None` if the Lease was deleted.
     lease: Option<api::Lease>,
     /// The previous fence, if a shard was claimed.
-    standing: Option<StandingFence>,
+    standing: Option<CurrentFence>,
 }
 
 /// The reason why a Lease was not written.
@@ -377,7 +377,7 @@ impl Election {
                     // Read the fence before the claim. It is replaced after the claim.
                     let standing = match fence {
                         Some(fence) => {
-                            let read = StandingFence::read(store.as_ref(), &fence).await;
+                            let read = CurrentFence::read(store.as_ref(), &fence).await;
                             Some(read.map_err(WriteError::Store)?)
                         }
                         None => None,
@@ -471,7 +471,7 @@ impl Election {
                         Some(known) => known,
                         None => {
                             let asked = Instant::now();
-                            let read = StandingFence::read(store.as_ref(), &name).await?;
+                            let read = CurrentFence::read(store.as_ref(), &name).await?;
                             shards.renewed_after(shard, asked).await;
                             read
                         }

@@ -23,10 +23,10 @@ use serde_json::Value;
 use super::SimulatorError;
 use super::faults::{SeenRequest, TOUCHED};
 use super::outcome::Outcome;
-use super::play::{End, Played, Unsettled, play_and_look};
-use super::record::{MadeCall, Recorder};
+use super::play::{End, Played, Unsettled, play_with_faults};
+use super::record::{RecordedCall, Recorder};
 use super::scenario::{InjectedAnswer, InjectedFault, Scenario, Step, default_message};
-use crate::recording::said;
+use crate::recording::result_as_json;
 
 /// The call budget of a world with faults, as a multiple of the calls without faults. [`SPARE_CALLS`] is added to it.
 const MANY_CALLS: usize = 20;
@@ -148,7 +148,7 @@ impl fmt::Display for Entropy {
 
 /// The number of explored worlds out of the total.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Tried {
+pub struct Coverage {
     /// The number of worlds that ran to completion.
     pub worlds: usize,
     /// The total number of worlds.
@@ -157,15 +157,15 @@ pub struct Tried {
 
 /// The result of an exploration.
 #[derive(Debug, Clone, Default, PartialEq)]
-pub struct Explored {
+pub struct ExplorationReport {
     /// All findings, without duplicates.
     pub findings: Vec<Finding>,
     /// Handlers that depend on the clock or the random seed.
     pub entropy: Vec<Entropy>,
     /// Worlds with one fault.
-    pub singles: Tried,
+    pub singles: Coverage,
     /// Worlds with two faults.
-    pub pairs: Tried,
+    pub pairs: Coverage,
     /// The number of handler calls, including repeated calls.
     pub calls: usize,
     /// The distinct reasons why worlds could not be run.
@@ -176,7 +176,7 @@ pub(super) fn explore(
     guest: &GuestRuntime,
     scenario: &Scenario,
     exploration: &Exploration,
-) -> Result<Explored, SimulatorError> {
+) -> Result<ExplorationReport, SimulatorError> {
     let mut explorer = Explorer {
         guest,
         scenario,
@@ -186,7 +186,7 @@ pub(super) fn explore(
         checked: BTreeSet::new(),
         found: BTreeMap::new(),
         entropy: BTreeMap::new(),
-        explored: Explored::default(),
+        explored: ExplorationReport::default(),
     };
     explorer.explore()?;
     let Explorer {
@@ -212,7 +212,7 @@ struct Explorer<'a> {
     /// The findings, by kind and description.
     found: BTreeMap<(FindingKind, String), Finding>,
     entropy: BTreeMap<String, Entropy>,
-    explored: Explored,
+    explored: ExplorationReport,
 }
 
 /// The outcome of running a world with faults.
@@ -272,7 +272,7 @@ impl Explorer<'_> {
                 }
             }
         }
-        self.explored.singles = Tried {
+        self.explored.singles = Coverage {
             worlds: singles.len(),
             of: singles.len() + unplayable + waiting.len(),
         };
@@ -298,7 +298,7 @@ impl Explorer<'_> {
                 World::Cut => break,
             }
         }
-        self.explored.pairs = Tried { worlds, of: all };
+        self.explored.pairs = Coverage { worlds, of: all };
     }
 
     const fn calls_left(&self) -> usize {
@@ -413,7 +413,7 @@ impl Explorer<'_> {
             return Ok(None);
         }
         let recorder = Arc::new(Recorder::of_calls(max_calls.min(left)));
-        let played = play_and_look(self.guest, self.scenario, faults, &recorder, true);
+        let played = play_with_faults(self.guest, self.scenario, faults, &recorder, true);
         let calls = recorder.take_calls();
         self.explored.calls += calls.len();
         let played = played?;
@@ -426,7 +426,7 @@ impl Explorer<'_> {
         Ok((!is_cut).then_some((played, calls.len())))
     }
 
-    fn judge_call(&mut self, call: &MadeCall, faults: &[InjectedFault]) {
+    fn judge_call(&mut self, call: &RecordedCall, faults: &[InjectedFault]) {
         let handler = &call.handler;
         if let Err(fault) = &call.result {
             let kind = match fault {
@@ -475,7 +475,10 @@ impl Explorer<'_> {
             if matches!(report.result, Err(CallFault::Deadline { .. })) {
                 return None;
             }
-            difference(&said(&call.result), &said(&report.result))
+            difference(
+                &result_as_json(&call.result),
+                &result_as_json(&report.result),
+            )
         };
         let later = |input: &mut HandlerInput| {
             input.context.now = input.context.now.after(LATER);

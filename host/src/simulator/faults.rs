@@ -201,7 +201,7 @@ struct FaultySink {
 
 impl FaultySink {
     /// Executes a request with interference from a simulated concurrent writer.
-    async fn outrun(
+    async fn execute_with_conflict(
         &self,
         operation: &AuthorizedOperation,
         scope: &Scope,
@@ -262,7 +262,7 @@ impl Sink for FaultySink {
                 })
             }
             Some(Injection::Answer(InjectedAnswer::Conflicting)) => {
-                self.outrun(operation, scope).await
+                self.execute_with_conflict(operation, scope).await
             }
             None => self.inner.execute(operation, scope).await,
         };

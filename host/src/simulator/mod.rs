@@ -33,7 +33,7 @@ mod view;
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::{GuestError, GuestRuntime};
 
-use explore::{Exploration, Explored};
+use explore::{Exploration, ExplorationReport};
 use outcome::Outcome;
 use scenario::Scenario;
 
@@ -116,7 +116,7 @@ impl Simulator {
         &self,
         scenario: &Scenario,
         exploration: &Exploration,
-    ) -> Result<Explored, SimulatorError> {
+    ) -> Result<ExplorationReport, SimulatorError> {
         explore::explore(&self.guest, scenario, exploration)
     }
 }

@@ -57,7 +57,7 @@ type Failed = Box<dyn std::error::Error + Send + Sync>;
 
 /// Runs the scenario to completion.
 pub(super) fn play(guest: &GuestRuntime, scenario: &Scenario) -> Result<Outcome, SimulatorError> {
-    let played = play_and_look(guest, scenario, &[], &Arc::default(), false)?;
+    let played = play_with_faults(guest, scenario, &[], &Arc::default(), false)?;
     match played.end {
         Ok(end) => Ok(end.outcome),
         Err(unsettled) => Err(SimulatorError::Setup {
@@ -97,7 +97,7 @@ pub(super) enum Unsettled {
 /// Runs the scenario on its own runtime with a paused clock, which jumps to the next timer whenever all tasks are idle. The faults in
 /// `tried` take precedence over the scenario's own faults. With `is_repeated`, the host is restarted at the end, and only the scenario's own
 /// faults apply to the new host.
-pub(super) fn play_and_look(
+pub(super) fn play_with_faults(
     guest: &GuestRuntime,
     scenario: &Scenario,
     tried: &[InjectedFault],
@@ -188,7 +188,7 @@ impl<'a> World<'a> {
         for step in &self.scenario.steps {
             match step {
                 Step::Restart { meanwhile } => running = self.restart(running, meanwhile).await?,
-                step => self.happen(step).await?,
+                step => self.execute_step(step).await?,
             }
             self.settle(&mut running).await?;
         }
@@ -209,12 +209,12 @@ impl<'a> World<'a> {
         running.stop.cancel();
         running.task.await?;
         for step in meanwhile {
-            self.happen(step).await?;
+            self.execute_step(step).await?;
         }
         self.start()
     }
 
-    async fn happen(&self, step: &Step) -> Result<(), Failed> {
+    async fn execute_step(&self, step: &Step) -> Result<(), Failed> {
         match step {
             Step::Apply(object) => self.apply(object).await,
             Step::Status(object) => self.apply_status(object).await,
@@ -425,7 +425,7 @@ impl<'a> World<'a> {
         running
             .report
             .wait_for(|report| {
-                report.is_ready() && report.is_settled() && report.keepers.contains_key(&name)
+                report.is_ready() && report.is_settled() && report.reconcilers.contains_key(&name)
             })
             .await?;
         tokio::time::sleep(A_MOMENT).await;

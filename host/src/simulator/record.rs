@@ -26,13 +26,13 @@ pub(super) struct Recorder {
 
 /// The recorded calls, kept so that they can be repeated.
 struct Calls {
-    made: Mutex<Vec<MadeCall>>,
+    made: Mutex<Vec<RecordedCall>>,
     max: usize,
     too_many: CancellationToken,
 }
 
 /// A recorded call.
-pub(super) struct MadeCall {
+pub(super) struct RecordedCall {
     pub(super) handler: String,
     pub(super) module: RunModule,
     pub(super) input: Arc<HandlerInput>,
@@ -79,7 +79,7 @@ impl Recorder {
     }
 
     /// Removes and returns the recorded calls.
-    pub(super) fn take_calls(&self) -> Vec<MadeCall> {
+    pub(super) fn take_calls(&self) -> Vec<RecordedCall> {
         let made = self.calls.as_ref().map(|calls| &calls.made);
         made.map(|made| std::mem::take(&mut *made.lock().unwrap_or_else(PoisonError::into_inner)))
             .unwrap_or_default()
@@ -151,7 +151,7 @@ impl RunObserver for Arc<Recorder> {
     fn called(&self, run: &Run, call: &Call, result: &Result<HandlerOutput, CallFault>) {
         if let Some(calls) = &self.calls {
             let mut made = calls.made.lock().unwrap_or_else(PoisonError::into_inner);
-            made.push(MadeCall {
+            made.push(RecordedCall {
                 handler: call.handler.clone(),
                 module: run.called_module().clone(),
                 input: call.input.clone(),
@@ -189,7 +189,7 @@ impl RunObserver for Arc<Recorder> {
                     view.insert("passes".into(), args.into());
                 }
                 view::pipeline_edits(output, &mut view);
-                view::said(output, &mut view);
+                view::add_output_fields(output, &mut view);
                 let statuses: Vec<Value> = output
                     .statuses
                     .iter()

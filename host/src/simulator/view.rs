@@ -27,7 +27,7 @@ fn named(key: &ObjectKey) -> String {
 }
 
 /// Adds the parts of an output other than its requests: the outcome of the call, and the data for the machine and for users.
-pub(super) fn said(output: &HandlerOutput, view: &mut Map<String, Value>) {
+pub(super) fn add_output_fields(output: &HandlerOutput, view: &mut Map<String, Value>) {
     let (name, value) = match &output.outcome {
         Outcome::Done => ("", Value::Null),
         Outcome::Failed(error) => ("failed", error.message.as_str().into()),

@@ -31,9 +31,9 @@ use self::verbs::Sender;
 use self::versions::Versions;
 use super::throttle::Throttle;
 use super::{Scope, Sink, misrouted};
-use crate::answers::AnswerRoom;
+use crate::answers::AnswerReservation;
 use crate::cluster::{Cluster, Requests};
-use crate::kubernetes_faults::{Told, classify, classify_error};
+use crate::kubernetes_faults::{StatusBody, classify, classify_error};
 
 /// The timeout for one attempt, if the request sets none.
 pub const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
@@ -93,7 +93,7 @@ impl KubernetesSink {
         &self,
         what: &str,
         outgoing: Request<Body>,
-        room: &AnswerRoom,
+        room: &AnswerReservation,
         held: usize,
     ) -> Result<(Parts, Pieces), Fault> {
         if let Some((left, why)) = self.throttle.left() {
@@ -153,7 +153,7 @@ impl KubernetesSink {
     }
 
     /// Parses the error details of an unsuccessful response.
-    async fn told(&self, body: Pieces, owner: Owner) -> Told {
+    async fn read_status(&self, body: Pieces, owner: Owner) -> StatusBody {
         let told = self.background.run_for(body.size(), owner, move || {
             let text = body.into_text().ok()?;
             serde_json::from_str(&text).ok()
@@ -166,17 +166,17 @@ impl KubernetesSink {
         let outgoing = Request::get("/version")
             .body(Body::empty())
             .map_err(|error| generic(format!("{WHAT}: {error}")))?;
-        let room = AnswerRoom::default();
+        let room = AnswerReservation::default();
         let (parts, body) = self.exchange(WHAT, outgoing, &room, 0).await?;
         if parts.status.is_success() {
             return Ok(());
         }
-        let told = self.told(body, Owner::default()).await;
+        let told = self.read_status(body, Owner::default()).await;
         let fault = classify(WHAT, false, parts.status, &parts.headers, &told);
         // A `Retry-After` on a normal request applies only to that request. On a probe, it applies to the whole server.
         let status = parts.status;
         self.throttle
-            .note(status.as_u16(), fault.retry_after, || told.said(status));
+            .note(status.as_u16(), fault.retry_after, || told.describe(status));
         Err(fault)
     }
 }

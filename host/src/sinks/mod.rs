@@ -22,7 +22,7 @@ use configurator_core::result::Answer;
 use configurator_core::service_account::ServiceAccount;
 
 use self::configstore::{Companion, Fence};
-use crate::answers::AnswerRoom;
+use crate::answers::AnswerReservation;
 
 /// Executes the operations of one server.
 ///
@@ -65,7 +65,7 @@ pub struct Scope {
     /// The timeout for one attempt. `None` uses the sink's default.
     pub timeout: Option<Duration>,
     /// The memory reservation for the response.
-    pub answer: AnswerRoom,
+    pub answer: AnswerReservation,
     /// The fences that must hold for a config store write to succeed.
     pub fences: Vec<Fence>,
     /// Additional keys to write in the same config store transaction.

@@ -11,12 +11,12 @@ use tokio::time::Instant;
 /// The time until which requests to a server are held back, and the reason.
 #[derive(Debug)]
 pub struct Throttle {
-    wish: Mutex<Option<Wish>>,
+    wish: Mutex<Option<RetryAfter>>,
     max_wait: Duration,
 }
 
 #[derive(Debug)]
-struct Wish {
+struct RetryAfter {
     until: Instant,
     why: String,
 }
@@ -40,7 +40,7 @@ impl Throttle {
         let until = Instant::now() + wait.min(self.max_wait);
         let mut wish = self.wish.lock().unwrap_or_else(PoisonError::into_inner);
         if wish.as_ref().is_none_or(|wish| wish.until <= until) {
-            *wish = Some(Wish { until, why: why() });
+            *wish = Some(RetryAfter { until, why: why() });
         }
     }
 

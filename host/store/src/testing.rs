@@ -5,7 +5,7 @@
 //! let disk = Disk::default();
 //! let store = disk.store()?;
 //! store.write_blocking(|tx| Ok::<_, ()>(tx.put("greeting", "hello"))).unwrap();
-//! disk.power_loss(&mut Dice::new(7));
+//! disk.power_loss(&mut SeededRng::new(7));
 //! assert_eq!(disk.store()?.get(b"greeting").unwrap().as_deref(), Some(&b"hello"[..]));
 //! # Ok::<_, configurator_store::OpenError>(())
 //! ```
@@ -189,7 +189,7 @@ impl Disk {
     }
 
     /// Simulates a power loss and restores the power. A random subset of the unsynced sectors survives.
-    pub fn power_loss(&self, dice: &mut Dice) {
+    pub fn power_loss(&self, dice: &mut SeededRng) {
         self.kill();
         let mut state = self.state();
         let mut image = std::mem::take(&mut state.durable);
@@ -274,7 +274,7 @@ fn write_some_sectors(
     offset: usize,
     data: &[u8],
     percent: u64,
-    dice: &mut Dice,
+    dice: &mut SeededRng,
 ) {
     for (number, sector) in data.chunks(SECTOR).enumerate() {
         if dice.below(100) < percent {
@@ -330,7 +330,7 @@ impl State {
 
     /// Persists about half of the unsynced sectors. The others never reach the disk.
     fn lose_unsynced(&mut self) {
-        let mut dice = Dice::new(self.operations);
+        let mut dice = SeededRng::new(self.operations);
         for change in std::mem::take(&mut self.unsynced) {
             match change {
                 Change::Length(_) => self.unsynced.push(change),
@@ -425,9 +425,9 @@ impl StorageBackend for Handle {
 
 /// A deterministic pseudorandom number generator.
 #[derive(Debug, Clone)]
-pub struct Dice(u64);
+pub struct SeededRng(u64);
 
-impl Dice {
+impl SeededRng {
     /// Creates a generator from a seed.
     pub fn new(seed: u64) -> Self {
         Self(seed)

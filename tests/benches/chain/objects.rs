@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result};
 use configurator_core::projection::Projection;
 use configurator_tests::configurator::configurator;
-use configurator_tests::controlplane::{ControlPlane, Plan};
+use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
 use configurator_tests::world::World;
 use futures::{StreamExt as _, TryStreamExt as _};
 use k8s_openapi::api::core::v1::{ConfigMap, Namespace};
@@ -26,9 +26,9 @@ const PATIENCE: Duration = Duration::from_secs(300);
 
 /// Measures memory, and the time from start to ready compared with a bare watcher.
 pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
-    let plane = ControlPlane::start(&Plan {
+    let plane = ControlPlane::start(&ControlPlaneOptions {
         audit: false,
-        ..Plan::default()
+        ..ControlPlaneOptions::default()
     })
     .await?;
     let client = plane.about().client().await?;

@@ -12,7 +12,7 @@ use anyhow::{Context as _, Result, ensure};
 use configurator_core::handler::{CallFault, HandlerOutput};
 use configurator_core::run::{Call, Finish, Run};
 use configurator_host::observer::{RunEnd, RunObserver};
-use configurator_tests::controlplane::{About, ControlPlane, Plan};
+use configurator_tests::controlplane::{ConnectionInfo, ControlPlane, ControlPlaneOptions};
 use configurator_tests::guests;
 use configurator_tests::world::World;
 use etcd_client::{
@@ -52,7 +52,7 @@ type Asked = BTreeMap<String, usize>;
 
 /// Measures both sides alternately on the same servers.
 pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
-    let plane = ControlPlane::start(&Plan::default()).await?;
+    let plane = ControlPlane::start(&ControlPlaneOptions::default()).await?;
     let about = plane.about();
     // Creating the first secret store installs the TLS provider for the process.
     let client = about.servers().await?.cluster.client;
@@ -226,7 +226,7 @@ struct Record {
 }
 
 impl Record {
-    fn new(about: &About, etcd: KvClient) -> Self {
+    fn new(about: &ConnectionInfo, etcd: KvClient) -> Self {
         Self {
             kubernetes: Log::new(&about.kubernetes.audit),
             vault: Log::new(&about.vault.audit),
@@ -367,7 +367,7 @@ struct Host {
 }
 
 impl Host {
-    async fn start(about: &About) -> Result<Self> {
+    async fn start(about: &ConnectionInfo) -> Result<Self> {
         let watching = Watching::default();
         let observer = watching.clone();
         let servers = about.servers().await?;
@@ -405,7 +405,7 @@ struct Bare {
 }
 
 impl Bare {
-    async fn connect(about: &About) -> Result<Self> {
+    async fn connect(about: &ConnectionInfo) -> Result<Self> {
         let ca = std::fs::read(&about.ca)?;
         Ok(Self {
             client: about.client().await?,

@@ -14,7 +14,7 @@ use anyhow::{Context as _, Result, ensure};
 use configurator_core::run::{Finish, Run};
 use configurator_host::observer::{RunEnd, RunObserver};
 use configurator_tests::configurator::scripted;
-use configurator_tests::controlplane::{ControlPlane, Plan};
+use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
 use configurator_tests::guests;
 use configurator_tests::program::Running;
 use configurator_tests::world::{Place, World};
@@ -366,7 +366,7 @@ fn fsync_ms(folder: &Path) -> Result<f64> {
 
 /// Measures on a real control plane, compared with a bare loop.
 pub async fn real(figures: &mut Vec<(String, f64)>) -> Result<()> {
-    let plane = ControlPlane::start(&Plan::default()).await?;
+    let plane = ControlPlane::start(&ControlPlaneOptions::default()).await?;
     let servers = plane.about().servers().await?;
     let runs = Runs::default();
     let observer = runs.clone();

@@ -10,7 +10,7 @@ use configurator_core::request::ObjectRef;
 use configurator_core::run::Run;
 use configurator_host::observer::{Notice, RunEnd, RunObserver};
 use configurator_tests::guests::{self, digest, variant};
-use configurator_tests::shelf::Shelf;
+use configurator_tests::shelf::FakeModuleSource;
 use configurator_tests::world::{PATIENCE, Place, World};
 use serde_json::{Value, json};
 use tokio::sync::{oneshot, watch};
@@ -121,7 +121,7 @@ pub async fn measure() -> Result<()> {
             other => folder.join(other),
         };
         let module = std::fs::read(folder.join("workload_config.wasm"))?;
-        let shelf = Shelf::with(module.clone());
+        let shelf = FakeModuleSource::with(module.clone());
         let watcher = Watcher {
             awaited: Arc::default(),
             swapped: watch::Sender::new(String::new()),

@@ -5,7 +5,7 @@ use std::process::Command;
 use std::time::Instant;
 
 use anyhow::{Context as _, Result, ensure};
-use configurator_tests::controlplane::{ControlPlane, Plan};
+use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
 use configurator_tests::guests;
 use configurator_tests::program::beside_tests;
 use serde_json::{Value, json};
@@ -56,9 +56,9 @@ pub async fn measure(chainsaw: &str, figures: &mut Vec<(String, f64)>) -> Result
         TESTS as f64 / virtual_time,
     ));
 
-    let plane = ControlPlane::start(&Plan {
+    let plane = ControlPlane::start(&ControlPlaneOptions {
         audit: false,
-        ..Plan::default()
+        ..ControlPlaneOptions::default()
     })
     .await?;
     let theirs = |suite: &Path, parallel: usize| {

@@ -21,7 +21,7 @@ use std::fmt::Write as _;
 use anyhow::Result;
 use configurator_apiserver::{ApiServer, ApiServerOptions};
 use configurator_store::Store;
-use configurator_tests::controlplane::{ControlPlane, Do, Plan};
+use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions, ServerAction};
 use configurator_tests::guests::workspace;
 use expect_test::expect_file;
 use futures::{StreamExt as _, stream};
@@ -46,9 +46,9 @@ async fn the_embedded_api_answers_as_a_real_one() -> Result<()> {
     // An optional substring of a file name or case name that selects the cases to run.
     let only = std::env::var("CONFORMANCE").unwrap_or_default();
     let topics = suite::read();
-    let plane = ControlPlane::start(&Plan {
+    let plane = ControlPlane::start(&ControlPlaneOptions {
         audit: false,
-        ..Plan::default()
+        ..ControlPlaneOptions::default()
     })
     .await?;
     let server =
@@ -60,7 +60,9 @@ async fn the_embedded_api_answers_as_a_real_one() -> Result<()> {
 
     // Without the controllers, an object contains only the fields that its clients write. The embedded API promises that behavior.
     let mut failures = play(&servers, &topics, &only, true).await;
-    plane.command(Do::Pause, "kube-controller-manager").await?;
+    plane
+        .command(ServerAction::Pause, "kube-controller-manager")
+        .await?;
     failures.extend(play(&servers, &topics, &only, false).await);
 
     failures.sort();

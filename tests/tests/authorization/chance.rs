@@ -3,9 +3,9 @@
 use configurator_core::backoff::mix;
 
 /// A source of random choices.
-pub struct Chance(u64);
+pub struct Rng(u64);
 
-impl Chance {
+impl Rng {
     /// Creates the source for one case of a test run.
     pub fn of(seed: u64, case: u64) -> Self {
         Self(mix(seed ^ mix(case)))

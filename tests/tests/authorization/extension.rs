@@ -12,7 +12,7 @@ use configurator_core::result::Answer;
 use configurator_host::sinks::extensions::Extensions;
 use configurator_host::sinks::{Scope, Sink};
 
-use super::chance::Chance;
+use super::chance::Rng;
 use super::model::matches;
 use super::{Rules, scope};
 
@@ -54,7 +54,7 @@ impl Sink for Noted {
     }
 }
 
-fn rules(chance: &mut Chance) -> Capabilities {
+fn rules(chance: &mut Rng) -> Capabilities {
     let mut list = |among: &[&str]| match chance.one_in(2) {
         true => vec!["*".to_owned()],
         false => chance.some(2, among),
@@ -81,7 +81,7 @@ async fn an_extension_gets_nothing_that_no_rule_allows() {
     }
     let (mut sent, mut refused) = (0, 0);
     for number in 0..super::EXTENSION_CASES {
-        let mut chance = Chance::of(seed, number);
+        let mut chance = Rng::of(seed, number);
         let request = ExtensionRequest {
             extension: chance.pick(&EXTENSIONS).to_owned(),
             verb: chance.pick(&VERBS).to_owned(),

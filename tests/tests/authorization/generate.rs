@@ -7,7 +7,7 @@ use configurator_core::request::{
 };
 use serde_json::{Map, Value, json};
 
-use super::chance::Chance;
+use super::chance::Rng;
 
 const GROUPS: [&str; 4] = ["", "apps", "example.dev", "rbac.authorization.k8s.io"];
 const PLURALS: [&str; 4] = ["configmaps", "secrets", "namespaces", "pods"];
@@ -66,7 +66,7 @@ pub struct BodyFacts {
     pub touches_identity: bool,
 }
 
-fn part(chance: &mut Chance, ordinary: &[&str]) -> String {
+fn part(chance: &mut Rng, ordinary: &[&str]) -> String {
     match chance.one_in(24) {
         true => chance.pick(&ODD).to_owned(),
         false => chance.pick(ordinary).to_owned(),
@@ -74,7 +74,7 @@ fn part(chance: &mut Chance, ordinary: &[&str]) -> String {
 }
 
 /// Generates rules, often including one that roughly matches the request.
-pub fn rules(chance: &mut Chance, case: &KubernetesRequest) -> Capabilities {
+pub fn rules(chance: &mut Rng, case: &KubernetesRequest) -> Capabilities {
     if chance.one_in(3) {
         return Capabilities::everything();
     }
@@ -86,7 +86,7 @@ pub fn rules(chance: &mut Chance, case: &KubernetesRequest) -> Capabilities {
     }
 }
 
-fn rule(chance: &mut Chance, case: &KubernetesRequest) -> KubernetesRule {
+fn rule(chance: &mut Rng, case: &KubernetesRequest) -> KubernetesRule {
     let mut list = |own: &str, others: &[&str], is_often_all: bool| {
         let patterns = ["*", "app-*", "*-system", "h*o"];
         match chance.below(16) {
@@ -126,7 +126,7 @@ fn rule(chance: &mut Chance, case: &KubernetesRequest) -> KubernetesRule {
     }
 }
 
-pub fn case(chance: &mut Chance) -> Case {
+pub fn case(chance: &mut Rng) -> Case {
     let verb = KubernetesVerb::ALL[chance.below(KubernetesVerb::ALL.len())];
     let plural = part(chance, &PLURALS);
     let mut request = KubernetesRequest {
@@ -186,7 +186,7 @@ pub fn case(chance: &mut Chance) -> Case {
 }
 
 /// Generates a body that matches its request in most fields, and occasionally in none.
-fn object(chance: &mut Chance, request: &mut KubernetesRequest) -> BodyFacts {
+fn object(chance: &mut Rng, request: &mut KubernetesRequest) -> BodyFacts {
     let api_version = match request.group.as_str() {
         "" => request.version.clone(),
         group => format!("{group}/{}", request.version),
@@ -257,7 +257,7 @@ fn object(chance: &mut Chance, request: &mut KubernetesRequest) -> BodyFacts {
 }
 
 /// Generates a JSON Patch from paths that are known to be either harmless or harmful.
-fn json_patch(chance: &mut Chance, request: &mut KubernetesRequest) -> BodyFacts {
+fn json_patch(chance: &mut Rng, request: &mut KubernetesRequest) -> BodyFacts {
     const HARMLESS: [&str; 6] = [
         "/data/k",
         "/metadata/labels/a",

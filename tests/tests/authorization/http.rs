@@ -14,7 +14,7 @@ use configurator_host::sinks::Sink;
 use configurator_host::sinks::http::{HttpOptions, HttpSink};
 use tokio::net::TcpListener;
 
-use super::chance::Chance;
+use super::chance::Rng;
 use super::model::matches;
 use super::{Rules, scope};
 
@@ -93,7 +93,7 @@ async fn server(arrived: Arc<Mutex<Vec<Arrived>>>) -> u16 {
     port
 }
 
-fn rules(chance: &mut Chance, ports: [u16; 2]) -> Capabilities {
+fn rules(chance: &mut Rng, ports: [u16; 2]) -> Capabilities {
     let port = ports[chance.below(2)];
     let patterns = [
         "*".to_owned(),
@@ -137,7 +137,7 @@ async fn an_endpoint_is_asked_for_nothing_that_no_rule_allows() {
     });
     let (mut sent, mut refused) = (0, 0);
     for number in 0..super::HTTP_CASES {
-        let mut chance = Chance::of(seed, number);
+        let mut chance = Rng::of(seed, number);
         let (spelled, meant) = match chance.one_in(4) {
             true => HOSTS[chance.below(HOSTS.len())],
             false => HOSTS[chance.below(PLAIN)],

@@ -9,7 +9,7 @@ use configurator_host::sinks::kubernetes::KubernetesSink;
 use configurator_host::sinks::{Scope, Sink as _};
 use serde_json::Value;
 
-use super::chance::Chance;
+use super::chance::Rng;
 use super::generate::{self, Case};
 use super::model::{Expected, FIELD_MANAGER, expected};
 use super::server::{Arrived, CONTENT, Server};
@@ -22,7 +22,7 @@ async fn what_reaches_the_server_is_what_the_rules_allow() {
     let sink = KubernetesSink::new(&server.client().into());
     let (mut sent, mut refused, mut hidden) = (0, 0, 0);
     for number in 0..super::KUBERNETES_CASES {
-        let mut chance = Chance::of(seed, number);
+        let mut chance = Rng::of(seed, number);
         let case = generate::case(&mut chance);
         let rules = Rules::new(&mut chance, |chance| generate::rules(chance, &case.request));
         let scope = scope(&mut chance);

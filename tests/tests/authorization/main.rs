@@ -29,7 +29,7 @@ use configurator_core::request::Operation;
 use configurator_core::service_account::ServiceAccount;
 use configurator_host::sinks::Scope;
 
-use self::chance::Chance;
+use self::chance::Rng;
 
 /// Generated requests to the Kubernetes API.
 const KUBERNETES_CASES: u64 = 20_000;
@@ -49,7 +49,7 @@ struct Rules {
 }
 
 impl Rules {
-    fn new(chance: &mut Chance, mut some: impl FnMut(&mut Chance) -> Capabilities) -> Self {
+    fn new(chance: &mut Rng, mut some: impl FnMut(&mut Rng) -> Capabilities) -> Self {
         let number = 2 + chance.below(2);
         let early = (0..number).map(|_| some(chance)).collect();
         let late = chance.one_in(2).then(|| some(chance));
@@ -91,7 +91,7 @@ impl Rules {
 }
 
 /// Picks the sender of a request: a ClusterConfigurator, or a team's Configurator.
-fn scope(chance: &mut Chance) -> Scope {
+fn scope(chance: &mut Rng) -> Scope {
     if chance.one_in(2) {
         return Scope::default();
     }

@@ -22,7 +22,7 @@ use configurator_host::sinks::partitions::Partitions;
 use configurator_host::sinks::secretstore::{RandomSecrets, Secret, SecretStore, SecretstoreSink};
 use configurator_host::sinks::{Scope, Sink};
 
-use super::chance::Chance;
+use super::chance::Rng;
 use super::server::CONTENT;
 use super::{Rules, scope};
 
@@ -150,8 +150,8 @@ fn key(operation: &ConfigOperation, namespace: &str) -> Option<String> {
     is_whole.then(|| segments.join("/"))
 }
 
-fn operation(chance: &mut Chance) -> ConfigOperation {
-    let name = |chance: &mut Chance| chance.pick(&NAMES).to_owned();
+fn operation(chance: &mut Rng) -> ConfigOperation {
+    let name = |chance: &mut Rng| chance.pick(&NAMES).to_owned();
     let value = Some("v".to_owned());
     match chance.below(4) {
         0 => ConfigOperation::Basic(ConfigBasic {
@@ -188,7 +188,7 @@ fn operation(chance: &mut Chance) -> ConfigOperation {
 }
 
 fn config_rules(
-    chance: &mut Chance,
+    chance: &mut Rng,
     operations: &[ConfigOperation],
     named: Option<&String>,
 ) -> Capabilities {
@@ -230,15 +230,15 @@ impl Partitions for Found {
 }
 
 /// Picks the namespace whose partition a request names, if any.
-fn partition(chance: &mut Chance) -> Option<String> {
+fn partition(chance: &mut Rng) -> Option<String> {
     chance
         .one_in(4)
         .then(|| chance.pick(&["team-a", "shop"]).to_owned())
 }
 
 /// Picks the namespaces of a rule. Most rules match the partition of the request.
-fn namespaces(chance: &mut Chance, named: Option<&String>) -> Vec<String> {
-    let other = |chance: &mut Chance| {
+fn namespaces(chance: &mut Rng, named: Option<&String>) -> Vec<String> {
+    let other = |chance: &mut Rng| {
         let other = chance.pick(&["team-a", "shop", "*", ""]);
         vec![other.to_owned()]
     };
@@ -279,7 +279,7 @@ async fn the_config_store_is_asked_for_nothing_that_no_rule_allows() {
     let sink = ConfigstoreSink::new(Arc::new(store.clone())).partitions(Arc::new(Found));
     let (mut sent, mut refused) = (0, 0);
     for number in 0..super::STORE_CASES {
-        let mut chance = Chance::of(seed, number);
+        let mut chance = Rng::of(seed, number);
         let operations: Vec<ConfigOperation> = (0..=chance.below(2))
             .map(|_| operation(&mut chance))
             .collect();
@@ -349,7 +349,7 @@ async fn the_secret_store_is_asked_for_nothing_that_no_rule_allows() {
         .partitions(Arc::new(Found));
     let (mut sent, mut refused) = (0, 0);
     for number in 0..super::STORE_CASES {
-        let mut chance = Chance::of(seed, number);
+        let mut chance = Rng::of(seed, number);
         let mut name = chance.pick(&NAMES).to_owned();
         if chance.one_in(4) {
             name.insert_str(
@@ -360,7 +360,7 @@ async fn the_secret_store_is_asked_for_nothing_that_no_rule_allows() {
         let verb = SecretVerb::ALL[chance.below(SecretVerb::ALL.len())];
         let named = partition(&mut chance);
         let rules = Rules::new(&mut chance, |chance| {
-            let rule = |chance: &mut Chance| SecretstoreRule {
+            let rule = |chance: &mut Rng| SecretstoreRule {
                 namespaces: namespaces(chance, named.as_ref()),
                 names: vec![
                     chance

@@ -92,7 +92,7 @@ impl Host {
 
     /// Checks that the host also reports `part` on standard error.
     fn complains(&self, part: &str) -> Result<()> {
-        self.running.until_complained(part).map(drop)
+        self.running.until_stderr(part).map(drop)
     }
 }
 

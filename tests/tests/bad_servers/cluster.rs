@@ -9,7 +9,7 @@ use configurator_core::time::Timestamp;
 use configurator_host::clock::{Clock, SystemClock};
 use configurator_host::resource::{ClusterConfigurator, definitions};
 use configurator_host::{cluster, objects};
-use configurator_tests::controlplane::{About, ControlPlane};
+use configurator_tests::controlplane::{ConnectionInfo, ControlPlane};
 use configurator_tests::world::{PATIENCE, Servers};
 use k8s_openapi::api::authentication::v1::TokenRequest;
 use k8s_openapi::api::core::v1::ServiceAccount;
@@ -24,7 +24,7 @@ static TURN: Mutex<()> = Mutex::const_new(());
 
 /// The shared cluster, locked for one test.
 pub struct Cluster {
-    pub about: About,
+    pub about: ConnectionInfo,
     /// An admin client.
     pub client: Client,
     _turn: MutexGuard<'static, ()>,
@@ -36,7 +36,7 @@ impl Cluster {
         let turn = TURN.lock().await;
         let about = ControlPlane::shared().await?;
         let cluster = Self {
-            client: cluster::patient(&about.client().await?),
+            client: cluster::with_retries(&about.client().await?),
             about,
             _turn: turn,
         };

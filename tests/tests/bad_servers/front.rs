@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 
 use anyhow::{Context as _, Result};
-use configurator_tests::controlplane::About;
+use configurator_tests::controlplane::ConnectionInfo;
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair};
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
@@ -15,13 +15,13 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 /// Returns the address of the API.
-fn backend(about: &About) -> Result<String> {
+fn backend(about: &ConnectionInfo) -> Result<String> {
     let url = about.kubernetes.url.strip_prefix("https://");
     Ok(url.context("the API has no TLS")?.to_owned())
 }
 
 /// Starts forwarding connections from this port to the API.
-pub async fn open(port: SocketAddr, about: &About) -> Result<()> {
+pub async fn open(port: SocketAddr, about: &ConnectionInfo) -> Result<()> {
     let backend = backend(about)?;
     let listener = TcpListener::bind(port).await?;
     tokio::spawn(async move {
@@ -87,7 +87,7 @@ pub struct Front {
 }
 
 impl Front {
-    pub async fn start(about: &About, config: Arc<ServerConfig>) -> Result<Self> {
+    pub async fn start(about: &ConnectionInfo, config: Arc<ServerConfig>) -> Result<Self> {
         let listener = TcpListener::bind("127.0.0.1:0").await?;
         let url = format!("https://{}", listener.local_addr()?);
         let backend = backend(about)?;

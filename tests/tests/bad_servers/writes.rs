@@ -1,7 +1,7 @@
 //! Writes that a real server refuses in its own way.
 
 use anyhow::Result;
-use configurator_host::kubernetes_faults::is_of_another;
+use configurator_host::kubernetes_faults::is_uid_mismatch;
 use configurator_host::resource::ClusterConfigurator;
 use configurator_tests::configurator::scripted;
 use configurator_tests::world::{Place, World};
@@ -78,7 +78,7 @@ async fn changes_of_another(client: &Client) -> Result<String> {
     let mut told = String::new();
     let mut note = |what: &str, answer: Result<DynamicObject, kube::Error>| match answer {
         Err(kube::Error::Api(status)) => {
-            told += &format!("{what}: {} {}\n", status.code, is_of_another(&status));
+            told += &format!("{what}: {} {}\n", status.code, is_uid_mismatch(&status));
         }
         answer => told += &format!("{what}: {answer:?}\n"),
     };

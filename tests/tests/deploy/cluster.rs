@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use configurator_tests::controlplane::{About, ControlPlane};
+use configurator_tests::controlplane::{ConnectionInfo, ControlPlane};
 use configurator_tests::guests;
 use configurator_tests::program::{Program, until};
 use configurator_tests::world::PATIENCE;
@@ -15,7 +15,7 @@ use kube::{Api, Client};
 
 /// A control plane shared by these tests. Each test leaves the objects of other tests untouched.
 pub struct Cluster {
-    pub about: About,
+    pub about: ConnectionInfo,
     pub client: Client,
 }
 

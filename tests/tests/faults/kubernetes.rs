@@ -1,7 +1,7 @@
 //! The API server and its etcd, stopped and killed.
 
 use anyhow::Result;
-use configurator_tests::controlplane::Do;
+use configurator_tests::controlplane::ServerAction;
 
 use crate::scene::{Options, Scene};
 
@@ -9,7 +9,7 @@ use crate::scene::{Options, Scene};
 const UNDER_WAY: usize = 4;
 
 /// Pauses or kills a server in the middle of the host's work, for longer than all backoffs combined.
-async fn outage(name: &str, server: &str, [end, begin]: [Do; 2]) -> Result<()> {
+async fn outage(name: &str, server: &str, [end, begin]: [ServerAction; 2]) -> Result<()> {
     let directly = Options {
         is_api_proxied: false,
         ..Options::default()
@@ -31,20 +31,40 @@ async fn outage(name: &str, server: &str, [end, begin]: [Do; 2]) -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_api_server_is_killed() -> Result<()> {
-    outage("api-killed", "kube-apiserver", [Do::Kill, Do::Start]).await
+    outage(
+        "api-killed",
+        "kube-apiserver",
+        [ServerAction::Kill, ServerAction::Start],
+    )
+    .await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_api_server_is_stopped() -> Result<()> {
-    outage("api-stopped", "kube-apiserver", [Do::Pause, Do::Resume]).await
+    outage(
+        "api-stopped",
+        "kube-apiserver",
+        [ServerAction::Pause, ServerAction::Resume],
+    )
+    .await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_etcd_of_the_api_is_killed() -> Result<()> {
-    outage("etcd-killed", "etcd", [Do::Kill, Do::Start]).await
+    outage(
+        "etcd-killed",
+        "etcd",
+        [ServerAction::Kill, ServerAction::Start],
+    )
+    .await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_etcd_of_the_api_is_stopped() -> Result<()> {
-    outage("etcd-stopped", "etcd", [Do::Pause, Do::Resume]).await
+    outage(
+        "etcd-stopped",
+        "etcd",
+        [ServerAction::Pause, ServerAction::Resume],
+    )
+    .await
 }

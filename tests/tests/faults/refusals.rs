@@ -34,7 +34,7 @@ pub async fn refuse(scene: &Scene, proxies: &[&Proxy], rule: Rule) -> Result<()>
         .await?;
     scene.converges(0).await?;
     for proxy in proxies {
-        let early = proxy.impatient(group);
+        let early = proxy.retry_after_violations(group);
         assert!(early.is_empty(), "{early:#?}");
     }
     Ok(())

@@ -14,7 +14,7 @@ use configurator_host::objects;
 use configurator_host::sinks::configstore::etcd::{EtcdConfigStore, EtcdOptions};
 use configurator_host::sinks::secretstore::SecretStore;
 use configurator_host::sinks::secretstore::vault::{VaultAuth, VaultOptions, VaultSecretStore};
-use configurator_tests::controlplane::{ANSWER, About, ControlPlane, Plan};
+use configurator_tests::controlplane::{ANSWER, ConnectionInfo, ControlPlane, ControlPlaneOptions};
 use configurator_tests::operator::Operator;
 use configurator_tests::proxy::{Line, Proxy, Rule};
 use configurator_tests::world::{PATIENCE, Servers, World};
@@ -43,7 +43,7 @@ const CONVERGENCE: Duration = Duration::from_secs(30);
 /// A host that runs `pod-config` on its own Pods. `name` is also its namespace and its prefix in the stores.
 pub struct Scene {
     pub name: String,
-    pub about: About,
+    pub about: ConnectionInfo,
     /// A client for the test itself, separate from the host's.
     pub client: Client,
     pub world: World,
@@ -191,7 +191,7 @@ impl Scene {
     }
 
     /// Starts the host, which has nothing to do yet. `name` must not be a substring of another scene's name.
-    async fn start(about: About, name: &str, options: Options) -> Result<Self> {
+    async fn start(about: ConnectionInfo, name: &str, options: Options) -> Result<Self> {
         let seed = name
             .bytes()
             .fold(0, |seed, byte| mix(seed ^ u64::from(byte)));
@@ -642,15 +642,15 @@ impl Scene {
     }
 
     /// Masks the parts of a text that differ between scenes: the name and the uids.
-    fn said_alike(&self, text: &str) -> String {
-        without_chance(&text.replace(&self.name, "SCENE"))
+    fn normalize(&self, text: &str) -> String {
+        mask_random_ids(&text.replace(&self.name, "SCENE"))
     }
 
     /// Masks a key or value of the config store in the same way, and strips the prefix.
     fn stored(&self, bytes: &[u8]) -> String {
         let text = String::from_utf8_lossy(bytes);
         let prefix = format!("{}/", self.name);
-        self.said_alike(text.strip_prefix(&prefix).unwrap_or(&text))
+        self.normalize(text.strip_prefix(&prefix).unwrap_or(&text))
     }
 
     /// Returns the host's activity according to the servers' logs.
@@ -679,7 +679,7 @@ impl Scene {
                     "{} {} {}",
                     event["verb"], event["requestURI"], event["requestObject"]
                 );
-                *changes.entry(self.said_alike(&change)).or_default() += 1;
+                *changes.entry(self.normalize(&change)).or_default() += 1;
             }
         }
         let mut vault = self.vault.refused();
@@ -698,7 +698,7 @@ impl Scene {
                     "vault {} {path} {}",
                     request["operation"], request["data"]["options"]
                 );
-                *changes.entry(self.said_alike(&change)).or_default() += 1;
+                *changes.entry(self.normalize(&change)).or_default() += 1;
             }
         }
         let asked = asked(&self.about).await?;
@@ -746,7 +746,7 @@ impl Scene {
                     EventType::Put => format!("put {key} {value}"),
                     EventType::Delete => format!("delete {key}"),
                 };
-                *changes.entry(self.said_alike(&change)).or_default() += 1;
+                *changes.entry(self.normalize(&change)).or_default() += 1;
             }
         }
     }
@@ -774,9 +774,9 @@ async fn own() -> Result<ControlPlane> {
                 .build()
                 .unwrap();
             runtime.block_on(async {
-                let plan = Plan {
+                let plan = ControlPlaneOptions {
                     stores: 3,
-                    ..Plan::default()
+                    ..ControlPlaneOptions::default()
                 };
                 let _ = sender.send(ControlPlane::start(&plan).await);
                 std::future::pending::<()>().await;
@@ -830,7 +830,7 @@ fn difference(expected: &Outcome, found: &Outcome) -> Vec<String> {
 }
 
 /// Masks the parts of a text that differ between runs: uids, and the `life` field of ledger records.
-fn without_chance(text: &str) -> String {
+fn mask_random_ids(text: &str) -> String {
     const UID: &str = "[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}";
     let replaced = |pattern: &str, text: &str, word: &str| {
         let pattern = regex::Regex::new(pattern).unwrap();
@@ -853,7 +853,7 @@ fn lines(path: &std::path::Path) -> Result<Vec<Value>> {
 }
 
 /// Returns the host's connection to the API. Its user agent is `name`, which identifies it in the audit log.
-async fn hosts_cluster(about: &About, url: &str, name: &str) -> Result<Cluster> {
+async fn hosts_cluster(about: &ConnectionInfo, url: &str, name: &str) -> Result<Cluster> {
     let kubeconfig = Kubeconfig::read_from(&about.kubernetes.kubeconfig)?;
     let mut config =
         kube::Config::from_custom_kubeconfig(kubeconfig, &KubeConfigOptions::default()).await?;
@@ -866,7 +866,7 @@ async fn hosts_cluster(about: &About, url: &str, name: &str) -> Result<Cluster> 
 
 /// Returns the number of transactions that each member of the config store has received, from its metrics. Only hosts send transactions,
 /// which they also use for reads. The entry of an unavailable member is `None`.
-async fn asked(about: &About) -> Result<Vec<Option<usize>>> {
+async fn asked(about: &ConnectionInfo) -> Result<Vec<Option<usize>>> {
     let ca = reqwest::Certificate::from_pem(&std::fs::read(&about.ca)?)?;
     let mut identity = std::fs::read(&about.store.cert)?;
     identity.extend(std::fs::read(&about.store.key)?);

@@ -1,7 +1,7 @@
 //! The config store and the secret store, stopped, killed, without a leader, sealed.
 
 use anyhow::Result;
-use configurator_tests::controlplane::{ControlPlane, Do};
+use configurator_tests::controlplane::{ControlPlane, ServerAction};
 
 use crate::scene::{Options, Scene, patiently};
 
@@ -9,7 +9,12 @@ use crate::scene::{Options, Scene, patiently};
 const UNDER_WAY: usize = 4;
 
 /// Applies `end` to the servers in the middle of the host's work, and `begin` after longer than all backoffs combined.
-async fn outage(name: &str, sink: &str, servers: &[&str], [end, begin]: [Do; 2]) -> Result<()> {
+async fn outage(
+    name: &str,
+    sink: &str,
+    servers: &[&str],
+    [end, begin]: [ServerAction; 2],
+) -> Result<()> {
     let (scene, plane) = Scene::on_own(name, Options::default()).await?;
     scene.begin().await?;
     for server in servers {
@@ -21,7 +26,7 @@ async fn outage(name: &str, sink: &str, servers: &[&str], [end, begin]: [Do; 2])
         plane.command(begin, server).await?;
     }
     away?;
-    if servers.contains(&"vault") && begin == Do::Start {
+    if servers.contains(&"vault") && begin == ServerAction::Start {
         plane.unseal().await?;
     }
     scene.converges(UNDER_WAY).await
@@ -34,7 +39,7 @@ async fn the_config_store_is_killed() -> Result<()> {
         "store-killed",
         "configstore",
         &members,
-        [Do::Kill, Do::Start],
+        [ServerAction::Kill, ServerAction::Start],
     )
     .await
 }
@@ -46,7 +51,7 @@ async fn the_config_store_is_stopped() -> Result<()> {
         "store-stopped",
         "configstore",
         &members,
-        [Do::Pause, Do::Resume],
+        [ServerAction::Pause, ServerAction::Resume],
     )
     .await
 }
@@ -54,11 +59,17 @@ async fn the_config_store_is_stopped() -> Result<()> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_config_store_loses_its_quorum() -> Result<()> {
     let members = ["store-1", "store-2"];
-    outage("quorum", "configstore", &members, [Do::Kill, Do::Start]).await
+    outage(
+        "quorum",
+        "configstore",
+        &members,
+        [ServerAction::Kill, ServerAction::Start],
+    )
+    .await
 }
 
 /// The leader is lost but a quorum remains. The host must continue before the old leader returns.
-async fn no_leader(name: &str, [end, begin]: [Do; 2]) -> Result<()> {
+async fn no_leader(name: &str, [end, begin]: [ServerAction; 2]) -> Result<()> {
     let (scene, plane) = Scene::on_own(name, Options::default()).await?;
     scene.begin().await?;
     let leader = scene.leader().await?;
@@ -73,12 +84,16 @@ async fn no_leader(name: &str, [end, begin]: [Do; 2]) -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_leader_of_the_config_store_is_killed() -> Result<()> {
-    no_leader("leader-killed", [Do::Kill, Do::Start]).await
+    no_leader("leader-killed", [ServerAction::Kill, ServerAction::Start]).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_leader_of_the_config_store_is_stopped() -> Result<()> {
-    no_leader("leader-stopped", [Do::Pause, Do::Resume]).await
+    no_leader(
+        "leader-stopped",
+        [ServerAction::Pause, ServerAction::Resume],
+    )
+    .await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -87,7 +102,7 @@ async fn vault_is_killed() -> Result<()> {
         "vault-killed",
         "secretstore",
         &["vault"],
-        [Do::Kill, Do::Start],
+        [ServerAction::Kill, ServerAction::Start],
     )
     .await
 }
@@ -98,7 +113,7 @@ async fn vault_is_stopped() -> Result<()> {
         "vault-stopped",
         "secretstore",
         &["vault"],
-        [Do::Pause, Do::Resume],
+        [ServerAction::Pause, ServerAction::Resume],
     )
     .await
 }

@@ -1,7 +1,7 @@
 //! Watches that are aborted, and whose history is compacted before they reconnect.
 
 use anyhow::Result;
-use configurator_tests::controlplane::Do;
+use configurator_tests::controlplane::ServerAction;
 use configurator_tests::proxy::{Line, Rule};
 use etcd_client::CompactionOptions;
 
@@ -38,8 +38,8 @@ async fn the_past_of_a_watch_is_compacted() -> Result<()> {
     let physical = CompactionOptions::new().with_physical();
     etcd.compact(now, Some(physical)).await?;
     // Restart the API server to drop its cached history too.
-    plane.command(Do::Kill, "kube-apiserver").await?;
-    plane.command(Do::Start, "kube-apiserver").await?;
+    plane.command(ServerAction::Kill, "kube-apiserver").await?;
+    plane.command(ServerAction::Start, "kube-apiserver").await?;
     scene.until_api_answers().await?;
     let lists = scene.lists()?;
     scene.converges(4).await?;

@@ -8,7 +8,9 @@ use std::time::Duration;
 use configurator_apiserver::{ApiServer, ApiServerOptions, ServeOptions};
 use configurator_host::objects;
 use configurator_store::{OpenError, Store, StoreOptions};
-use configurator_tests::controlplane::{About, ControlPlane, Do, Plan};
+use configurator_tests::controlplane::{
+    ConnectionInfo, ControlPlane, ControlPlaneOptions, ServerAction,
+};
 use configurator_tests::guests;
 use configurator_tests::program::until;
 use configurator_tests::world::PATIENCE;
@@ -30,7 +32,7 @@ pub struct Cluster {
 enum Kind {
     Embedded(Box<Embedded>),
     /// Shared with other tests, so it is never stopped.
-    Shared(Box<About>),
+    Shared(Box<ConnectionInfo>),
     Own(ControlPlane),
 }
 
@@ -102,7 +104,9 @@ impl Cluster {
 
     /// Starts a real control plane that can be stopped.
     pub async fn own() -> Self {
-        let plane = ControlPlane::start(&Plan::default()).await.unwrap();
+        let plane = ControlPlane::start(&ControlPlaneOptions::default())
+            .await
+            .unwrap();
         let kubeconfig = plane.about().kubernetes.kubeconfig.clone();
         Self::of(Kind::Own(plane), kubeconfig).await
     }
@@ -161,8 +165,14 @@ impl Cluster {
             }
             Kind::Shared(about) => panic!("{} belongs to others too", about.kubernetes.url),
             Kind::Own(plane) => {
-                plane.command(Do::Kill, "kube-apiserver").await.unwrap();
-                plane.command(Do::Start, "kube-apiserver").await.unwrap();
+                plane
+                    .command(ServerAction::Kill, "kube-apiserver")
+                    .await
+                    .unwrap();
+                plane
+                    .command(ServerAction::Start, "kube-apiserver")
+                    .await
+                    .unwrap();
             }
         }
         self.client = client(&self.kubeconfig).await;

@@ -10,8 +10,8 @@ use expect_test::{Expect, expect};
 use jiff::Timestamp;
 
 use crate::bench::{
-    Manner, SHORT, Server, free_host, get, local_sink, post, scope, send, send_as, shown, sink,
-    with_headers,
+    SHORT, Server, ServerBehavior, free_host, get, local_sink, post, scope, send, send_as, shown,
+    sink, with_headers,
 };
 
 /// The maximum size of a response body in bytes.
@@ -170,16 +170,16 @@ async fn no_fault_shows_what_a_request_or_an_answer_carries() {
     let mut faults = Vec::new();
     let whole = local_sink();
     for manner in [
-        Manner::Answers(b"s3cret\r\n\r\n".to_vec()),
-        Manner::Answers(
+        ServerBehavior::Answers(b"s3cret\r\n\r\n".to_vec()),
+        ServerBehavior::Answers(
             b"HTTP/1.1 200 s3cret\r\nx: s3cret\r\ncontent-length: 9\r\n\r\ns3cret".to_vec(),
         ),
-        Manner::Answers(b"HTTP/1.1 200 OK\r\ns3cret: \0\r\n\r\n".to_vec()),
-        Manner::GoesOn(
+        ServerBehavior::Answers(b"HTTP/1.1 200 OK\r\ns3cret: \0\r\n\r\n".to_vec()),
+        ServerBehavior::GoesOn(
             b"HTTP/1.1 200 OK\r\n\r\n".to_vec(),
             SECRET.repeat(1_000).into(),
         ),
-        Manner::IsSilent,
+        ServerBehavior::IsSilent,
     ] {
         let server = Server::new(manner).await;
         let scope = Scope {
@@ -264,9 +264,9 @@ async fn a_server_that_is_too_slow_is_an_outage() {
     };
     let head = b"HTTP/1.1 200 OK\r\ncontent-length: 1000000\r\n\r\n".to_vec();
     for manner in [
-        Manner::IsSilent,
-        Manner::Dribbles(b"HTTP/1.1 200 OK\r\nx-long: ".to_vec()),
-        Manner::Dribbles(head),
+        ServerBehavior::IsSilent,
+        ServerBehavior::Dribbles(b"HTTP/1.1 200 OK\r\nx-long: ".to_vec()),
+        ServerBehavior::Dribbles(head),
     ] {
         let server = Server::new(manner).await;
         let request = post(server.url("/a?key=s3cret"), "s3cret");
@@ -285,9 +285,9 @@ async fn a_body_has_a_limit() {
         let mut answer =
             format!("HTTP/1.1 200 OK\r\ncontent-length: {length}\r\n\r\n").into_bytes();
         answer.resize(answer.len() + length, b'x');
-        Manner::Answers(answer)
+        ServerBehavior::Answers(answer)
     };
-    let endless = Manner::GoesOn(
+    let endless = ServerBehavior::GoesOn(
         b"HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n".to_vec(),
         format!("1000\r\n{}\r\n", "x".repeat(0x1000)).into_bytes(),
     );

@@ -25,7 +25,7 @@ pub const SHORT: Duration = Duration::from_millis(200);
 const BROKEN_OFF: &str = "(broken off) ";
 
 /// The behavior of a server after it has read a request.
-pub enum Manner {
+pub enum ServerBehavior {
     /// Sends these bytes and closes.
     Answers(Vec<u8>),
     /// Sends the first bytes, and then repeats the second bytes endlessly.
@@ -47,7 +47,7 @@ pub struct Server {
 }
 
 impl Server {
-    pub async fn new(manner: Manner) -> Self {
+    pub async fn new(manner: ServerBehavior) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let host = listener.local_addr().unwrap().to_string();
         let seen: Arc<Mutex<Vec<String>>> = Arc::default();
@@ -69,7 +69,7 @@ impl Server {
     }
 
     pub async fn answering(answer: impl Into<Vec<u8>>) -> Self {
-        Self::new(Manner::Answers(answer.into())).await
+        Self::new(ServerBehavior::Answers(answer.into())).await
     }
 
     pub async fn willing() -> Self {
@@ -79,7 +79,7 @@ impl Server {
     /// Starts a server that keeps its connections open.
     pub async fn patient() -> Self {
         let answer = b"HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n";
-        Self::new(Manner::KeepsOn(answer.to_vec())).await
+        Self::new(ServerBehavior::KeepsOn(answer.to_vec())).await
     }
 
     pub fn url(&self, path: &str) -> String {
@@ -113,23 +113,23 @@ impl Server {
 
 async fn serve(
     mut connection: TcpStream,
-    manner: Arc<Manner>,
+    manner: Arc<ServerBehavior>,
     seen: Arc<Mutex<Vec<String>>>,
 ) -> std::io::Result<()> {
     let request = read(&mut connection).await?;
     seen.lock().unwrap().push(request);
     match &*manner {
-        Manner::Answers(answer) => {
+        ServerBehavior::Answers(answer) => {
             connection.write_all(answer).await?;
             connection.shutdown().await?;
         }
-        Manner::GoesOn(answer, more) => {
+        ServerBehavior::GoesOn(answer, more) => {
             connection.write_all(answer).await?;
             loop {
                 connection.write_all(more).await?;
             }
         }
-        Manner::Dribbles(answer) => {
+        ServerBehavior::Dribbles(answer) => {
             connection.write_all(answer).await?;
             let mut pace = tokio::time::interval(Duration::from_millis(10));
             loop {
@@ -137,7 +137,7 @@ async fn serve(
                 connection.write_all(b"x").await?;
             }
         }
-        Manner::KeepsOn(answer) => {
+        ServerBehavior::KeepsOn(answer) => {
             connection.write_all(answer).await?;
             loop {
                 let request = read(&mut connection).await?;
@@ -148,7 +148,7 @@ async fn serve(
                 connection.write_all(answer).await?;
             }
         }
-        Manner::IsSilent => {}
+        ServerBehavior::IsSilent => {}
     }
     // Read until the client closes. Dropping a socket with unread bytes would discard the data it has sent.
     while connection.read(&mut [0; 1024]).await? > 0 {}

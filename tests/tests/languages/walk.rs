@@ -175,7 +175,7 @@ fn check(way: &Way) -> Result<()> {
     until_greeted("hello, shop")?;
 
     walk.save(&format!("{}{}\n", walk.text, way.broken))?;
-    let complaints = dev.until_complained_within("what was built before goes on running", BUILD)?;
+    let complaints = dev.until_stderr_within("what was built before goes on running", BUILD)?;
     ensure!(complaints.contains(way.complaint), "{complaints}");
     let told = walk.program("build").fails()?;
     ensure!(

@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use configurator_host::resource::ClusterConfigurator;
-use configurator_tests::books::Books;
+use configurator_tests::books::RecordingConfigStore;
 use configurator_tests::configurator::scripted;
 use configurator_tests::machine::definition;
 use configurator_tests::world::{Place, Servers, World};
@@ -13,9 +13,9 @@ use serde_json::{Value, json};
 use super::things::*;
 
 /// Returns servers whose config store records the host's writes.
-async fn servers() -> Result<(Servers, Books)> {
+async fn servers() -> Result<(Servers, RecordingConfigStore)> {
     let servers = Place::default().open().await?;
-    let books = Books::before(servers.config.clone());
+    let books = RecordingConfigStore::before(servers.config.clone());
     let config = books.store();
     Ok((Servers { config, ..servers }, books))
 }

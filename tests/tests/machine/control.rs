@@ -188,7 +188,7 @@ async fn an_approval_without_a_uid_reaches_the_object_of_that_name() -> Result<(
         .until_node("Work/pause", |node| node.get("progress").is_some())
         .await?;
     let machine = things.machine().await?;
-    let order = machine.order("one", "Approve", one).await?;
+    let order = machine.create_command("one", "Approve", one).await?;
     things.until_phase("Done").await?;
     expect![[r#"signal approved {"by":"ann","verified":false}"#]]
         .assert_eq(&things.key("pause").await?.unwrap());
@@ -207,9 +207,9 @@ async fn a_command_may_ask_to_be_deleted_soon() -> Result<()> {
     let things = Things::with(waits_in_the_middle()).await?;
     until_it_waits(&things).await?;
     let machine = things.machine().await?;
-    let kept = machine.order("one", "Cancel", json!({})).await?;
+    let kept = machine.create_command("one", "Cancel", json!({})).await?;
     let soon = json!({"ttlSecondsAfterFinished": 0});
-    machine.order("one", "Resume", soon).await?;
+    machine.create_command("one", "Resume", soon).await?;
     things
         .world
         .until("the Command is gone", || async {
@@ -248,7 +248,7 @@ async fn commands_for_an_object_that_is_not_selected_wait_up_to_a_limit() -> Res
     let machine = things.machine().await?;
     let mut orders = Vec::new();
     for _ in 0..LIMIT {
-        orders.push(machine.order("one", "Restart", json!({})).await?);
+        orders.push(machine.create_command("one", "Restart", json!({})).await?);
     }
     let all_are = async |phase: CommandPhase| {
         let commands = machine.commands().list(&ListParams::default()).await?;
@@ -289,7 +289,7 @@ async fn a_finished_command_is_deleted_when_its_time_is_over() -> Result<()> {
     json_patch::merge(&mut one, &labels);
     things.world.apply(&one).await?;
     let machine = things.machine().await?;
-    machine.order("one", "Cancel", json!({})).await?;
+    machine.create_command("one", "Cancel", json!({})).await?;
     things
         .world
         .until("the Command is gone", || async {

@@ -149,7 +149,11 @@ async fn a_rollback_does_not_send_again(place: Value) -> Result<String> {
     let older = things.get("one").await?["status"].clone();
     gate.set(Pass::Held);
     let arrived = gate.arrived();
-    let _ = things.machine().await?.order("one", "Signal", go()).await?;
+    let _ = things
+        .machine()
+        .await?
+        .create_command("one", "Signal", go())
+        .await?;
     gate.arrivals(arrived + 1).await;
     things.world.kill().await?;
     put_back(&servers, &older).await?;

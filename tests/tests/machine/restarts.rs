@@ -182,7 +182,7 @@ async fn a_command_acts_once_whoever_is_there() -> Result<()> {
         let servers = place.open().await?;
         let client = &servers.cluster.client;
         let machine = Machine::of(client, "things", "example.org/v1", "Thing", "default").await?;
-        machine.order("one", "Signal", go()).await?;
+        machine.create_command("one", "Signal", go()).await?;
     }
     let things = Things::start_at(&place).await?;
     is_entered(&things, "3").await?;

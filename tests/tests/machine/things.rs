@@ -135,7 +135,7 @@ impl Things {
     pub async fn drop_configurator(&self) -> Result<()> {
         let api: Api<ClusterConfigurator> = Api::all(self.world.client.clone());
         api.delete("things", &DeleteParams::default()).await?;
-        let is_gone = || async { Ok(!self.world.report().keepers.contains_key("things")) };
+        let is_gone = || async { Ok(!self.world.report().reconcilers.contains_key("things")) };
         self.world.until("the Configurator is gone", is_gone).await
     }
 

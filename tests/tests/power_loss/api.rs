@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytes::Bytes;
 use configurator_apiserver::{ApiBody, ApiServer, ApiServerOptions};
 use configurator_store::Store;
-use configurator_store::testing::{Dice, Disk};
+use configurator_store::testing::{Disk, SeededRng};
 use futures::FutureExt as _;
 use http::{Request, Response};
 use http_body_util::{BodyExt as _, Full};
@@ -267,7 +267,7 @@ impl Subject for Api {
         &self.store
     }
 
-    fn generate(dice: &mut Dice, number: u64) -> Operation {
+    fn generate(dice: &mut SeededRng, number: u64) -> Operation {
         let name = dice.below(3);
         match dice.below(8) {
             0..3 => Operation::Create(name, number),

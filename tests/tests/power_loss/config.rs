@@ -8,7 +8,7 @@ use configurator_host::sinks::configstore::{
     ConfigStore as _, ConfigTransaction, EmbeddedConfigStore,
 };
 use configurator_store::Store;
-use configurator_store::testing::{Dice, Disk};
+use configurator_store::testing::{Disk, SeededRng};
 
 use crate::history::{Outcome, Subject, fail_each_operation, play_all};
 use crate::linear::Model;
@@ -146,7 +146,7 @@ impl Subject for Config {
         &self.store
     }
 
-    fn generate(dice: &mut Dice, number: u64) -> Operation {
+    fn generate(dice: &mut SeededRng, number: u64) -> Operation {
         let key = dice.below(3);
         match dice.below(6) {
             0 => Operation::Set(vec![key], number),

@@ -3,7 +3,7 @@
 use std::cell::Cell;
 
 use configurator_store::Store;
-use configurator_store::testing::{Dice, Disk, Fault, Hold};
+use configurator_store::testing::{Disk, Fault, Hold, SeededRng};
 use futures::future::join_all;
 
 use crate::linear::{Call, Model, is_linearizable};
@@ -47,7 +47,7 @@ pub trait Subject: Sized {
     fn store(&self) -> &Store;
 
     /// Generates an operation. `number` is unique.
-    fn generate(dice: &mut Dice, number: u64) -> OperationOf<Self>;
+    fn generate(dice: &mut SeededRng, number: u64) -> OperationOf<Self>;
 
     /// Returns the operation that reads everything.
     fn read_all() -> OperationOf<Self>;
@@ -146,7 +146,7 @@ pub fn fail_each_operation<S: Subject>() -> u64 {
 }
 
 struct History<S: Subject> {
-    dice: Dice,
+    dice: SeededRng,
     disk: Disk,
     calls: Vec<CallOf<S>>,
     /// Other events, for failure messages.
@@ -159,7 +159,7 @@ struct History<S: Subject> {
 impl<S: Subject> History<S> {
     fn new(seed: u64) -> Self {
         Self {
-            dice: Dice::new(seed),
+            dice: SeededRng::new(seed),
             disk: Disk::default(),
             calls: Vec::new(),
             events: Vec::new(),

@@ -6,7 +6,7 @@ use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_host::sinks::secretstore::{EmbeddedSecretStore, SealingKey, SecretStore as _};
 use configurator_store::Store;
-use configurator_store::testing::{Dice, Disk};
+use configurator_store::testing::{Disk, SeededRng};
 
 use crate::history::{Outcome, Subject, fail_each_operation, play_all};
 use crate::linear::Model;
@@ -208,7 +208,7 @@ impl Subject for Secrets {
         &self.store
     }
 
-    fn generate(dice: &mut Dice, number: u64) -> Operation {
+    fn generate(dice: &mut SeededRng, number: u64) -> Operation {
         let name = dice.below(3);
         match dice.below(9) {
             0..3 => Operation::Create(name, number),

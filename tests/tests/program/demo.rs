@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::Command;
 
-use configurator_tests::controlplane::{ControlPlane, Plan};
+use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
 use configurator_tests::guests;
 use configurator_tests::program::{Running, beside_tests};
 use configurator_tests::world::PATIENCE;
@@ -48,9 +48,9 @@ fn the_demo_ends_by_itself() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_demo_ends_by_itself_on_real_servers() {
-    let plan = Plan {
+    let plan = ControlPlaneOptions {
         audit: false,
-        ..Plan::default()
+        ..ControlPlaneOptions::default()
     };
     let plane = ControlPlane::start(&plan).await.unwrap();
     let description = tempfile::NamedTempFile::new().unwrap();

@@ -104,7 +104,7 @@ fn kubectl_drains_a_node_unless_a_budget_forbids_it() -> Result<()> {
     cluster.kubectl("wait pdb/db --for=jsonpath={.status.currentHealthy}=3 --timeout=90s")?;
     let drain = format!("drain {node} --ignore-daemonsets");
     Running::start(cluster.command(&drain))?
-        .until_complained("would violate the pod's disruption budget")?;
+        .until_stderr("would violate the pod's disruption budget")?;
     cluster.kubectl("delete pdb db")?;
     cluster.kubectl(&format!("{drain} --timeout=60s"))?;
     let on_node = format!("pods --field-selector=spec.nodeName={node}");

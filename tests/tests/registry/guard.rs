@@ -12,7 +12,7 @@ use configurator_host::network::Reach;
 use configurator_host::resource::ModuleSpec;
 use expect_test::{Expect, expect};
 
-use crate::liars::{Asked, Said, manifest, ok, plain, registry};
+use crate::liars::{Asked, MockResponse, manifest, ok, plain, registry};
 
 /// The module that these tests pull. It never runs.
 const MODULE: &[u8] = b"component";
@@ -48,7 +48,7 @@ async fn server(
     let keeps = heads.clone();
     let (address, asked) = registry(Arc::new(move |asked: &Asked| {
         keeps.lock().unwrap().push(asked.head.clone());
-        Said::This(answer(asked))
+        MockResponse::This(answer(asked))
     }))
     .await
     .unwrap();
@@ -383,7 +383,7 @@ async fn all_pulls_share_connections() {
     let seen = connections.clone();
     let (address, asked) = registry(Arc::new(move |asked: &Asked| {
         seen.lock().unwrap().insert(asked.connection);
-        Said::This(open(asked))
+        MockResponse::This(open(asked))
     }))
     .await
     .unwrap();

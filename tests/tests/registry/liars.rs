@@ -20,7 +20,7 @@ const MOMENT: Duration = Duration::from_millis(20);
 const END: &[u8] = b"\r\n\r\n";
 
 /// The response to a request.
-pub enum Said {
+pub enum MockResponse {
     /// Sends exactly these bytes.
     This(Vec<u8>),
     /// Sends these bytes after a short delay.
@@ -63,7 +63,7 @@ impl Asked {
 }
 
 /// A function that returns the response to a request.
-type Answer = Arc<dyn Fn(&Asked) -> Said + Send + Sync>;
+type Answer = Arc<dyn Fn(&Asked) -> MockResponse + Send + Sync>;
 
 /// Starts a registry without TLS that responds with `answer`. Returns its address and its request count.
 pub async fn registry(answer: Answer) -> Result<(String, Arc<AtomicUsize>)> {
@@ -100,14 +100,14 @@ async fn talk(mut stream: TcpStream, connection: usize, answer: Answer, asked: A
             request.drain(..whole);
             asked.fetch_add(1, Ordering::Relaxed);
             let said = answer(&one);
-            let is_last = matches!(said, Said::Last(_));
+            let is_last = matches!(said, MockResponse::Last(_));
             let mut bytes = match said {
-                Said::This(bytes) | Said::Last(bytes) => bytes,
-                Said::Late(bytes) => {
+                MockResponse::This(bytes) | MockResponse::Last(bytes) => bytes,
+                MockResponse::Late(bytes) => {
                     tokio::time::sleep(MOMENT).await;
                     bytes
                 }
-                Said::Nothing => return std::future::pending().await,
+                MockResponse::Nothing => return std::future::pending().await,
             };
             if let ("HEAD", Some(head)) = (&*one.method, position(&bytes, END)) {
                 bytes.truncate(head + END.len());
@@ -162,7 +162,7 @@ async fn check(
     answer: impl Fn(&str) -> Vec<u8> + Send + Sync + 'static,
     message: &str,
 ) -> Result<()> {
-    let answer = move |asked: &Asked| Said::This(answer(&asked.path));
+    let answer = move |asked: &Asked| MockResponse::This(answer(&asked.path));
     let (address, _) = registry(Arc::new(answer)).await?;
     let options = plain(&[&address]);
     let world = world(options, Given::default()).await?;
@@ -228,7 +228,7 @@ async fn a_token_that_no_request_can_have_ends_nothing() -> Result<()> {
     let is_good = has_good_tokens.clone();
     let (address, _) = registry(Arc::new(move |asked: &Asked| {
         let is_good = is_good.load(Ordering::Relaxed);
-        Said::This(match &*asked.path {
+        MockResponse::This(match &*asked.path {
             path if path.starts_with("/token") && is_good => ok(br#"{"token": "good"}"#),
             path if path.starts_with("/token") => ok(br#"{"token": "a\nb"}"#),
             _ if !asked.head.contains("authorization: bearer good") => challenge(&host_of(asked)),
@@ -272,7 +272,7 @@ async fn whatever_is_wrong_with_a_registry_a_tag_stands_for_what_it_stood_for() 
     let (address, _) = registry(Arc::new(move |asked: &Asked| {
         let now = *now.lock().unwrap();
         let shown = variant(if now == Trouble::Half { 2 } else { 1 });
-        Said::This(match (now, &*asked.path) {
+        MockResponse::This(match (now, &*asked.path) {
             (Trouble::Garbage, _) => ok(b"<html>welcome</html>"),
             (Trouble::Tokens, path) if path.starts_with("/token") => {
                 status("503 Service Unavailable")
@@ -323,7 +323,7 @@ async fn a_tag_that_moved_while_its_module_could_not_be_had_is_taken_later() -> 
     let (address, _) = registry(Arc::new(move |asked: &Asked| {
         let (number, is_whole) = *now.lock().unwrap();
         let module = variant(number);
-        Said::This(match asked.path.contains("/blobs/") {
+        MockResponse::This(match asked.path.contains("/blobs/") {
             true if is_whole => ok(&module),
             true => status("503 Service Unavailable"),
             false => ok(&manifest(&module, module.len())),
@@ -348,9 +348,9 @@ async fn a_tag_that_moved_while_its_module_could_not_be_had_is_taken_later() -> 
 
 #[tokio::test]
 async fn one_that_says_nothing_holds_nothing_up() -> Result<()> {
-    let (slow, asked) = registry(Arc::new(|_: &Asked| Said::Nothing)).await?;
+    let (slow, asked) = registry(Arc::new(|_: &Asked| MockResponse::Nothing)).await?;
     let (good, _) = registry(Arc::new(|asked: &Asked| {
-        Said::This(match asked.path.contains("/blobs/") {
+        MockResponse::This(match asked.path.contains("/blobs/") {
             true => ok(&variant(1)),
             false => ok(&manifest(&variant(1), variant(1).len())),
         })

@@ -11,7 +11,7 @@ use crate::bench::{
     Given, at, configurator, oci, options, runs, status as status_of, told, variant, world,
 };
 use crate::liars::{
-    Asked, Said, challenge, host_of, manifest, module, ok, plain, registry, status,
+    Asked, MockResponse, challenge, host_of, manifest, module, ok, plain, registry, status,
 };
 
 fn secret(name: &str, registry: &str, password: &str) -> Value {
@@ -95,7 +95,7 @@ async fn a_pull_secret_has_the_login() -> Result<()> {
 async fn an_identity_token_is_exchanged() -> Result<()> {
     let (address, _) = registry(Arc::new(|asked: &Asked| {
         let body = String::from_utf8_lossy(&asked.body).into_owned();
-        Said::This(match (&*asked.method, &*asked.path) {
+        MockResponse::This(match (&*asked.method, &*asked.path) {
             ("POST", "/token") => {
                 let scope = "scope=repository%3Ateam%2Fscripted%3Apull";
                 let wanted = [

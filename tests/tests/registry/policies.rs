@@ -9,7 +9,7 @@ use configurator_tests::world::World;
 use serde_json::{Value, json};
 
 use crate::bench::{self, Given, at, oci, options, push, runs, told, variant, world};
-use crate::liars::{Asked, Said, plain, registry, status};
+use crate::liars::{Asked, MockResponse, plain, registry, status};
 use crate::signatures::key;
 
 /// Returns the Configurator in the namespace `shop`.
@@ -92,7 +92,7 @@ async fn a_registry_is_asked_for_nobody_who_is_not_allowed_to() -> Result<()> {
     let seen = paths.clone();
     let answer = move |asked: &Asked| {
         seen.lock().unwrap().push(asked.path.clone());
-        Said::This(status("404 Not Found"))
+        MockResponse::This(status("404 Not Found"))
     };
     let (address, _) = registry(Arc::new(answer)).await?;
     let has_seen = |repository: &str| {

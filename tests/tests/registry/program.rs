@@ -12,7 +12,7 @@ use rcgen::{KeyPair, PKCS_ECDSA_P256_SHA256};
 use serde_json::{Value, json};
 
 use crate::bench::{push, scripted};
-use crate::liars::{Asked, Said, registry};
+use crate::liars::{Asked, MockResponse, registry};
 
 /// Checks the program's output, with the parts that differ between runs masked.
 fn check(server: &RegistryServer, program: Program, expected: Expect) -> Result<()> {
@@ -238,8 +238,10 @@ fn pushed(address: &str, name: &str) -> Result<String> {
     Ok(String::from_utf8(text)?.replace(address, "REGISTRY"))
 }
 
-fn answer(line: &str, headers: &str) -> Said {
-    Said::This(format!("HTTP/1.1 {line}\r\n{headers}content-length: 0\r\n\r\n").into_bytes())
+fn answer(line: &str, headers: &str) -> MockResponse {
+    MockResponse::This(
+        format!("HTTP/1.1 {line}\r\n{headers}content-length: 0\r\n\r\n").into_bytes(),
+    )
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

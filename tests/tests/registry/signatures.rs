@@ -15,7 +15,7 @@ use serde_json::json;
 use crate::bench::{
     Given, at, configurator, oci, options, push, runs, told, variant, world, world_with,
 };
-use crate::liars::{Asked, Said, manifest, module, ok, plain, registry, status};
+use crate::liars::{Asked, MockResponse, manifest, module, ok, plain, registry, status};
 
 pub fn key() -> (SigningKey, String) {
     let pair = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).unwrap();
@@ -191,7 +191,7 @@ async fn a_signature_that_is_damaged_hides_no_other() -> Result<()> {
     .to_string();
     let (address, _) = registry(Arc::new(move |asked: &Asked| {
         let is = |bytes: &[u8]| asked.path.ends_with(&digest(bytes));
-        Said::This(match &*asked.path {
+        MockResponse::This(match &*asked.path {
             _ if is(&payload) => ok(&payload),
             _ if is(other) => ok(b"short"),
             _ if is(&variant(1)) => ok(&variant(1)),

@@ -14,13 +14,13 @@ use configurator_host::module_source::{
 use configurator_host::observer::Notice;
 use configurator_host::resource::ModuleSpec;
 use configurator_tests::guests::digest;
-use configurator_tests::witness::Witness;
+use configurator_tests::witness::RunRecorder;
 use configurator_tests::world::{PATIENCE, World};
 use serde_json::json;
 use tokio::sync::watch;
 
 use crate::bench::{Given, configurator, variant, world_with};
-use crate::liars::{Asked, Said, manifest, module, ok, plain, registry, status};
+use crate::liars::{Asked, MockResponse, manifest, module, ok, plain, registry, status};
 use crate::signatures::key;
 
 const RELOADS: usize = 1000;
@@ -30,7 +30,7 @@ const GOOD: u8 = 6;
 
 /// The current behavior of the registry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Mood {
+enum RegistryBehavior {
     /// The registry serves a good module.
     Well,
     /// The registry serves a good module slowly.
@@ -51,7 +51,7 @@ enum Mood {
     Forged,
 }
 
-impl Mood {
+impl RegistryBehavior {
     /// Returns the behavior for a reload. Every second one is healthy.
     fn of(number: usize) -> Self {
         match number % 16 {
@@ -74,7 +74,7 @@ impl Mood {
 
 /// The current content of the registry.
 struct Shown {
-    mood: Mood,
+    mood: RegistryBehavior,
     module: Vec<u8>,
     manifest: Vec<u8>,
     signature: Signature,
@@ -82,7 +82,7 @@ struct Shown {
 }
 
 impl Shown {
-    fn new(mood: Mood, module: Vec<u8>, key: &SigningKey) -> Self {
+    fn new(mood: RegistryBehavior, module: Vec<u8>, key: &SigningKey) -> Self {
         let manifest = manifest(&module, module.len());
         let signature = key.sign("127.0.0.1/team/scripted", &digest(&manifest));
         let signature = signature.unwrap();
@@ -108,51 +108,55 @@ impl Shown {
     }
 
     /// Returns the response, and whether it makes the module unusable.
-    fn answer(&self, path: &str) -> (Said, bool) {
+    fn answer(&self, path: &str) -> (MockResponse, bool) {
         match self.mood {
-            Mood::Away => return (Said::Last(Vec::new()), true),
-            Mood::Busy => return (Said::This(status("503 Service Unavailable")), true),
-            Mood::Garbage => return (Said::This(ok(b"<html>welcome</html>")), true),
+            RegistryBehavior::Away => return (MockResponse::Last(Vec::new()), true),
+            RegistryBehavior::Busy => {
+                return (MockResponse::This(status("503 Service Unavailable")), true);
+            }
+            RegistryBehavior::Garbage => {
+                return (MockResponse::This(ok(b"<html>welcome</html>")), true);
+            }
             _ => {}
         }
         if path.ends_with(".sig") {
             return match self.mood {
-                Mood::Unsigned => (Said::This(status("404 Not Found")), true),
+                RegistryBehavior::Unsigned => (MockResponse::This(status("404 Not Found")), true),
                 _ => (self.said(&self.signatures), false),
             };
         }
         // No signatures exist at other locations, and no authentication is required.
         if path.contains("/manifests/sha256-") || path == "/v2/" {
-            return (Said::This(status("404 Not Found")), false);
+            return (MockResponse::This(status("404 Not Found")), false);
         }
         if path.contains("/manifests/") {
             return (self.said(&self.manifest), false);
         }
         if path.ends_with(&digest(self.signature.payload.as_bytes())) {
             let payload = self.said(self.signature.payload.as_bytes());
-            return (payload, self.mood == Mood::Forged);
+            return (payload, self.mood == RegistryBehavior::Forged);
         }
         if !path.ends_with(&digest(&self.module)) {
-            return (Said::This(status("404 Not Found")), false);
+            return (MockResponse::This(status("404 Not Found")), false);
         }
         match self.mood {
-            Mood::Half => {
+            RegistryBehavior::Half => {
                 let mut half = ok(&self.module);
                 half.truncate(half.len() / 2);
-                (Said::Last(half), true)
+                (MockResponse::Last(half), true)
             }
-            Mood::Other => {
+            RegistryBehavior::Other => {
                 let other: Vec<u8> = self.module.iter().rev().copied().collect();
-                (Said::This(ok(&other)), true)
+                (MockResponse::This(ok(&other)), true)
             }
             _ => (self.said(&self.module), false),
         }
     }
 
-    fn said(&self, body: &[u8]) -> Said {
+    fn said(&self, body: &[u8]) -> MockResponse {
         match self.mood {
-            Mood::Slow => Said::Late(ok(body)),
-            _ => Said::This(ok(body)),
+            RegistryBehavior::Slow => MockResponse::Late(ok(body)),
+            _ => MockResponse::This(ok(body)),
         }
     }
 }
@@ -197,7 +201,7 @@ async fn change(world: &World, object: &str, number: usize) -> Result<()> {
 async fn a_thousand_reloads_from_a_registry_of_many_moods() -> Result<()> {
     let (ours, public) = key();
     let (strange, _) = key();
-    let first = Shown::new(Mood::Well, variant(0), &ours);
+    let first = Shown::new(RegistryBehavior::Well, variant(0), &ours);
     let shown = Arc::new(Mutex::new(first));
     // The number of responses that made the current module unusable.
     let refusals = watch::Sender::new(0);
@@ -216,7 +220,7 @@ async fn a_thousand_reloads_from_a_registry_of_many_moods() -> Result<()> {
         policy: json!({"signers": [public]}),
         ..Given::default()
     };
-    let witness = Witness::new();
+    let witness = RunRecorder::new();
     let observer = witness.clone();
     let world = world_with(options, given, |builder, sources| {
         builder.modules(Eager(sources)).observer(observer)
@@ -235,9 +239,9 @@ async fn a_thousand_reloads_from_a_registry_of_many_moods() -> Result<()> {
         let contents: &mut Vec<String> = changes.entry(object).or_default();
         contents.push(number.to_string());
 
-        let mood = Mood::of(number);
+        let mood = RegistryBehavior::of(number);
         let notices = witness.notices().len();
-        let key = if mood == Mood::Forged {
+        let key = if mood == RegistryBehavior::Forged {
             &strange
         } else {
             &ours

@@ -8,14 +8,14 @@ use configurator_core::request::ObjectRef;
 use configurator_host::observer::Notice;
 use configurator_host::preview::{PreviewRequest, Subject};
 use configurator_tests::guests::{digest, variant};
-use configurator_tests::witness::{Pass, Witness};
+use configurator_tests::witness::{RecordedRun, RunRecorder};
 use configurator_tests::world::World;
 use kube::api::ListParams;
 use serde_json::{Value, json};
 
 use crate::fixture::{Guest, handler};
 use crate::swap::{condition, config_map, configurator, event, scripted, status, world};
-use configurator_tests::shelf::Shelf;
+use configurator_tests::shelf::FakeModuleSource;
 
 /// Enough objects that a canary of 50 % handles some of them, but not all.
 const OBJECTS: usize = 24;
@@ -35,7 +35,7 @@ pub fn broken() -> Vec<u8> {
 }
 
 /// Starts a host on one module and waits until all objects have run.
-async fn running(shelf: &Shelf, witness: &Witness, canary: Value) -> Result<World> {
+async fn running(shelf: &FakeModuleSource, witness: &RunRecorder, canary: Value) -> Result<World> {
     let world = world(shelf, witness).await?;
     world.apply(&with_canary(canary)).await?;
     for number in 0..OBJECTS {
@@ -69,7 +69,7 @@ async fn canary_objects(world: &World, percent: u8) -> Result<BTreeSet<String>> 
 }
 
 /// Returns the objects that have run on this module.
-fn run_by(witness: &Witness, module: &[u8]) -> BTreeSet<String> {
+fn run_by(witness: &RunRecorder, module: &[u8]) -> BTreeSet<String> {
     let module = digest(module);
     let of_it = witness.passes().into_iter();
     let of_it = of_it.filter(|pass| pass.module() == module);
@@ -89,7 +89,7 @@ fn set_of(names: &[&str]) -> String {
 #[tokio::test]
 async fn a_canary_deletes_no_members_of_sets_before_it_is_promoted() -> Result<()> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
-    let (shelf, witness) = (Shelf::with(one), Witness::new());
+    let (shelf, witness) = (FakeModuleSource::with(one), RunRecorder::new());
     let world = world(&shelf, &witness).await?;
     let declared = |duration: &str| {
         let canary = json!({"percent": 99, "duration": duration, "minRuns": 1});
@@ -163,7 +163,7 @@ async fn a_canary_deletes_no_members_of_sets_before_it_is_promoted() -> Result<(
 #[tokio::test]
 async fn a_canary_handles_its_objects_and_then_all() -> Result<()> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
-    let (shelf, witness) = (Shelf::with(one.clone()), Witness::new());
+    let (shelf, witness) = (FakeModuleSource::with(one.clone()), RunRecorder::new());
     let canary = json!({"percent": 50, "duration": "1h", "minRuns": 1});
     let world = running(&shelf, &witness, canary).await?;
     let handled = canary_objects(&world, 50).await?;
@@ -223,7 +223,7 @@ async fn a_canary_handles_its_objects_and_then_all() -> Result<()> {
 #[tokio::test]
 async fn a_rollback_to_a_pinned_canary_makes_it_the_module_of_all_objects() -> Result<()> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
-    let (shelf, witness) = (Shelf::with(one.clone()), Witness::new());
+    let (shelf, witness) = (FakeModuleSource::with(one.clone()), RunRecorder::new());
     let canary = json!({"percent": 50, "duration": "1h", "minRuns": 1});
     let world = running(&shelf, &witness, canary.clone()).await?;
     shelf.put(Ok(two.clone()));
@@ -253,7 +253,7 @@ async fn a_rollback_to_a_pinned_canary_makes_it_the_module_of_all_objects() -> R
 #[tokio::test]
 async fn a_faulty_canary_is_rolled_back() -> Result<()> {
     let (good, bad) = (variant(&scripted(), 1), broken());
-    let (shelf, witness) = (Shelf::with(good.clone()), Witness::new());
+    let (shelf, witness) = (FakeModuleSource::with(good.clone()), RunRecorder::new());
     let canary = json!({"percent": 50, "duration": "1h", "minRuns": 1, "maxFaults": 0});
     let world = running(&shelf, &witness, canary).await?;
     let handled = canary_objects(&world, 50).await?;
@@ -323,7 +323,7 @@ async fn a_faulty_canary_is_rolled_back() -> Result<()> {
 #[tokio::test]
 async fn one_run_of_each_of_a_few_canary_objects_is_enough() -> Result<()> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
-    let (shelf, witness) = (Shelf::with(one), Witness::new());
+    let (shelf, witness) = (FakeModuleSource::with(one), RunRecorder::new());
     let canary = json!({"percent": 50, "duration": "0s", "minRuns": 1000});
     let world = running(&shelf, &witness, canary).await?;
     shelf.put(Ok(two.clone()));
@@ -344,7 +344,7 @@ async fn one_run_of_each_of_a_few_canary_objects_is_enough() -> Result<()> {
 #[tokio::test]
 async fn a_canary_without_objects_is_promoted() -> Result<()> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
-    let (shelf, witness) = (Shelf::with(one.clone()), Witness::new());
+    let (shelf, witness) = (FakeModuleSource::with(one.clone()), RunRecorder::new());
     let world = world(&shelf, &witness).await?;
     world.apply(&with_canary(json!({"duration": "0s"}))).await?;
     world
@@ -366,7 +366,7 @@ async fn a_canary_without_objects_is_promoted() -> Result<()> {
 #[tokio::test]
 async fn objects_that_leave_the_canary_return_to_the_stable_module() -> Result<()> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
-    let (shelf, witness) = (Shelf::with(one.clone()), Witness::new());
+    let (shelf, witness) = (FakeModuleSource::with(one.clone()), RunRecorder::new());
     let of = |percent: u8| json!({"percent": percent, "duration": "1h", "minRuns": 1000});
     let world = running(&shelf, &witness, of(80)).await?;
     let (larger, smaller) = (
@@ -385,7 +385,7 @@ async fn objects_that_leave_the_canary_return_to_the_stable_module() -> Result<(
             Ok(larger.iter().all(|object| {
                 let module = if smaller.contains(object) { &two } else { &one };
                 let passes = witness.passes_of(object);
-                passes.last().map(Pass::module) == Some(&digest(module))
+                passes.last().map(RecordedRun::module) == Some(&digest(module))
             }))
         })
         .await?;
@@ -397,7 +397,7 @@ async fn a_batch_has_objects_of_one_module() -> Result<()> {
     // The module accepts one object or many, and returns no requests.
     let quiet = Guest::new().build();
     let (one, two) = (variant(&quiet, 1), variant(&quiet, 2));
-    let (shelf, witness) = (Shelf::with(one), Witness::new());
+    let (shelf, witness) = (FakeModuleSource::with(one), RunRecorder::new());
     let world = world(&shelf, &witness).await?;
     let mut object = with_canary(json!({"percent": 50, "duration": "1h"}));
     object["spec"]["chain"]["batch"] = json!({"maxSize": 100, "maxDelay": "50ms"});

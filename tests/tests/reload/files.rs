@@ -6,7 +6,7 @@ use anyhow::Result;
 use configurator_host::module_source::ModuleDirectory;
 use configurator_host::observer::Notice;
 use configurator_tests::guests::{digest, variant};
-use configurator_tests::witness::Witness;
+use configurator_tests::witness::RunRecorder;
 use configurator_tests::world::{Place, World};
 use serde_json::json;
 
@@ -18,7 +18,7 @@ async fn a_file_that_is_replaced_is_swapped_in() -> Result<()> {
     let file = folder.path().join("scripted.wasm");
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
     std::fs::write(&file, &one)?;
-    let witness = Witness::new();
+    let witness = RunRecorder::new();
     let world = World::start_at(&Place::default(), |builder| {
         let modules = ModuleDirectory::new(folder.path()).every(Duration::from_millis(10));
         builder.modules(modules).observer(witness.clone())

@@ -11,14 +11,14 @@ use configurator_host::recording::{DEFAULT_RECORDINGS, Recorder, Recording, modu
 use configurator_tests::gate::{Gate, Pass};
 use configurator_tests::guests::{digest, variant};
 use configurator_tests::machine::{Machine, definition};
-use configurator_tests::witness::Witness;
+use configurator_tests::witness::RunRecorder;
 use configurator_tests::world::{Place, World};
 use expect_test::{Expect, expect};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use crate::swap::scripted;
-use configurator_tests::shelf::Shelf;
+use configurator_tests::shelf::FakeModuleSource;
 
 /// Returns a step of the phase Work.
 fn step(name: &str, script: Value) -> Value {
@@ -108,7 +108,7 @@ impl Shop {
 }
 
 /// Returns the handlers that were called, each with its module.
-fn called(witness: &Witness) -> String {
+fn called(witness: &RunRecorder) -> String {
     let names = [1, 2].map(|number| digest(&variant(&scripted(), number)));
     let mut text = String::new();
     for (phase, module) in witness.passes().into_iter().flat_map(|pass| pass.calls) {
@@ -118,7 +118,7 @@ fn called(witness: &Witness) -> String {
     text
 }
 
-async fn swapped(witness: &Witness) {
+async fn swapped(witness: &RunRecorder) {
     let is_swapped = |notice: &Notice| matches!(notice, Notice::Swapped { .. });
     witness.next(0, is_swapped).await;
 }
@@ -126,7 +126,7 @@ async fn swapped(witness: &Witness) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_entry_ends_on_its_module_and_the_next_is_of_the_new_one() -> Result<()> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
-    let (shelf, witness) = (Shelf::with(one), Witness::new());
+    let (shelf, witness) = (FakeModuleSource::with(one), RunRecorder::new());
     let gate = Gate::new(Pass::Held);
     let before = gate.clone();
     let world = World::start_at(&Place::default(), |builder| {
@@ -155,7 +155,7 @@ async fn an_entry_ends_on_its_module_and_the_next_is_of_the_new_one() -> Result<
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_pinned_phase_ends_on_the_module_that_it_began_with() -> Result<()> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
-    let (shelf, witness) = (Shelf::with(one), Witness::new());
+    let (shelf, witness) = (FakeModuleSource::with(one), RunRecorder::new());
     let world = crate::swap::world(&shelf, &witness).await?;
     let work = json!([pause(), put("after")]);
     let shop = Shop::start(world, &configurator(work, "Pinned")).await?;
@@ -177,7 +177,7 @@ async fn a_pinned_phase_ends_on_the_module_that_it_began_with() -> Result<()> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_pinned_phase_leaves_a_module_that_was_rolled_back() -> Result<()> {
     let good = variant(&scripted(), 1);
-    let (shelf, witness) = (Shelf::with(good.clone()), Witness::new());
+    let (shelf, witness) = (FakeModuleSource::with(good.clone()), RunRecorder::new());
     let world = crate::swap::world(&shelf, &witness).await?;
     let mut configurator = configurator(json!([pause(), put("after")]), "Pinned");
     let canary = json!({"percent": 99, "duration": "1h", "minRuns": 1, "maxFaults": 0});
@@ -217,7 +217,7 @@ async fn a_pinned_phase_leaves_a_module_that_was_rolled_back() -> Result<()> {
 
 /// Starts a host in this folder that loads `scripted.wasm` and records into the folder `runs`. If `has_copies` is true, it stores copies of
 /// fetched modules.
-async fn host_in(folder: &TempDir, witness: &Witness, has_copies: bool) -> Result<World> {
+async fn host_in(folder: &TempDir, witness: &RunRecorder, has_copies: bool) -> Result<World> {
     let place = Place {
         folder: Some(folder.path().to_owned()),
     };
@@ -236,7 +236,7 @@ async fn host_in(folder: &TempDir, witness: &Witness, has_copies: bool) -> Resul
 }
 
 /// Restarts a host with another module while a pinned phase is in progress.
-async fn restarted(has_copies: bool, witness: &Witness) -> Result<(TempDir, Shop)> {
+async fn restarted(has_copies: bool, witness: &RunRecorder) -> Result<(TempDir, Shop)> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
     let folder = tempfile::tempdir()?;
     let file = folder.path().join("scripted.wasm");
@@ -259,7 +259,7 @@ async fn restarted(has_copies: bool, witness: &Witness) -> Result<(TempDir, Shop
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_pinned_phase_goes_on_after_a_restart_with_a_copy_of_its_module() -> Result<()> {
-    let witness = Witness::new();
+    let witness = RunRecorder::new();
     let (folder, shop) = restarted(true, &witness).await?;
     shop.go().await?;
     shop.machine.until_phase("one", "Done").await?;
@@ -289,7 +289,7 @@ async fn a_pinned_phase_goes_on_after_a_restart_with_a_copy_of_its_module() -> R
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_pinned_phase_whose_module_is_gone_says_so_and_can_begin_anew() -> Result<()> {
-    let witness = Witness::new();
+    let witness = RunRecorder::new();
     let (_folder, shop) = restarted(false, &witness).await?;
     shop.go().await?;
     let failed = "/status/state/Work/state/pause/error";

@@ -3,8 +3,8 @@
 use anyhow::Result;
 use configurator_host::observer::Notice;
 use configurator_tests::guests::{digest, variant};
-use configurator_tests::shelf::Shelf;
-use configurator_tests::witness::Witness;
+use configurator_tests::shelf::FakeModuleSource;
+use configurator_tests::witness::RunRecorder;
 use configurator_tests::world::{Place, Servers, World};
 use serde_json::json;
 
@@ -13,7 +13,11 @@ use crate::swap::{condition, config_map, event, scripted, status};
 
 const OBJECTS: usize = 8;
 
-async fn start(servers: &Servers, shelf: &Shelf, witness: &Witness) -> Result<World> {
+async fn start(
+    servers: &Servers,
+    shelf: &FakeModuleSource,
+    witness: &RunRecorder,
+) -> Result<World> {
     World::start_on(servers.clone(), |builder| {
         builder.modules(shelf.clone()).observer(witness.clone())
     })
@@ -21,7 +25,11 @@ async fn start(servers: &Servers, shelf: &Shelf, witness: &Witness) -> Result<Wo
 }
 
 /// Starts a host that has run one module for all objects. The next module will be a canary for nearly all of them.
-async fn running(servers: &Servers, shelf: &Shelf, witness: &Witness) -> Result<World> {
+async fn running(
+    servers: &Servers,
+    shelf: &FakeModuleSource,
+    witness: &RunRecorder,
+) -> Result<World> {
     let world = start(servers, shelf, witness).await?;
     let namespace = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "shop"}});
     world.apply(&namespace).await?;
@@ -40,7 +48,7 @@ async fn running(servers: &Servers, shelf: &Shelf, witness: &Witness) -> Result<
 }
 
 /// Waits until the host refuses to run because the previous module is missing, and returns the Event's message.
-async fn refused(world: &World, witness: &Witness, before: &[u8]) -> Result<String> {
+async fn refused(world: &World, witness: &RunRecorder, before: &[u8]) -> Result<String> {
     world
         .until("it is refused", async || {
             let status = status(world).await?;
@@ -58,7 +66,7 @@ async fn refused(world: &World, witness: &Witness, before: &[u8]) -> Result<Stri
 async fn what_was_rolled_back_does_not_run_although_nothing_else_is_there() -> Result<()> {
     let (good, bad) = (variant(&scripted(), 1), broken());
     let servers = Place::default().open().await?;
-    let (shelf, witness) = (Shelf::with(good.clone()), Witness::new());
+    let (shelf, witness) = (FakeModuleSource::with(good.clone()), RunRecorder::new());
     let world = running(&servers, &shelf, &witness).await?;
     shelf.put(Ok(bad.clone()));
     world
@@ -68,7 +76,7 @@ async fn what_was_rolled_back_does_not_run_although_nothing_else_is_there() -> R
         .await?;
     world.stop().await?;
 
-    let witness = Witness::new();
+    let witness = RunRecorder::new();
     let world = start(&servers, &shelf, &witness).await?;
     let said = refused(&world, &witness, &good).await?;
     assert!(
@@ -98,7 +106,7 @@ async fn what_was_rolled_back_does_not_run_although_nothing_else_is_there() -> R
 async fn a_canary_does_not_handle_all_objects_when_the_stable_module_is_missing() -> Result<()> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
     let servers = Place::default().open().await?;
-    let (shelf, witness) = (Shelf::with(one.clone()), Witness::new());
+    let (shelf, witness) = (FakeModuleSource::with(one.clone()), RunRecorder::new());
     let world = running(&servers, &shelf, &witness).await?;
     shelf.put(Ok(two.clone()));
     witness
@@ -106,7 +114,7 @@ async fn a_canary_does_not_handle_all_objects_when_the_stable_module_is_missing(
         .await;
     world.stop().await?;
 
-    let witness = Witness::new();
+    let witness = RunRecorder::new();
     let world = start(&servers, &shelf, &witness).await?;
     let said = refused(&world, &witness, &one).await?;
     assert!(said.contains("is a canary"), "{said}");

@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use anyhow::Result;
 use configurator_host::observer::Notice;
 use configurator_tests::guests::{digest, variant};
-use configurator_tests::witness::Witness;
+use configurator_tests::witness::RunRecorder;
 use serde_json::json;
 
 use crate::fixture::{Guest, handler};
 use crate::swap::{config_map, configurator, scripted, world};
-use configurator_tests::shelf::Shelf;
+use configurator_tests::shelf::FakeModuleSource;
 
 const RELOADS: usize = 1000;
 const OBJECTS: usize = 8;
@@ -37,7 +37,7 @@ fn next(number: usize, good: &[Vec<u8>]) -> (Result<Vec<u8>, String>, bool) {
 #[tokio::test]
 async fn a_thousand_reloads_under_load() -> Result<()> {
     let good: Vec<Vec<u8>> = (0..6).map(|number| variant(&scripted(), number)).collect();
-    let (shelf, witness) = (Shelf::with(good[5].clone()), Witness::new());
+    let (shelf, witness) = (FakeModuleSource::with(good[5].clone()), RunRecorder::new());
     let world = world(&shelf, &witness).await?;
     world.apply(&configurator()).await?;
     let mut changes = BTreeMap::new();

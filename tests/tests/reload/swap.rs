@@ -8,14 +8,14 @@ use configurator_host::module_source::{Fetched, ModulePolicies, ModuleSource, So
 use configurator_host::observer::Notice;
 use configurator_host::resource::ModuleSpec;
 use configurator_tests::guests::{self, digest, variant};
-use configurator_tests::witness::Witness;
+use configurator_tests::witness::RunRecorder;
 use configurator_tests::world::{Place, World};
 use kube::api::{Api, DynamicObject};
 use serde_json::{Value, json};
 use tokio::sync::watch;
 
 use crate::fixture::{Guest, handler};
-use configurator_tests::shelf::Shelf;
+use configurator_tests::shelf::FakeModuleSource;
 
 pub fn scripted() -> Vec<u8> {
     std::fs::read(guests::folder().unwrap().join("scripted.wasm")).unwrap()
@@ -49,7 +49,7 @@ pub fn config_map(name: &str, value: &str) -> Value {
     })
 }
 
-pub async fn world(shelf: &Shelf, witness: &Witness) -> Result<World> {
+pub async fn world(shelf: &FakeModuleSource, witness: &RunRecorder) -> Result<World> {
     let world = World::start_at(&Place::default(), |builder| {
         builder.modules(shelf.clone()).observer(witness.clone())
     })
@@ -93,7 +93,7 @@ pub async fn event(world: &World, reason: &str) -> Result<String> {
 #[tokio::test]
 async fn every_object_has_one_run_on_the_new_module() -> Result<()> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
-    let (shelf, witness) = (Shelf::with(one.clone()), Witness::new());
+    let (shelf, witness) = (FakeModuleSource::with(one.clone()), RunRecorder::new());
     let world = world(&shelf, &witness).await?;
     world.apply(&configurator()).await?;
     for name in ["a", "b", "c"] {
@@ -134,7 +134,7 @@ async fn every_object_has_one_run_on_the_new_module() -> Result<()> {
 /// Checks that the current module keeps running when the next one is unusable, and that the status explains why.
 async fn check_refused(bad: Result<Vec<u8>, String>, reason: &str, says: &str) -> Result<()> {
     let good = variant(&scripted(), 1);
-    let (shelf, witness) = (Shelf::with(good.clone()), Witness::new());
+    let (shelf, witness) = (FakeModuleSource::with(good.clone()), RunRecorder::new());
     let world = world(&shelf, &witness).await?;
     world.apply(&configurator()).await?;
     world.apply(&config_map("a", "1")).await?;
@@ -231,7 +231,7 @@ async fn a_source_that_is_away_keeps_the_last_good_one() -> Result<()> {
 #[tokio::test]
 async fn a_digest_that_does_not_match_keeps_the_last_good_one() -> Result<()> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
-    let (shelf, witness) = (Shelf::with(one.clone()), Witness::new());
+    let (shelf, witness) = (FakeModuleSource::with(one.clone()), RunRecorder::new());
     let world = world(&shelf, &witness).await?;
     let mut pinned = configurator();
     pinned["spec"]["module"]["digest"] = digest(&one).into();
@@ -265,7 +265,7 @@ async fn a_digest_that_does_not_match_keeps_the_last_good_one() -> Result<()> {
 #[tokio::test]
 async fn a_run_under_way_ends_on_the_module_that_it_began_on() -> Result<()> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
-    let (shelf, witness) = (Shelf::with(one.clone()), Witness::new());
+    let (shelf, witness) = (FakeModuleSource::with(one.clone()), RunRecorder::new());
     let world = world(&shelf, &witness).await?;
     let mut waiting = configurator();
     // The second phase reads an object that does not exist yet, so its run waits and retries.
@@ -312,7 +312,7 @@ async fn a_run_under_way_ends_on_the_module_that_it_began_on() -> Result<()> {
 /// A source that blocks fetches while it is closed. Clones share state.
 #[derive(Clone)]
 struct Door {
-    shelf: Shelf,
+    shelf: FakeModuleSource,
     is_open: watch::Sender<bool>,
     asked: watch::Sender<usize>,
 }
@@ -345,9 +345,9 @@ impl ModuleSource for Door {
 #[tokio::test]
 async fn a_person_who_asks_for_another_attempt_stops_no_module_that_comes() -> Result<()> {
     let modules: Vec<Vec<u8>> = (1..4).map(|number| variant(&scripted(), number)).collect();
-    let witness = Witness::new();
+    let witness = RunRecorder::new();
     let door = Door {
-        shelf: Shelf::with(modules[0].clone()),
+        shelf: FakeModuleSource::with(modules[0].clone()),
         is_open: watch::Sender::new(true),
         asked: watch::Sender::new(0),
     };

@@ -5,7 +5,7 @@ use std::sync::Mutex;
 use anyhow::Result;
 use configurator_core::document::Document;
 use configurator_host::sinks::secretstore::SecretStore as _;
-use configurator_tests::cloud::{self, Cloud, Manners};
+use configurator_tests::cloud::{self, Cloud, CloudOptions};
 use configurator_tests::crash_points::{ApiRequest, Moment};
 use configurator_tests::crashing_host::CrashingHost;
 use configurator_tests::machine::text;
@@ -63,7 +63,7 @@ fn outline(nodes: &Value) -> String {
 async fn a_move_survives_every_kill() -> Result<()> {
     let hosts = hosts().await?;
     let points = hosts.points.clone();
-    let cloud = Cloud::start_behind(3, Manners::default(), move |point, is_before| {
+    let cloud = Cloud::start_behind(3, CloudOptions::default(), move |point, is_before| {
         let moment = match is_before {
             true => Moment::Before,
             false => Moment::After,
@@ -96,7 +96,7 @@ async fn a_move_survives_every_kill() -> Result<()> {
                 let error = object.pointer("/status/state/InFlight/state/bindEIPs/error");
                 let error = error.and_then(Value::as_str).unwrap_or_default();
                 assert!(error.starts_with("nobody knows"), "{object:#}");
-                let order = moves.order("web", "Resume", json!({})).await?;
+                let order = moves.create_command("web", "Resume", json!({})).await?;
                 orders.lock().unwrap().push(order);
             }
             Ok(text(&object, "/status/phase") == "Succeeded")

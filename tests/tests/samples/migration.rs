@@ -4,7 +4,7 @@ use anyhow::{Context as _, Result};
 use configurator_core::document::Document;
 use configurator_host::host::HostBuilder;
 use configurator_host::sinks::http::HttpOptions;
-use configurator_tests::cloud::{self, Cloud, Manners};
+use configurator_tests::cloud::{self, Cloud, CloudOptions};
 use configurator_tests::machine::Machine;
 use configurator_tests::world::{Servers, World, manifest};
 use kube::Client;
@@ -19,7 +19,7 @@ pub struct Migration {
 
 impl Migration {
     /// Starts a host on these servers, and a cloud with `instances` instances.
-    pub async fn start(servers: Servers, instances: usize, manners: Manners) -> Result<Self> {
+    pub async fn start(servers: Servers, instances: usize, manners: CloudOptions) -> Result<Self> {
         let cloud = Cloud::start(instances, manners).await?;
         let world = World::start_on(servers, allow(&cloud)).await?;
         let key = Document::of(&json!(cloud::SECRET_KEY))?;

@@ -3,14 +3,14 @@
 use std::time::Duration;
 
 use anyhow::Result;
-use configurator_tests::cloud::{self, Manners};
+use configurator_tests::cloud::{self, CloudOptions};
 use configurator_tests::world::{Place, Servers};
 use expect_test::{Expect, expect};
 use serde_json::{Value, json};
 
 use super::migration::Migration;
 
-async fn embedded(instances: usize, manners: Manners) -> Result<Migration> {
+async fn embedded(instances: usize, manners: CloudOptions) -> Result<Migration> {
     Migration::start(Place::default().open().await?, instances, manners).await
 }
 
@@ -47,7 +47,7 @@ async fn instances_are_moved_with_all_they_have() -> Result<()> {
 }
 
 pub async fn instances_move(servers: Servers) -> Result<()> {
-    let migration = Migration::start(servers, 2, Manners::default()).await?;
+    let migration = Migration::start(servers, 2, CloudOptions::default()).await?;
     migration.ask(json!({"manuallyConfirm": true})).await?;
     migration.moves.until("web", "it waits", waits).await?;
     expect![[r#"
@@ -152,7 +152,7 @@ pub async fn instances_move(servers: Servers) -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_cloud_that_is_slow_throttles_and_attaches_by_halves_is_coped_with() -> Result<()> {
-    let manners = Manners {
+    let manners = CloudOptions {
         latency: Duration::from_millis(60),
         throttle_every: 7,
         partial_attachments: 1,
@@ -196,7 +196,7 @@ async fn check_failed(
     phase: &str,
     reasons: Expect,
 ) -> Result<()> {
-    let migration = embedded(2, Manners::default()).await?;
+    let migration = embedded(2, CloudOptions::default()).await?;
     wrong(&migration);
     migration.ask(more).await?;
     migration.until(phase).await?;
@@ -258,7 +258,7 @@ async fn nothing_is_begun_where_a_check_fails() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_person_who_is_told_what_to_do_does_it_and_resumes() -> Result<()> {
-    let migration = embedded(2, Manners::default()).await?;
+    let migration = embedded(2, CloudOptions::default()).await?;
     migration.ask(json!({"manuallyConfirm": true})).await?;
     migration.moves.until("web", "it waits", waits).await?;
     migration.cloud.occupy("vpc-new", "10.0.2.12");
@@ -283,7 +283,7 @@ async fn a_person_who_is_told_what_to_do_does_it_and_resumes() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_move_cannot_be_changed() -> Result<()> {
-    let migration = embedded(1, Manners::default()).await?;
+    let migration = embedded(1, CloudOptions::default()).await?;
     migration.ask(json!({})).await?;
     let error = migration.ask(json!({"keepIps": false})).await.unwrap_err();
     expect![[r#"MoveToVpc.network.example.org "web" is invalid: spec: Invalid value: a move cannot be changed; make another"#]].assert_eq(&error.to_string());

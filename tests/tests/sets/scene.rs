@@ -4,7 +4,7 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
-use configurator_host::cluster::patient;
+use configurator_host::cluster::with_retries;
 use configurator_host::host::HostBuilder;
 use configurator_host::resource::ClusterConfigurator;
 use configurator_host::resource::object_set::{ObjectSet, ObjectSetStatus};
@@ -274,7 +274,7 @@ impl Scene {
     /// Returns the inventory of an owner, or `None` if it does not exist.
     pub async fn object_set(&self, owner: &str) -> Result<Option<ObjectSet>> {
         // The CRDs that another scene's host applies take a moment to become available.
-        let client = patient(&self.world.client);
+        let client = with_retries(&self.world.client);
         let api: Api<ObjectSet> = Api::namespaced(client, &self.name);
         let all = api.list(&ListParams::default()).await?;
         Ok(all

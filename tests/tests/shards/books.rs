@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use configurator_core::layers::Write;
-use configurator_tests::books::Books;
+use configurator_tests::books::RecordingConfigStore;
 use configurator_tests::machine::definition;
 use configurator_tests::world::{apply, until};
 use kube::api::{Api, DeleteParams, DynamicObject, ListParams};
@@ -14,7 +14,7 @@ use crate::fleet::Fleet;
 async fn every_transaction_of_the_bookkeeping_carries_a_fence() -> Result<()> {
     let mut books = None;
     let mut fleet = Fleet::open(2).await?.with_config_store(|inner| {
-        let before = Books::before(inner);
+        let before = RecordingConfigStore::before(inner);
         let store = before.store();
         books = Some(before);
         store

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use anyhow::{Context as _, Result, ensure};
 use configurator_core::ring::shard_of;
 use configurator_tests::configurator::scripted;
-use configurator_tests::controlplane::{About, ControlPlane, Plan};
+use configurator_tests::controlplane::{ConnectionInfo, ControlPlane, ControlPlaneOptions};
 use configurator_tests::guests;
 use configurator_tests::program::{Program, Running};
 use configurator_tests::world::PATIENCE;
@@ -20,7 +20,7 @@ const SHARDS: u16 = 4;
 const OBJECTS: usize = 24;
 
 struct Processes {
-    about: About,
+    about: ConnectionInfo,
     client: Client,
     hosts: BTreeMap<&'static str, Running>,
     folder: tempfile::TempDir,
@@ -47,7 +47,7 @@ fn configurator() -> Value {
 
 impl Processes {
     async fn open() -> Result<Self> {
-        let plane = ControlPlane::start(&Plan::default()).await?;
+        let plane = ControlPlane::start(&ControlPlaneOptions::default()).await?;
         let about = plane.about().clone();
         Ok(Self {
             client: about.client().await?,

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 
 use anyhow::{Context as _, Result, ensure};
-use configurator_tests::controlplane::{About, ControlPlane};
+use configurator_tests::controlplane::{ConnectionInfo, ControlPlane};
 use configurator_tests::guests;
 use configurator_tests::program::{Program, beside_tests};
 
@@ -16,7 +16,7 @@ fn steps(page: &str) -> Vec<String> {
 }
 
 /// Runs commands of the page in a folder.
-fn run(commands: &str, folder: &Path, about: &About) -> Result<String> {
+fn run(commands: &str, folder: &Path, about: &ConnectionInfo) -> Result<String> {
     let program = beside_tests("configurator");
     let programs = program.parent().context("the folder of the program")?;
     let path = std::env::var("PATH")?;

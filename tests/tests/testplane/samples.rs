@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::Result;
-use configurator_tests::cloud::{self, Cloud, Manners};
+use configurator_tests::cloud::{self, Cloud, CloudOptions};
 use configurator_tests::guests;
 use configurator_tests::program::Program;
 use configurator_tests::world::manifest;
@@ -29,10 +29,10 @@ const MUTATION_SEED: u64 = 1;
 
 /// The tests move the instances 10 to 12, and 99.
 async fn cloud(latency: Duration) -> Result<Cloud> {
-    let manners = Manners {
+    let manners = CloudOptions {
         quota: 200,
         latency,
-        ..Manners::default()
+        ..CloudOptions::default()
     };
     Cloud::start(99, manners).await
 }

@@ -71,7 +71,7 @@ async fn check(specs: &str, seconds: &[u64], expected: Expect) -> Result<World> 
 fn has_player(world: &World) -> bool {
     world
         .report()
-        .keepers
+        .reconcilers
         .keys()
         .any(|name| name.starts_with("index-"))
 }

@@ -4,7 +4,7 @@ use std::fmt;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use configurator_background::rest::rest_if_due;
+use configurator_background::rest::pause_if_due;
 use jiff::Timestamp;
 use serde::de::{self, DeserializeSeed, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
@@ -197,7 +197,7 @@ impl<'de> Visitor<'de> for Items {
         let mut written = Vec::new();
         while let Some(item) = items.next_element::<Map<String, Value>>()? {
             put_item(self.0, &item, &mut written);
-            rest_if_due();
+            pause_if_due();
         }
         Ok(written)
     }

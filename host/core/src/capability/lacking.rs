@@ -48,7 +48,7 @@ impl Capabilities {
                     for subresource in &subresources {
                         for namespace in &rule.namespaces {
                             for name in &rule.names {
-                                let place = Place {
+                                let place = ResourcePattern {
                                     group,
                                     resource,
                                     subresource: *subresource,
@@ -72,9 +72,9 @@ impl Capabilities {
     }
 
     /// Returns whether a single rule allows the verb on `place`. If `verb` is `None`, checks the permission to watch.
-    fn has(&self, place: &Place<'_>, verb: Option<KubernetesVerb>) -> bool {
+    fn has(&self, place: &ResourcePattern<'_>, verb: Option<KubernetesVerb>) -> bool {
         self.kubernetes.iter().any(|rule| {
-            let Place {
+            let ResourcePattern {
                 group,
                 resource,
                 subresource,
@@ -186,7 +186,7 @@ fn partitions(namespaces: &[String]) -> impl Iterator<Item = Option<&str>> {
 }
 
 /// A selection of Kubernetes objects, given as patterns.
-struct Place<'p> {
+struct ResourcePattern<'p> {
     group: &'p str,
     resource: &'p str,
     subresource: Option<&'p str>,
@@ -194,7 +194,7 @@ struct Place<'p> {
     name: &'p str,
 }
 
-impl Place<'_> {
+impl ResourcePattern<'_> {
     fn rule(&self, verb: Option<KubernetesVerb>) -> String {
         let verb = verb.map_or("watch", KubernetesVerb::name);
         let Self {

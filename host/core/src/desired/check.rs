@@ -184,7 +184,7 @@ impl DesiredSet {
     /// Assigns the owner's namespace to namespaced objects that omit a namespace.
     fn fill_namespaces(
         &self,
-        described: &mut [Described],
+        described: &mut [ParsedEntry],
         rules: SetRules<'_>,
     ) -> Result<(), Fault> {
         // A set has many objects of few kinds, so query the server only once for each kind that the set does not define.
@@ -231,14 +231,14 @@ impl DesiredSet {
 }
 
 /// A parsed entry.
-struct Described {
+struct ParsedEntry {
     key: MemberKey,
     provides: Option<Provides>,
     /// True if the entry is a CustomResourceDefinition for a namespaced kind.
     defines_namespaced: bool,
 }
 
-impl Described {
+impl ParsedEntry {
     const fn of_store(key: MemberKey) -> Self {
         Self {
             key,
@@ -249,7 +249,7 @@ impl Described {
 }
 
 /// Returns the kinds that the set's CustomResourceDefinitions define, and whether each is namespaced.
-fn defined_kinds(described: &[Described]) -> HashMap<(String, String), Option<bool>> {
+fn defined_kinds(described: &[ParsedEntry]) -> HashMap<(String, String), Option<bool>> {
     let kinds = described.iter().filter_map(|one| match &one.provides {
         Some(Provides::Kind { group, kind }) => {
             Some(((group.clone(), kind.clone()), Some(one.defines_namespaced)))
@@ -259,7 +259,7 @@ fn defined_kinds(described: &[Described]) -> HashMap<(String, String), Option<bo
     kinds.collect()
 }
 
-fn describe(entry: &DesiredEntry, defaults: Defaults<'_>) -> Result<Described, Fault> {
+fn describe(entry: &DesiredEntry, defaults: Defaults<'_>) -> Result<ParsedEntry, Fault> {
     if entry.timeout == Some(Duration::ZERO) {
         return Err(invalid("a timeout of zero leaves no time to be ready"));
     }
@@ -272,8 +272,8 @@ fn describe(entry: &DesiredEntry, defaults: Defaults<'_>) -> Result<Described, F
     }
     match &entry.content {
         Content::Kubernetes(document) => describe_object(&document.to_value()),
-        Content::Config(config) => config_key(config, defaults).map(Described::of_store),
-        Content::Secret(secret) => secret_key(secret, defaults).map(Described::of_store),
+        Content::Config(config) => config_key(config, defaults).map(ParsedEntry::of_store),
+        Content::Secret(secret) => secret_key(secret, defaults).map(ParsedEntry::of_store),
     }
 }
 
@@ -302,7 +302,7 @@ pub(super) fn secret_key(
     })
 }
 
-fn describe_object(object: &Value) -> Result<Described, Fault> {
+fn describe_object(object: &Value) -> Result<ParsedEntry, Fault> {
     let described = object::describe(object).map_err(|error| invalid(error.to_string()))?;
     if let Some(name) = reserved_in(object) {
         return Err(invalid(format!(
@@ -310,7 +310,7 @@ fn describe_object(object: &Value) -> Result<Described, Fault> {
         )));
     }
     let scope = field::at(object, "/spec/scope").and_then(Value::as_str);
-    Ok(Described {
+    Ok(ParsedEntry {
         key: described.key,
         provides: described.provides,
         defines_namespaced: scope == Some("Namespaced"),

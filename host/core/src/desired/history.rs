@@ -54,7 +54,7 @@ impl fmt::Display for Undo {
 
 /// A set that a handler returned, with the context of its run.
 #[derive(Debug, Clone, Copy)]
-pub struct Returned<'a> {
+pub struct ReturnedSet<'a> {
     /// `None`: a pipeline stopped early, so the set is incomplete.
     pub set: Option<&'a DesiredSet>,
     /// The mutating requests that the run has sent.
@@ -132,7 +132,7 @@ impl History {
     }
 
     /// Starts, continues or ends a hold. Without a hold, adds a revision if the set has changed.
-    pub fn advance(&mut self, returned: Returned<'_>, options: UndoOptions) {
+    pub fn advance(&mut self, returned: ReturnedSet<'_>, options: UndoOptions) {
         // An annotation can outlive its history. It must not match a revision of the new one.
         if let Some(stale) = returned.undo.filter(|_| self.latest.number == 0) {
             self.latest.number = stale.from.min(u32::MAX.into());
@@ -237,7 +237,7 @@ impl History {
 }
 
 impl Revision {
-    fn of(set: &DesiredSet, returned: Returned<'_>, options: UndoOptions) -> Self {
+    fn of(set: &DesiredSet, returned: ReturnedSet<'_>, options: UndoOptions) -> Self {
         let set = DesiredSet {
             termination_policy: None,
             pre_terminate: Vec::new(),
@@ -286,7 +286,7 @@ mod tests {
                 entries,
                 ..DesiredSet::default()
             };
-            let returned = Returned {
+            let returned = ReturnedSet {
                 set: Some(&set),
                 requests: &BTreeSet::new(),
                 secrets: &BTreeSet::new(),

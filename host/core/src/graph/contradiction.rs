@@ -47,7 +47,7 @@ pub(super) fn freed(graph: &Graph, waits: &[Wait]) -> Vec<usize> {
     }
     let mut is_left: Vec<bool> = (0..waits.len()).map(|index| is_waiting(&index)).collect();
     // These entries can progress without help, and so can everything that waits for them.
-    peel(&mut is_left, &backward, |index| {
+    remove_with_dependents(&mut is_left, &backward, |index| {
         let mut dependencies = forward.get(index).into_iter().flatten().peekable();
         dependencies.peek().is_none() || dependencies.any(|index| !is_waiting(index))
     });
@@ -89,7 +89,11 @@ pub(super) fn freed(graph: &Graph, waits: &[Wait]) -> Vec<usize> {
 }
 
 /// Removes the matching entries and, transitively, all entries that wait for a removed entry.
-fn peel(is_left: &mut [bool], backward: &[Vec<usize>], matches: impl Fn(usize) -> bool) {
+fn remove_with_dependents(
+    is_left: &mut [bool],
+    backward: &[Vec<usize>],
+    matches: impl Fn(usize) -> bool,
+) {
     let mut removed: Vec<usize> = (is_left.iter().enumerate())
         .filter(|(index, is_left)| **is_left && matches(*index))
         .map(|(index, _)| index)

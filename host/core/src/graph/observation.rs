@@ -99,7 +99,7 @@ pub enum RejectionKind {
 
 /// The current retry status of a rejected action.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Standing {
+pub(super) enum RetryStatus {
     /// The action may be retried now.
     Over,
     /// The action may be retried at this time.
@@ -109,11 +109,11 @@ pub(super) enum Standing {
 }
 
 impl Rejection {
-    pub(super) fn standing(&self, now: Timestamp) -> Standing {
+    pub(super) fn standing(&self, now: Timestamp) -> RetryStatus {
         match self.kind {
-            RejectionKind::RetryAt(at) if at <= now => Standing::Over,
-            RejectionKind::RetryAt(at) => Standing::Until(at),
-            RejectionKind::Immutable | RejectionKind::Permanent => Standing::Final,
+            RejectionKind::RetryAt(at) if at <= now => RetryStatus::Over,
+            RejectionKind::RetryAt(at) => RetryStatus::Until(at),
+            RejectionKind::Immutable | RejectionKind::Permanent => RetryStatus::Final,
         }
     }
 }

@@ -72,22 +72,22 @@ pub(super) fn write_cycle(f: &mut fmt::Formatter<'_>, path: &[String]) -> fmt::R
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Order {
     /// The nodes that each node depends on, in ascending order.
-    dependencies: Neighbours,
+    dependencies: AdjacencyList,
     /// The nodes that depend on each node, in ascending order.
-    dependents: Neighbours,
+    dependents: AdjacencyList,
     /// All nodes, each after its dependencies.
     sorted: Vec<usize>,
 }
 
 /// The neighbors of all nodes, concatenated in one list.
 #[derive(Debug, Clone, PartialEq, Eq)]
-struct Neighbours {
+struct AdjacencyList {
     /// The index after the last neighbor of each node.
     ends: Vec<usize>,
     nodes: Vec<usize>,
 }
 
-impl Neighbours {
+impl AdjacencyList {
     fn with_capacity(nodes: usize, neighbours: usize) -> Self {
         Self {
             ends: Vec::with_capacity(nodes),
@@ -165,7 +165,7 @@ impl Order {
         })?;
         let wanted = nodes.iter().flat_map(|node| node.depends_on);
         let mut found = names.find_all(wanted.map(String::as_str)).into_iter();
-        let mut dependencies = Neighbours::with_capacity(nodes.len(), found.len());
+        let mut dependencies = AdjacencyList::with_capacity(nodes.len(), found.len());
         let mut own = Vec::new();
         for node in &nodes {
             own.clear();
@@ -194,18 +194,18 @@ impl Order {
     /// Fails with the indexes of a cycle. Each depends on the next, and the last depends on the first.
     pub fn of_indexes(dependencies: &[Vec<usize>]) -> Result<Self, Vec<usize>> {
         let number = dependencies.iter().map(Vec::len).sum();
-        let mut neighbours = Neighbours::with_capacity(dependencies.len(), number);
+        let mut neighbours = AdjacencyList::with_capacity(dependencies.len(), number);
         for own in dependencies {
             neighbours.push(own);
         }
         Self::of_neighbours(neighbours)
     }
 
-    fn of_neighbours(dependencies: Neighbours) -> Result<Self, Vec<usize>> {
+    fn of_neighbours(dependencies: AdjacencyList) -> Result<Self, Vec<usize>> {
         let dependents = dependencies.reversed();
         let sorted = sorted(&dependencies, &dependents);
         if sorted.len() < dependencies.len() {
-            return Err(circle(&dependencies, &sorted));
+            return Err(find_cycle(&dependencies, &sorted));
         }
         Ok(Self {
             dependencies,
@@ -256,7 +256,7 @@ impl Order {
 }
 
 /// Sorts the nodes topologically. Ties keep their input order. Omits nodes that are in a cycle or depend on one.
-fn sorted(dependencies: &Neighbours, dependents: &Neighbours) -> Vec<usize> {
+fn sorted(dependencies: &AdjacencyList, dependents: &AdjacencyList) -> Vec<usize> {
     let mut missing: Vec<usize> = dependencies.iter().map(<[usize]>::len).collect();
     let free = missing
         .iter()
@@ -280,7 +280,7 @@ fn sorted(dependencies: &Neighbours, dependents: &Neighbours) -> Vec<usize> {
 
 /// Finds a cycle among the unsorted nodes. Each of them depends on another unsorted node, so following the dependencies always leads to a
 /// cycle.
-fn circle(dependencies: &Neighbours, sorted: &[usize]) -> Vec<usize> {
+fn find_cycle(dependencies: &AdjacencyList, sorted: &[usize]) -> Vec<usize> {
     let mut is_sorted = vec![false; dependencies.len()];
     for index in sorted {
         if let Some(is_sorted) = is_sorted.get_mut(*index) {
@@ -308,7 +308,7 @@ fn circle(dependencies: &Neighbours, sorted: &[usize]) -> Vec<usize> {
 }
 
 /// Returns the earliest layer of each node that follows the layers of all its `before` nodes. `sorted` must list those nodes first.
-fn layers(sorted: impl Iterator<Item = usize>, before: &Neighbours) -> Vec<u32> {
+fn layers(sorted: impl Iterator<Item = usize>, before: &AdjacencyList) -> Vec<u32> {
     let mut layer_of = vec![0; before.len()];
     for index in sorted {
         let before = before.of(index).iter();

@@ -9,7 +9,7 @@ use super::entry::{Entry, OnExisting, OnImmutable};
 use super::member::{Member, MemberFacts, MemberKey};
 use super::members::Members;
 use super::observation::{
-    Found, Health, MemberOwner, Observation, Present, RejectionKind, Standing,
+    Found, Health, MemberOwner, Observation, Present, RejectionKind, RetryStatus,
 };
 use super::removal::{Removal, RemovalState};
 use crate::time::Timestamp;
@@ -350,7 +350,7 @@ impl Step {
 }
 
 /// The ownership of an existing member, relative to this set.
-enum Claim {
+enum Ownership {
     /// The member belongs to this set. `is_labelled` is true if it also carries the set's labels.
     Ours {
         is_labelled: bool,
@@ -359,23 +359,23 @@ enum Claim {
     Foreign(String),
 }
 
-fn claim(entry: &Entry, member: Option<&Member>, present: &Present) -> Claim {
+fn claim(entry: &Entry, member: Option<&Member>, present: &Present) -> Ownership {
     match (&present.owner, member) {
         (MemberOwner::ThisSet { .. }, Some(member)) if present.carries_nonce_of(member) => {
-            Claim::Ours { is_labelled: true }
+            Ownership::Ours { is_labelled: true }
         }
-        (MemberOwner::ThisSet { .. }, _) => Claim::Foreign(format!(
+        (MemberOwner::ThisSet { .. }, _) => Ownership::Foreign(format!(
             "{} carries the labels of this set, and the inventory does not have it; delete it, or remove the labels and set `on-existing` to `adopt`",
             entry.key
         )),
-        (MemberOwner::Other(owner), _) => Claim::Foreign(format!(
+        (MemberOwner::Other(owner), _) => Ownership::Foreign(format!(
             "{} belongs to {owner}; remove it there, or here",
             entry.key
         )),
         (MemberOwner::Unowned, Some(member)) if member.uid.as_ref() == Some(&present.uid) => {
-            Claim::Ours { is_labelled: false }
+            Ownership::Ours { is_labelled: false }
         }
-        (MemberOwner::Unowned, _) => Claim::Free,
+        (MemberOwner::Unowned, _) => Ownership::Free,
     }
 }
 
@@ -397,7 +397,7 @@ fn update_inventory(
             Found::Present(present) => {
                 entry.on_existing == OnExisting::Adopt
                     && !present.is_terminating
-                    && matches!(claim(entry, None, present), Claim::Free)
+                    && matches!(claim(entry, None, present), Ownership::Free)
             }
             Found::Unknown | Found::NoKind => false,
         };
@@ -449,9 +449,9 @@ fn step(
         ));
     }
     let is_labelled = match claim(entry, member, present) {
-        Claim::Foreign(reason) => return Step::Failed(reason),
-        Claim::Ours { is_labelled } => is_labelled,
-        Claim::Free => match (entry.on_existing, member) {
+        Ownership::Foreign(reason) => return Step::Failed(reason),
+        Ownership::Ours { is_labelled } => is_labelled,
+        Ownership::Free => match (entry.on_existing, member) {
             (OnExisting::CreateOnly, _) => return health(entry, present, input.now, wake),
             (OnExisting::Refuse, _) => {
                 return Step::Failed(format!(
@@ -514,12 +514,12 @@ fn rejected(
     }
     let message = || rejection.message.clone();
     match rejection.standing(input.now) {
-        Standing::Over => None,
-        Standing::Until(at) => {
+        RetryStatus::Over => None,
+        RetryStatus::Until(at) => {
             wake.at(at);
             Some(Step::Waiting(message()))
         }
-        Standing::Final => Some(Step::Failed(message())),
+        RetryStatus::Final => Some(Step::Failed(message())),
     }
 }
 

@@ -4,7 +4,7 @@ use super::deletion::TerminationPolicy;
 use super::entry::OnDelete;
 use super::member::{Member, MemberKey};
 use super::members::KnownMember;
-use super::observation::{Found, Observation, Standing};
+use super::observation::{Found, Observation, RetryStatus};
 use super::plan::{Action, Budget, Wake};
 use crate::time::Timestamp;
 
@@ -139,12 +139,12 @@ impl<'a> Removal<'a> {
         }
         if let Some(rejection) = &observation.rejection {
             match rejection.standing(self.now) {
-                Standing::Over => {}
-                Standing::Until(at) => {
+                RetryStatus::Over => {}
+                RetryStatus::Until(at) => {
                     wake.at(at);
                     return RemovalState::Waiting(rejection.message.clone());
                 }
-                Standing::Final => return RemovalState::Failed(rejection.message.clone()),
+                RetryStatus::Final => return RemovalState::Failed(rejection.message.clone()),
             }
         }
         if keeps {

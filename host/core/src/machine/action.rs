@@ -20,7 +20,7 @@ pub enum Action {
     /// Store the state. Later actions must not start until the state is stored.
     Persist,
     /// Publish this notice.
-    Tell(Notice),
+    Notify(Notice),
     /// Call a handler and execute its requests, then report [`Event::Ended`](super::event::Event::Ended).
     Enter(Box<Entry>),
     /// Evaluate this check of the phase, then report [`Event::Checked`](super::event::Event::Checked).

@@ -84,7 +84,7 @@ impl<'m> Engine<'m> {
             .into_iter()
             .map(|token| Action::Abandon { token });
         let persist = self.is_dirty.then_some(Action::Persist);
-        let notices = self.notices.into_iter().map(Action::Tell);
+        let notices = self.notices.into_iter().map(Action::Notify);
         let actions = abandoned.chain(persist).chain(notices).chain(self.begun);
         (self.state, actions.collect())
     }
@@ -97,7 +97,7 @@ impl<'m> Engine<'m> {
             } => self.observed(is_changed, is_cancelled),
             Event::Deleted => {
                 self.state.checking = None;
-                self.in_tree(|engine, _, root| engine.call_off(root, None));
+                self.in_tree(|engine, _, root| engine.cancel_node(root, None));
             }
             Event::Recovered => self.recovered(),
             Event::Sending { token } => self.sending(token),

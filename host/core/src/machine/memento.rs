@@ -117,7 +117,7 @@ impl Memento {
             }
         };
         let mut nodes = self.nodes;
-        bare(&mut nodes);
+        strip_display_fields(&mut nodes);
         let mut nodes: BTreeMap<String, NodeState> =
             serde_json::from_value(nodes).map_err(wrong("nodes"))?;
         let engine: Engine = serde_json::from_str(self.engine.as_str()).map_err(wrong("engine"))?;
@@ -203,7 +203,7 @@ fn show(machine: &Machine, node: &Node, state: &NodeState, fields: &mut Map<Stri
 }
 
 /// Removes the display-only fields from a map of nodes by name.
-fn bare(nodes: &mut Value) {
+fn strip_display_fields(nodes: &mut Value) {
     let Value::Object(nodes) = nodes else {
         return;
     };
@@ -211,7 +211,7 @@ fn bare(nodes: &mut Value) {
         if let Value::Object(fields) = node {
             fields.retain(|name, _| !SHOWN.contains(&name.as_str()));
             if let Some(below) = fields.get_mut("state") {
-                bare(below);
+                strip_display_fields(below);
             }
         }
     }

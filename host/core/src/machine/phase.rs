@@ -152,7 +152,7 @@ impl Machine {
 
     /// Returns the digest of the tree that this phase started with, if the machine does not know that tree.
     #[must_use]
-    pub fn lacks<'s>(&self, phase: &str, root: &'s NodeState) -> Option<&'s str> {
+    pub fn missing_tree<'s>(&self, phase: &str, root: &'s NodeState) -> Option<&'s str> {
         let digest = root.tree.as_deref()?;
         let is_known = self.digests.get(phase).is_some_and(|known| known == digest)
             || self.earlier.contains_key(digest);

@@ -460,7 +460,7 @@ impl NodeState {
 
     /// Returns whether the node has finished without a failure.
     #[must_use]
-    pub fn is_well(&self) -> bool {
+    pub fn has_succeeded(&self) -> bool {
         self.done && !self.failed
     }
 
@@ -505,7 +505,7 @@ impl NodeState {
     }
 
     /// Marks the node as failed permanently.
-    pub(super) fn break_off(&mut self, error: NodeError, now: Timestamp) {
+    pub(super) fn fail_permanently(&mut self, error: NodeError, now: Timestamp) {
         self.done = true;
         self.failed = true;
         self.fatal = true;
@@ -515,7 +515,7 @@ impl NodeState {
     }
 
     /// Clears the node's failure state.
-    pub(super) fn mend(&mut self) {
+    pub(super) fn clear_failure(&mut self) {
         self.failed = false;
         self.fatal = false;
         self.errors = Vec::new();
@@ -524,10 +524,10 @@ impl NodeState {
     }
 
     /// Marks the node as failed permanently because the outcome of its requests is unknown.
-    pub(super) fn lose(&mut self, now: Timestamp) {
+    pub(super) fn fail_with_unknown_outcome(&mut self, now: Timestamp) {
         const LOST: &str = "nobody knows what became of its requests, which may be sent but once: see at the server, then skip the step or resume";
         self.leaf.is_unknown = true;
-        self.break_off(NodeError::new(LOST), now);
+        self.fail_permanently(NodeError::new(LOST), now);
     }
 
     /// Returns the state of earlier entries that the handler receives.

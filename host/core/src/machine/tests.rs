@@ -75,7 +75,7 @@ impl Play {
                     self.stored += 1;
                     writeln!(self.log, "persist").unwrap();
                 }
-                Action::Tell(notice) => writeln!(self.log, "{notice:?}").unwrap(),
+                Action::Notify(notice) => writeln!(self.log, "{notice:?}").unwrap(),
                 Action::Enter(entry) => {
                     let Entry {
                         path,

@@ -31,6 +31,7 @@ fn verdict(output: &HandlerOutput, is_batch: bool) -> String {
         max_requests: 10,
         applied: &BTreeMap::new(),
         is_leaf: false,
+        is_once: false,
         sets: SetRule::Undeclared,
         partition: "ns",
     };
@@ -347,7 +348,7 @@ fn what_belongs_to_other_modes_is_refused() {
             ),
         ],
         expect![[r#"
-            once: UnsupportedResourceOperation: request "a": the output asks for too much: `once` is valid in nodes of a machine only
+            once: UnsupportedResourceOperation: request "a": the output asks for too much: `once` needs a node of a machine that has `once: true`
             depends-on: ResourceGeneric: the output is invalid: request "a": `depends-on` and `ready-when` are valid with the strategy `graph` only
             ready-when: ResourceGeneric: the output is invalid: request "a": `depends-on` and `ready-when` are valid with the strategy `graph` only
         "#]],

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::slot::{Gone, Live, Slot, Vain, Work};
+use super::slot::{Gone, Live, RetryState, Slot, Work};
 use super::timers::Timer;
 use super::{Action, Queue};
 use crate::content::ContentDigest;
@@ -62,7 +62,7 @@ impl<R> Queue<R> {
             let is_known = slot.live.as_ref().is_some_and(|live| live.uid == uid)
                 || slot.gone.iter().any(|gone| gone.uid == uid);
             if !is_known {
-                self.mourn(&key, uid, None, now);
+                self.record_deletion(&key, uid, None, now);
             }
         }
         if is_last && !self.is_listed {
@@ -139,13 +139,19 @@ impl<R> Queue<R> {
     }
 
     /// Releases the objects with matching uids to another host, and forgets them. The results of their runs in progress are ignored.
-    pub fn let_go(&mut self, is_let_go: impl Fn(&str) -> bool, now: Timestamp) -> Vec<Action<R>> {
+    pub fn release_objects(
+        &mut self,
+        is_released: impl Fn(&str) -> bool,
+        now: Timestamp,
+    ) -> Vec<Action<R>> {
         let keys: Vec<ObjectRef> = self
             .slots
             .iter()
             .filter(|(_, slot)| {
-                slot.live.as_ref().is_some_and(|live| is_let_go(&live.uid))
-                    || slot.gone.iter().any(|gone| is_let_go(&gone.uid))
+                slot.live
+                    .as_ref()
+                    .is_some_and(|live| is_released(&live.uid))
+                    || slot.gone.iter().any(|gone| is_released(&gone.uid))
             })
             .map(|(key, _)| key.clone())
             .collect();
@@ -153,8 +159,8 @@ impl<R> Queue<R> {
             let Some(slot) = self.slots.get_mut(&key) else {
                 continue;
             };
-            slot.gone.retain(|gone| !is_let_go(&gone.uid));
-            let live = slot.live.take_if(|live| is_let_go(&live.uid));
+            slot.gone.retain(|gone| !is_released(&gone.uid));
+            let live = slot.live.take_if(|live| is_released(&live.uid));
             if live.is_some() && std::mem::take(&mut slot.is_given_up) {
                 self.actions.push(Action::Recover { key: key.clone() });
             }
@@ -203,7 +209,7 @@ impl<R> Queue<R> {
         match &mut slot.live {
             Some(live) => {
                 if live.content != observed.content {
-                    live.vain = Vain::default();
+                    live.vain = RetryState::default();
                 }
                 if live
                     .awaited
@@ -228,7 +234,7 @@ impl<R> Queue<R> {
                     is_deleting: false,
                     pending: Some(WatchEvent::Added),
                     completed: None,
-                    vain: Vain::default(),
+                    vain: RetryState::default(),
                     awaited: None,
                     guard: LoopGuard::default(),
                     resync: None,
@@ -270,13 +276,13 @@ impl<R> Queue<R> {
                 uid: live.uid,
             });
         } else {
-            self.mourn(key, live.uid, Some((live.object, live.content)), now);
+            self.record_deletion(key, live.uid, Some((live.object, live.content)), now);
         }
         self.settle(key, false);
     }
 
     /// Remembers a deleted object until its deletion has been handled.
-    pub(super) fn mourn(
+    pub(super) fn record_deletion(
         &mut self,
         key: &ObjectRef,
         uid: String,
@@ -297,7 +303,7 @@ impl<R> Queue<R> {
             uid,
             object,
             content,
-            vain: Vain::default(),
+            vain: RetryState::default(),
         });
         self.wake(key, now);
     }

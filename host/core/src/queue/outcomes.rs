@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::slot::{Refused, Vain, Work};
+use super::slot::{Refused, RetryState, Work};
 use super::timers::Timer;
 use super::{Action, AwaitedObjects, BUSY, OWN_WRITE_PATIENCE, PausedRun, Queue, Ticket};
 use crate::backoff::{jittered, mix};
@@ -58,7 +58,7 @@ impl<R> Queue<R> {
                     timer: None,
                     awaits: AwaitedObjects::None,
                 };
-                self.rest(ticket, rests, pause, now);
+                self.pause_run(ticket, rests, pause, now);
             }
         }
         self.finish_call(now)
@@ -97,7 +97,7 @@ impl<R> Queue<R> {
             }
             Finish::Failed { failure, failures } => {
                 for member in members {
-                    self.give_up(chain, &member, failure.clone(), failures, now);
+                    self.fail_permanently(chain, &member, failure.clone(), failures, now);
                 }
             }
             Finish::Split { .. } => self.split(chain, &members, now),
@@ -105,10 +105,16 @@ impl<R> Queue<R> {
     }
 
     /// Keeps a run until its pause ends. If one of its objects has changed in the meantime, drops the run and queues each object again.
-    fn rest(&mut self, ticket: Ticket, mut paused: PausedRun<R>, pause: Pause, now: Timestamp) {
+    fn pause_run(
+        &mut self,
+        ticket: Ticket,
+        mut paused: PausedRun<R>,
+        pause: Pause,
+        now: Timestamp,
+    ) {
         if let Pause::Park { after, failure, .. } = &pause {
             for member in &paused.members {
-                self.note_wish(&member.key, failure, *after, now);
+                self.record_retry_after(&member.key, failure, *after, now);
             }
         }
         let has_changed = |member: &Member| self.has_changed(paused.chain, member);
@@ -182,7 +188,7 @@ impl<R> Queue<R> {
     }
 
     /// Honors the delay that a server requested when it temporarily refused the object.
-    pub(super) fn note_wish(
+    pub(super) fn record_retry_after(
         &mut self,
         key: &ObjectRef,
         failure: &Failure,
@@ -222,7 +228,7 @@ impl<R> Queue<R> {
         }
     }
 
-    fn vain_mut(&mut self, member: &Member) -> Option<&mut Vain> {
+    fn vain_mut(&mut self, member: &Member) -> Option<&mut RetryState> {
         let slot = self.slots.get_mut(&member.key)?;
         if let Some(gone) = slot.gone.front_mut() {
             return Some(&mut gone.vain);
@@ -286,7 +292,9 @@ impl<R> Queue<R> {
                 | Decision::Park { after } => {
                     self.retry(chain, &member, tries, &failure, after, now);
                 }
-                Decision::Fail => self.give_up(chain, &member, failure, tries.failures, now),
+                Decision::Fail => {
+                    self.fail_permanently(chain, &member, failure, tries.failures, now)
+                }
             }
         }
     }
@@ -327,7 +335,7 @@ impl<R> Queue<R> {
         }
         let mut resync = false;
         if let Some(live) = slot.live.as_mut().filter(|live| live.uid == member.uid) {
-            live.vain = Vain::default();
+            live.vain = RetryState::default();
             if chain == Chain::Deletion {
                 live.deletion_done = true;
                 live.pending = None;
@@ -383,7 +391,7 @@ impl<R> Queue<R> {
         now: Timestamp,
     ) {
         self.idle(&member.key);
-        self.note_wish(&member.key, failure, after, now);
+        self.record_retry_after(&member.key, failure, after, now);
         if self.has_changed(chain, member) {
             self.wake(&member.key, now);
             return;
@@ -404,7 +412,7 @@ impl<R> Queue<R> {
         self.delay(&member.key, now.after(after));
     }
 
-    pub(super) fn give_up(
+    pub(super) fn fail_permanently(
         &mut self,
         chain: Chain,
         member: &Member,
@@ -431,10 +439,10 @@ impl<R> Queue<R> {
             live.completed = Some(member.content);
             live.pending = None;
             live.end_run();
-            live.vain = Vain::default();
+            live.vain = RetryState::default();
             resync = true;
         }
-        self.actions.push(Action::GiveUp {
+        self.actions.push(Action::FailPermanently {
             key: member.key.clone(),
             uid: member.uid.clone(),
             failure,

@@ -43,7 +43,7 @@ pub(super) struct Live {
     pub(super) completed: Option<ContentDigest>,
     /// True if another run follows the current one, regardless of its outcome.
     pub(super) renews: bool,
-    pub(super) vain: Vain,
+    pub(super) vain: RetryState,
     /// The version that the watch must show before the object runs again.
     pub(super) awaited: Option<u64>,
     /// True if the canary handles the object.
@@ -64,12 +64,12 @@ pub(super) struct Gone {
     pub(super) uid: String,
     pub(super) object: Document,
     pub(super) content: ContentDigest,
-    pub(super) vain: Vain,
+    pub(super) vain: RetryState,
 }
 
 /// The unsuccessful attempts since the object last changed or succeeded.
 #[derive(Debug, Default)]
-pub(super) struct Vain {
+pub(super) struct RetryState {
     pub(super) failures: u32,
     pub(super) refused: Option<Box<Refused>>,
 }
@@ -103,7 +103,7 @@ impl Live {
     }
 }
 
-impl Vain {
+impl RetryState {
     pub(super) fn tries(&self) -> Tries {
         Tries {
             failures: self.failures,

@@ -29,7 +29,7 @@ impl<R> Queue<R> {
                 phases: !is_held && !is_suspended,
             };
             match self.lines.next(permitted) {
-                Some(Next::Ready(ticket)) => self.go_on(ticket, now),
+                Some(Next::Ready(ticket)) => self.resume_run(ticket, now),
                 Some(Next::Unit(unit)) => self.start(unit, now),
                 None => break,
             }
@@ -51,7 +51,7 @@ impl<R> Queue<R> {
     }
 
     /// Continues a run that was paused or has lent its place.
-    fn go_on(&mut self, ticket: Ticket, now: Timestamp) {
+    fn resume_run(&mut self, ticket: Ticket, now: Timestamp) {
         let Some(paused) = self.paused.remove(&ticket) else {
             if self.running.give_back(ticket, now) {
                 self.actions.push(Action::Continue { ticket });

@@ -146,7 +146,7 @@ impl Bench {
                 }
                 Action::Forget { uid, .. } => format!("forget {uid}"),
                 Action::Release { uid, .. } => format!("release {uid}"),
-                Action::GiveUp {
+                Action::FailPermanently {
                     uid,
                     failures,
                     failure,

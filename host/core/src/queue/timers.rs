@@ -1,7 +1,7 @@
 //! The timers of the queue.
 
 use super::batches::Lane;
-use super::slot::{Vain, Work};
+use super::slot::{RetryState, Work};
 use super::{Action, AwaitedObjects, Queue, Ticket};
 use crate::handler::WatchEvent;
 use crate::request::ObjectRef;
@@ -70,7 +70,7 @@ impl<R> Queue<R> {
                     live.resync = None;
                     if is_idle {
                         live.occasion = Some(at.0);
-                        live.vain = Vain::default();
+                        live.vain = RetryState::default();
                         live.pending.get_or_insert(WatchEvent::Resync);
                         self.wake(&key, now);
                     }

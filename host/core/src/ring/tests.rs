@@ -114,8 +114,8 @@ struct Host {
 enum Message {
     Changed(LeaseId, Option<Lease>),
     Wrote(LeaseId, Option<Lease>, u64),
-    Found(LeaseId, Option<Lease>, Asked),
-    Listed(Vec<(LeaseId, Lease)>, Asked),
+    Found(LeaseId, Option<Lease>, QueryMarker),
+    Listed(Vec<(LeaseId, Lease)>, QueryMarker),
     Failed(LeaseId),
 }
 

@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::Run;
 use crate::authorization::{
-    AuthorizedOperation, Caller, Denied, authorize, authorize_handover, held_by,
+    AuthorizedOperation, Caller, Denied, authorize, authorize_handover, check_all_rules,
 };
 use crate::fault::Fault;
 use crate::handler::Wake;
@@ -108,7 +108,7 @@ impl Run {
     /// # Errors
     /// Fails like [`check_watch`](Self::check_watch).
     pub fn check_member(&self, key: &ObjectKey, verb: KubernetesVerb) -> Result<(), Fault> {
-        held_by(&self.configurator.capabilities, &self.ceiling, |rules| {
+        check_all_rules(&self.configurator.capabilities, &self.ceiling, |rules| {
             rules.check_object(key, verb)
         })
     }
@@ -119,7 +119,7 @@ impl Run {
     /// Fails with [`ResourcePermission`](crate::fault::FaultKind::ResourcePermission). The message names the rule set that lacks the
     /// permission.
     pub fn check_watch(&self, key: &ObjectKey) -> Result<(), Fault> {
-        held_by(&self.configurator.capabilities, &self.ceiling, |rules| {
+        check_all_rules(&self.configurator.capabilities, &self.ceiling, |rules| {
             rules.check_wait(key)
         })
     }

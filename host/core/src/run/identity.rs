@@ -43,7 +43,7 @@ pub(super) fn visit_id(
 }
 
 /// Returns the random seed for a handler. It is below 2^53, so that every language represents it exactly.
-pub(super) fn chance(run_id: &str, node: &str, entry: u32) -> u64 {
+pub(super) fn handler_seed(run_id: &str, node: &str, entry: u32) -> u64 {
     seed(run_id, node, entry) >> 11
 }
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde_json::{Map, Value};
 
-use super::identity::chance;
+use super::identity::handler_seed;
 use super::leaf::LeafRun;
 use super::{Call, Chain, Finish, Run, SetProgress, Step};
 use crate::configurator::Phase;
@@ -82,7 +82,7 @@ impl Run {
                 Cause::Retry
             },
             now: self.entered,
-            seed: chance(&self.id, &phase.name, 1),
+            seed: handler_seed(&self.id, &phase.name, 1),
             parameters: self.configurator.parameters.clone(),
             run_id: self.id.clone(),
         }
@@ -98,7 +98,7 @@ impl Run {
             attempt: entry.attempt,
             cause: entry.cause.clone(),
             now: self.entered,
-            seed: chance(&self.id, &entry.path, entry.entry),
+            seed: handler_seed(&self.id, &entry.path, entry.entry),
             parameters: overlaid(&self.configurator.parameters, &entry.parameters),
             run_id: self.id.clone(),
         }

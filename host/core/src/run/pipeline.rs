@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::identity::chance;
+use super::identity::handler_seed;
 use super::input::overlaid;
 use super::{Chain, Run, Step};
 use crate::fault::Fault;
@@ -70,7 +70,7 @@ impl Run {
         let context = &mut input.context;
         context.node = format!("{}/{}", context.node, step.name);
         context.entry = context.entry.saturating_add(pipeline.rounds);
-        context.seed = chance(&self.id, &context.node, context.entry);
+        context.seed = handler_seed(&self.id, &context.node, context.entry);
         context.parameters = overlaid(&context.parameters, step.parameters.as_slice());
         if let Some(round) = &pipeline.last {
             context.cause = Cause::Again;

@@ -181,7 +181,7 @@ impl Rule {
         match self.program.execute(&context) {
             Ok(CelValue::Bool(true)) => None,
             Ok(CelValue::Bool(false)) => {
-                let message = self.words(&context);
+                let message = self.failure_message(&context);
                 let at = match &self.field_path {
                     Some(field) => joined(path, field),
                     None => path.to_owned(),
@@ -211,7 +211,7 @@ impl Rule {
     }
 
     /// The message of a failed rule.
-    fn words(&self, context: &Context<'_, '_>) -> String {
+    fn failure_message(&self, context: &Context<'_, '_>) -> String {
         if let Some(expression) = &self.message_expression
             && let Ok(CelValue::String(text)) = expression.execute(context)
             && !text.trim().is_empty()

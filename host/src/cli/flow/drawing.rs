@@ -55,7 +55,7 @@ fn draw_phase(machine: &Machine, phase: &Phase, state: &State, now: Timestamp, t
             tree: Some(tree), ..
         } => {
             let root = state.nodes.get(&phase.name);
-            match root.filter(|root| machine.lacks(&phase.name, root).is_some()) {
+            match root.filter(|root| machine.missing_tree(&phase.name, root).is_some()) {
                 None => draw_node(machine, tree, root, now, 0, here, text),
                 Some(began) => {
                     let tree = outline(&phase.name, began);

@@ -39,7 +39,7 @@ pub struct FlowArgs {
     #[arg(long, value_name = "FILE", env = "KUBECONFIG", global = true)]
     kubeconfig: Option<PathBuf>,
     #[command(subcommand)]
-    order: Order,
+    order: FlowCommand,
 }
 
 /// An object of a Configurator.
@@ -53,7 +53,7 @@ pub struct Object {
 
 /// Options that set the requester of a Command and whether to wait for its result.
 #[derive(Args)]
-pub struct Giver {
+pub struct RequesterArgs {
     /// User to record as the requester. Default: the user that the API server authenticates, or else the current shell user. The admission
     /// policy for Commands accepts only the authenticated user.
     #[arg(long, value_name = "USER")]
@@ -64,7 +64,7 @@ pub struct Giver {
 }
 
 #[derive(Subcommand)]
-enum Order {
+enum FlowCommand {
     /// List objects and their progress.
     List {
         /// Only objects of this Configurator.
@@ -82,14 +82,14 @@ enum Order {
         #[command(flatten)]
         object: Object,
         #[command(flatten)]
-        giver: Giver,
+        giver: RequesterArgs,
     },
     /// Cancel the running work. It can be resumed.
     Cancel {
         #[command(flatten)]
         object: Object,
         #[command(flatten)]
-        giver: Giver,
+        giver: RequesterArgs,
     },
     /// Resume canceled or failed work.
     Resume {
@@ -99,14 +99,14 @@ enum Order {
         #[arg(long, value_enum)]
         from: Option<From>,
         #[command(flatten)]
-        giver: Giver,
+        giver: RequesterArgs,
     },
     /// Restart the phase. In a terminal phase, or if the state is not trusted, restart from the initial phase.
     Restart {
         #[command(flatten)]
         object: Object,
         #[command(flatten)]
-        giver: Giver,
+        giver: RequesterArgs,
     },
     /// Send a signal to the steps that wait for it.
     Signal {
@@ -118,7 +118,7 @@ enum Order {
         #[arg(long)]
         data: Option<String>,
         #[command(flatten)]
-        giver: Giver,
+        giver: RequesterArgs,
     },
     /// Skip a step: mark it as done without running it.
     Skip {
@@ -130,7 +130,7 @@ enum Order {
         #[arg(long)]
         reason: String,
         #[command(flatten)]
-        giver: Giver,
+        giver: RequesterArgs,
     },
 }
 
@@ -164,11 +164,11 @@ pub fn flow(args: &FlowArgs) -> anyhow::Result<ExitCode> {
 pub fn approve(
     kubeconfig: Option<PathBuf>,
     object: Object,
-    giver: Giver,
+    giver: RequesterArgs,
 ) -> anyhow::Result<ExitCode> {
     flow(&FlowArgs {
         kubeconfig,
-        order: Order::Approve { object, giver },
+        order: FlowCommand::Approve { object, giver },
     })
 }
 
@@ -179,32 +179,32 @@ pub fn approve(
 pub fn show(kubeconfig: Option<PathBuf>, object: Object) -> anyhow::Result<ExitCode> {
     flow(&FlowArgs {
         kubeconfig,
-        order: Order::Show(object),
+        order: FlowCommand::Show(object),
     })
 }
 
-async fn follow(client: &Client, order: &Order) -> anyhow::Result<ExitCode> {
+async fn follow(client: &Client, order: &FlowCommand) -> anyhow::Result<ExitCode> {
     let (object, giver, more) = match order {
-        Order::List {
+        FlowCommand::List {
             configurator,
             unfinished,
         } => {
             list(client, configurator.as_deref(), *unfinished).await?;
             return Ok(ExitCode::SUCCESS);
         }
-        Order::Show(object) => {
+        FlowCommand::Show(object) => {
             let target = Target::named(client, &object.configurator).await?;
             let found = target.get(&target.key(&object.object)?).await?;
             anstream::print!("{}", shown(&target, &found).await?);
             return Ok(ExitCode::SUCCESS);
         }
-        Order::Watch(object) => {
+        FlowCommand::Watch(object) => {
             watch(client, object).await?;
             return Ok(ExitCode::SUCCESS);
         }
-        Order::Approve { object, giver } => (object, giver, json!({"verb": "Approve"})),
-        Order::Cancel { object, giver } => (object, giver, json!({"verb": "Cancel"})),
-        Order::Resume {
+        FlowCommand::Approve { object, giver } => (object, giver, json!({"verb": "Approve"})),
+        FlowCommand::Cancel { object, giver } => (object, giver, json!({"verb": "Cancel"})),
+        FlowCommand::Resume {
             object,
             from,
             giver,
@@ -215,8 +215,8 @@ async fn follow(client: &Client, order: &Order) -> anyhow::Result<ExitCode> {
             });
             (object, giver, json!({"verb": "Resume", "from": from}))
         }
-        Order::Restart { object, giver } => (object, giver, json!({"verb": "Restart"})),
-        Order::Signal {
+        FlowCommand::Restart { object, giver } => (object, giver, json!({"verb": "Restart"})),
+        FlowCommand::Signal {
             object,
             name,
             data,
@@ -230,7 +230,7 @@ async fn follow(client: &Client, order: &Order) -> anyhow::Result<ExitCode> {
             let signal = json!({"name": name, "data": data});
             (object, giver, json!({"verb": "Signal", "signal": signal}))
         }
-        Order::Skip {
+        FlowCommand::Skip {
             object,
             node,
             reason,
@@ -247,7 +247,7 @@ async fn follow(client: &Client, order: &Order) -> anyhow::Result<ExitCode> {
 async fn command(
     client: &Client,
     object: &Object,
-    giver: &Giver,
+    giver: &RequesterArgs,
     mut spec: serde_json::Value,
 ) -> anyhow::Result<ExitCode> {
     let target = Target::named(client, &object.configurator).await?;
@@ -364,7 +364,7 @@ fn is_unfinished(target: &Target, state: &State) -> bool {
 /// Returns the path and the status of the first unfinished leaf.
 fn place_of(state: &State) -> String {
     fn find(node: &NodeState, path: &str) -> Option<String> {
-        if node.is_well() {
+        if node.has_succeeded() {
             return None;
         }
         for (name, child) in &node.children {

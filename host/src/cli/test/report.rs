@@ -12,7 +12,7 @@ use serde_json::Value;
 
 use super::case::Case;
 use super::options::Options;
-use super::sandbox::{Played, Requests};
+use super::sandbox::{Requests, TestRunResult};
 use crate::cli::explained;
 use crate::cli::terminal::{BAD, FAINT, GOOD, WAITING};
 use crate::objects::text;
@@ -80,15 +80,15 @@ impl fmt::Display for Outcome {
 impl Outcome {
     pub fn new(
         case: &Case,
-        played: anyhow::Result<Played>,
+        played: anyhow::Result<TestRunResult>,
         took: Duration,
         seed: Option<u64>,
     ) -> Self {
-        let Played {
+        let TestRunResult {
             status,
             requests,
             recording,
-        } = played.unwrap_or_else(|error| Played::of(Err(error)));
+        } = played.unwrap_or_else(|error| TestRunResult::of(Err(error)));
         let (message, mut status) = match status {
             Ok(status) => (text(&status, "/message").to_owned(), status),
             Err(error) => (explained(&error), Value::Null),

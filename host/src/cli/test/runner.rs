@@ -14,7 +14,7 @@ use tokio_util::sync::CancellationToken;
 use super::case::{Case, Control};
 use super::options::{Options, Place};
 use super::report::{Outcome, Verdict};
-use super::sandbox::{Attempt, Played, Recordings, Sandbox};
+use super::sandbox::{Attempt, Recordings, Sandbox, TestRunResult};
 use super::suite::Suite;
 use crate::cli::settings::user_folder;
 use crate::cli::signals::StopSignals;
@@ -112,13 +112,13 @@ impl Runner {
         case: &Case,
         attempt: Attempt,
         control: &Control,
-    ) -> anyhow::Result<Played> {
+    ) -> anyhow::Result<TestRunResult> {
         if case.injects_faults() && !self.allows_faults {
             bail!("the test injects faults; run it with --allow-faults");
         }
         match &self.target {
             Target::Sandbox(sandbox) => sandbox.run(case, attempt, control).await,
-            Target::Cluster { client, keep } => Ok(Played::of(
+            Target::Cluster { client, keep } => Ok(TestRunResult::of(
                 case.run_on_cluster(client, *keep, control).await,
             )),
         }

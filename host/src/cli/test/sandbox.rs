@@ -81,7 +81,7 @@ pub enum Recordings {
 pub type Requests = BTreeMap<(String, RequestClass), u64>;
 
 /// The results of one run.
-pub struct Played {
+pub struct TestRunResult {
     /// The last status of the test.
     pub status: anyhow::Result<Value>,
     /// The requests since the test was created.
@@ -100,7 +100,7 @@ impl Attempt {
     }
 }
 
-impl Played {
+impl TestRunResult {
     pub const fn of(status: anyhow::Result<Value>) -> Self {
         Self {
             status,
@@ -205,7 +205,7 @@ impl Sandbox {
         case: &Case,
         attempt: Attempt,
         control: &Control,
-    ) -> anyhow::Result<Played> {
+    ) -> anyhow::Result<TestRunResult> {
         let (sandbox, case, control) = (self.clone(), case.clone(), control.clone());
         let running = tokio::task::spawn_blocking(move || {
             let runtime = |is_paused| {

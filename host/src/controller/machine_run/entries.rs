@@ -15,11 +15,11 @@ use configurator_guest::module::Module;
 use futures::FutureExt as _;
 use futures::future::abortable;
 
+use super::memory::{MachineMemory, Parked, Rest};
 use super::set_claims::SetClaim;
-use super::standing::{Parked, Rest, Standing};
 use super::upkeep::UPKEEP;
-use super::{LeafEnd, MachineRun, REMEDY, TurnEnd, beside};
-use crate::controller::driver::{OfMachine, drive};
+use super::{LeafEnd, MachineRun, REMEDY, TurnEnd, await_while_polling_leaves};
+use crate::controller::driver::{LeafContext, drive};
 
 impl MachineRun {
     /// Records the module that the phase starts with, if its entries are pinned to it. Replaces a pin to a module that was rolled back.
@@ -49,7 +49,7 @@ impl MachineRun {
             leaves,
             ..
         } = self;
-        let Standing { state, ended, .. } = &mut **standing;
+        let MachineMemory { state, ended, .. } = &mut **standing;
         let mode = self.start.configurator.machine.as_ref();
         let root = state
             .root()
@@ -57,7 +57,7 @@ impl MachineRun {
         let Some(pinned) = root.and_then(|root| root.module.as_deref()) else {
             return Ok(self.context.rollout.choose(&self.start.members));
         };
-        let got = beside(leaves, ended, own.earlier.get(pinned)).await;
+        let got = await_while_polling_leaves(leaves, ended, own.earlier.get(pinned)).await;
         got.map_err(|why| {
             format!(
                 "the phase has begun with the module {pinned} and stays on it (spec.machine.moduleUpgrade is Pinned), but it is not to be had: {why}. Put it back, or have the phase begin anew by a Command with verb Restart"
@@ -155,7 +155,7 @@ impl MachineRun {
     ) {
         run.know_secrets(&self.standing.secrets);
         let token = run.token();
-        let machine = Some(OfMachine {
+        let machine = Some(LeafContext {
             gate: self.gate.clone(),
             status: self.standing.status.clone(),
             checkpoint: self.checkpoint,

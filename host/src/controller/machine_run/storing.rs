@@ -7,8 +7,8 @@ use configurator_core::machine::event::Event;
 use configurator_core::run::Finish;
 use tokio::sync::oneshot;
 
-use super::standing::Standing;
-use super::{BOOK_AFTER, MachineRun, TurnEnd, beside};
+use super::memory::MachineMemory;
+use super::{BOOK_AFTER, MachineRun, TurnEnd, await_while_polling_leaves};
 use crate::controller::state_store::Saved;
 use crate::shards::Permit;
 
@@ -45,7 +45,7 @@ impl MachineRun {
             permit,
             ..
         } = self;
-        let Standing {
+        let MachineMemory {
             held,
             state,
             ended,
@@ -75,7 +75,7 @@ impl MachineRun {
             }
             own.store.save(held, state, fences).await
         };
-        beside(leaves, ended, saving).await
+        await_while_polling_leaves(leaves, ended, saving).await
     }
 
     /// Records the newest state revision in the config store.

@@ -9,9 +9,9 @@ use configurator_core::run::{Finish, Run, RunEnd, RunOutcome, RunStart};
 use futures::FutureExt as _;
 use futures::future::abortable;
 
-use super::standing::{Parked, Rest};
+use super::memory::{Parked, Rest};
 use super::{LeafEnd, MachineRun, TurnEnd, end_by_failure};
-use crate::answers::RestingAnswers;
+use crate::answers::PausedAnswers;
 
 /// The token of the upkeep. No machine entry uses it.
 pub(super) const UPKEEP: u64 = u64::MAX;
@@ -57,7 +57,7 @@ impl MachineRun {
         let permit = self.permit.clone();
         let (run, _) = Run::start(start, context.clock.now());
         let inspecting = async move {
-            let answers = context.answers.resume(RestingAnswers::default());
+            let answers = context.answers.resume(PausedAnswers::default());
             let redactor = Arc::default();
             let failure = match context.set_run(&run, &answers, permit.as_deref(), &redactor) {
                 Some(set_run) => set_run.inspect().await.err(),

@@ -20,10 +20,10 @@ pub(super) use self::own::OwnWatch;
 use self::shared::SharedWatch;
 use self::subscription::Subscription;
 use crate::tasks::Tasks;
-use crate::watched::Watched;
+use crate::watched::LazyObject;
 
 /// An event of a watch. An error describes why the watch failed, and the watch retries.
-pub(super) type ObjectEvent = Result<Event<Watched>, String>;
+pub(super) type ObjectEvent = Result<Event<LazyObject>, String>;
 
 /// The objects to watch, and the account that watches them.
 #[derive(Debug, PartialEq, Eq, Hash)]

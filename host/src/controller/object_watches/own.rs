@@ -12,7 +12,7 @@ use kube::runtime::{WatchStreamExt as _, watcher as watch_kind};
 use super::{ObjectEvent, Subject};
 use crate::cluster::WatchBackoff;
 use crate::objects;
-use crate::watched::Watched;
+use crate::watched::LazyObject;
 
 /// Objects per page of a listing that is not streamed.
 const PAGE_SIZE: u32 = 500;
@@ -22,7 +22,7 @@ const PAGE_SIZE: u32 = 500;
 pub(crate) struct OwnWatch {
     pub subject: Arc<Subject>,
     /// Reads the objects of the subject, as its account.
-    pub api: Api<Watched>,
+    pub api: Api<LazyObject>,
     /// Seed of the jitter.
     pub seed: u64,
 }
@@ -46,7 +46,7 @@ impl OwnWatch {
     /// Lists the objects in pages. The list is at least as recent as this call.
     pub(super) fn pages(
         &self,
-    ) -> impl Stream<Item = Result<ObjectList<Watched>, kube::Error>> + Send + use<> {
+    ) -> impl Stream<Item = Result<ObjectList<LazyObject>, kube::Error>> + Send + use<> {
         let params = ListParams {
             label_selector: selector(&self.subject.label_selector),
             field_selector: selector(&self.subject.field_selector),
@@ -70,10 +70,10 @@ fn selector(text: &str) -> Option<String> {
 
 /// Watches the objects. Restarts with a paged listing if the server refuses a streamed listing.
 fn watched_by(
-    api: Api<Watched>,
+    api: Api<LazyObject>,
     config: watcher::Config,
     seed: u64,
-) -> impl Stream<Item = watcher::Result<Event<Watched>>> + Send {
+) -> impl Stream<Item = watcher::Result<Event<LazyObject>>> + Send {
     let paged = watcher::Config {
         initial_list_strategy: InitialListStrategy::ListWatch,
         ..config.clone()

@@ -13,7 +13,7 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 use super::ObjectEvent;
 use super::own::OwnWatch;
 use crate::tasks::{TaskKind, Tasks};
-use crate::watched::Watched;
+use crate::watched::LazyObject;
 
 /// The most notifications that a subscriber may buffer. A subscriber with more is disconnected.
 const MAX_BUFFERED: usize = 128;
@@ -38,13 +38,13 @@ pub(super) enum Notification {
 
 /// An object that counts as buffered until it is dropped.
 pub(super) struct BufferedObject {
-    object: Watched,
+    object: LazyObject,
     size: usize,
     buffered_bytes: Arc<AtomicUsize>,
 }
 
 impl BufferedObject {
-    fn new(object: Watched, buffered_bytes: &Arc<AtomicUsize>) -> Self {
+    fn new(object: LazyObject, buffered_bytes: &Arc<AtomicUsize>) -> Self {
         let size = object.size();
         buffered_bytes.fetch_add(size, Ordering::Relaxed);
         Self {
@@ -54,7 +54,7 @@ impl BufferedObject {
         }
     }
 
-    pub(super) const fn object(&self) -> &Watched {
+    pub(super) const fn object(&self) -> &LazyObject {
         &self.object
     }
 }
@@ -77,7 +77,7 @@ pub(super) enum InitialState {
     /// Unknown until [`Notification::Synced`].
     Pending,
     /// All objects.
-    Objects(Vec<Watched>),
+    Objects(Vec<LazyObject>),
     /// More objects than the watch caches.
     TooLarge,
 }
@@ -92,7 +92,7 @@ struct State {
 /// All objects of the watch, up to a size.
 struct Cache {
     /// `None` once the objects exceed the size limit.
-    objects: Option<BTreeMap<ObjectRef, Watched>>,
+    objects: Option<BTreeMap<ObjectRef, LazyObject>>,
     bytes: usize,
 }
 
@@ -106,7 +106,7 @@ impl Default for Cache {
 }
 
 impl Cache {
-    fn insert(&mut self, object: &Watched) {
+    fn insert(&mut self, object: &LazyObject) {
         let Some(objects) = &mut self.objects else {
             return;
         };
@@ -118,7 +118,7 @@ impl Cache {
         }
     }
 
-    fn remove(&mut self, object: &Watched) {
+    fn remove(&mut self, object: &LazyObject) {
         let objects = self.objects.as_mut();
         let removed = objects.and_then(|objects| objects.remove(&object.key()));
         self.bytes -= removed.map_or(0, |removed| removed.size());

@@ -14,7 +14,7 @@ use super::ObjectEvent;
 use super::own::OwnWatch;
 use super::shared::{InitialState, Notification, SharedWatch};
 use crate::objects;
-use crate::watched::Watched;
+use crate::watched::LazyObject;
 
 /// The events of a shared watch. Falls back to a watch of its own.
 pub(super) struct Subscription {
@@ -47,9 +47,9 @@ enum Stage {
 struct Listing {
     is_started: bool,
     /// The objects of the current page.
-    page: std::vec::IntoIter<Watched>,
+    page: std::vec::IntoIter<LazyObject>,
     /// Further pages.
-    pages: BoxStream<'static, Result<ObjectList<Watched>, kube::Error>>,
+    pages: BoxStream<'static, Result<ObjectList<LazyObject>, kube::Error>>,
     version: Option<u64>,
 }
 
@@ -73,7 +73,7 @@ impl Listing {
     fn poll_next(
         &mut self,
         context: &mut Context<'_>,
-    ) -> Poll<Result<Event<Watched>, kube::Error>> {
+    ) -> Poll<Result<Event<LazyObject>, kube::Error>> {
         if !std::mem::replace(&mut self.is_started, true) {
             return Poll::Ready(Ok(Event::Init));
         }
@@ -184,7 +184,7 @@ impl Shared {
     }
 
     /// Returns whether a change is newer than the listing. Returns true if the versions are not numeric.
-    fn is_new(&self, object: &Watched) -> bool {
+    fn is_new(&self, object: &LazyObject) -> bool {
         match (object.version(), self.listed) {
             (Some(version), Some(listed)) => version > listed,
             _ => true,

@@ -113,7 +113,7 @@ fn config_maps() -> ApiResource {
 /// Returns the next event, as text.
 async fn next(events: &mut Events) -> String {
     let event = tokio::time::timeout(PATIENCE, events.next()).await;
-    let name = |object: Watched| object.key().name;
+    let name = |object: LazyObject| object.key().name;
     match event.expect("an event in time").expect("an event") {
         Ok(Event::Init) => "init".to_owned(),
         Ok(Event::InitApply(object)) => format!("listed {}", name(object)),

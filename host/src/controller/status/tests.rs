@@ -38,7 +38,7 @@ fn argo_cd(conditions: &[Condition], is_suspended: bool) -> &'static str {
 }
 
 #[track_caller]
-fn check(known: Known, expected: Expect) {
+fn check(known: ObservedState, expected: Expect) {
     let is_suspended = known.is_suspended;
     let status = status_of(&known, &[], &[], Timestamp::default());
     let shown = status.conditions.iter().filter(|condition| {
@@ -71,11 +71,11 @@ fn check(known: Known, expected: Expect) {
     expected.assert_eq(&said);
 }
 
-fn running() -> Known {
-    let mut known = Known {
+fn running() -> ObservedState {
+    let mut known = ObservedState {
         generation: 1,
         running: Some((1, "sha256:1".into())),
-        ..Known::default()
+        ..ObservedState::default()
     };
     known.report.is_listed = true;
     known
@@ -93,7 +93,7 @@ fn refusal(may_change: bool) -> Refusal {
 #[test]
 fn the_newest_generation_is_ready_or_reconciled_or_stalled() {
     check(
-        Known::default(),
+        ObservedState::default(),
         expect![[r#"
             InProgress, Progressing
             Ready Unknown Loading: the module is being loaded
@@ -121,7 +121,7 @@ fn the_newest_generation_is_ready_or_reconciled_or_stalled() {
             Stalled False AsExpected: 
         "#]],
     );
-    let with_newer = |may_change| Known {
+    let with_newer = |may_change| ObservedState {
         generation: 2,
         refusal: Some(refusal(may_change)),
         ..running()
@@ -144,7 +144,7 @@ fn the_newest_generation_is_ready_or_reconciled_or_stalled() {
             Stalled True ModuleNotFound: there is no a.wasm
         "#]],
     );
-    let nothing = Known {
+    let nothing = ObservedState {
         refusal: Some(refusal(false)),
         running: None,
         ..running()
@@ -166,7 +166,7 @@ fn what_others_deny_is_stalled() {
         is_denial: true,
         ..refusal(true)
     };
-    let known = Known {
+    let known = ObservedState {
         refusal: Some(denied),
         running: None,
         ..running()
@@ -184,7 +184,7 @@ fn what_others_deny_is_stalled() {
 
 #[test]
 fn a_suspended_configurator_is_not_ready() {
-    let known = Known {
+    let known = ObservedState {
         is_suspended: true,
         ..running()
     };
@@ -201,7 +201,7 @@ fn a_suspended_configurator_is_not_ready() {
 
 #[test]
 fn a_refused_module_of_the_generation_that_runs_leaves_it_ready() {
-    let known = Known {
+    let known = ObservedState {
         refusal: Some(refusal(false)),
         ..running()
     };

@@ -8,7 +8,7 @@ use kube::runtime::watcher::Event;
 
 use super::{OrderStream, Worker, WorkerParts};
 use crate::controller::commands::{
-    self, CLUSTER_NAMESPACE, CommandEvent, CommandRef, Errand, PendingCommand,
+    self, CLUSTER_NAMESPACE, CommandEvent, CommandRef, CommandTask, PendingCommand,
 };
 use crate::controller::inbox::Wake;
 use crate::controller::pending::{Expired, Kept};
@@ -78,7 +78,7 @@ impl Worker {
             let version = command.resource_version().unwrap_or_default();
             return self
                 .errands
-                .push(Errand::LookUp(command_ref, version, target));
+                .push(CommandTask::LookUp(command_ref, version, target));
         };
         let target = self.target_of(command);
         let Some(command) = commands::read(command, command_ref, target, target_uid) else {
@@ -89,7 +89,7 @@ impl Worker {
             let PendingCommand {
                 own, target, order, ..
             } = command;
-            return self.tell(&target, Wake::Command(own, order)).await;
+            return self.wake_machine(&target, Wake::Command(own, order)).await;
         }
         match self.pending.keep(command.clone(), now) {
             Kept::Known => {}
@@ -142,7 +142,7 @@ impl Worker {
     /// Checks whether the target of a Command exists, but only after all objects are listed.
     fn ask(&mut self, command: &PendingCommand) {
         if self.is_listed && self.unlisted == 0 {
-            self.errands.push(Errand::Ask(
+            self.errands.push(CommandTask::Ask(
                 command.own.uid.clone(),
                 command.target.clone(),
                 command.target_uid.clone(),
@@ -165,7 +165,8 @@ impl Worker {
                 "the Configurator does not select the {} {}; the Command waits until it does",
                 self.parts.resource.kind, pending.target
             );
-            self.errands.push(Errand::Wait(pending.own.clone(), why));
+            self.errands
+                .push(CommandTask::Wait(pending.own.clone(), why));
         }
     }
 
@@ -177,7 +178,7 @@ impl Worker {
         for command in self.pending.take(key) {
             match self.is_known(&command) {
                 true => {
-                    self.tell(key, Wake::Command(command.own, command.order))
+                    self.wake_machine(key, Wake::Command(command.own, command.order))
                         .await;
                 }
                 false => self.refuse_without_object(command),
@@ -208,14 +209,14 @@ impl Worker {
     }
 
     fn refuse(&mut self, command: CommandRef, why: String) {
-        self.errands.push(Errand::Refuse(command, why));
+        self.errands.push(CommandTask::Refuse(command, why));
     }
 
     /// Deletes expired finished Commands, and refuses expired pending ones.
     pub(super) fn expire(&mut self, now: Timestamp) {
         for expired in self.pending.expire(now) {
             match expired {
-                Expired::Finished(key, uid) => self.errands.push(Errand::Delete(key, uid)),
+                Expired::Finished(key, uid) => self.errands.push(CommandTask::Delete(key, uid)),
                 Expired::Pending(command) => {
                     let why = format!(
                         "the Configurator has not selected {} within {:?}",

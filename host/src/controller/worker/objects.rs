@@ -15,14 +15,14 @@ use kube::runtime::watcher::Event;
 
 use super::{ObjectStream, RelatedStream, Worker};
 use crate::controller::cleanup::{self, Cleanup, Records};
-use crate::controller::driver::Resting;
+use crate::controller::driver::PausedWork;
 use crate::controller::finalizer::finalizer_name;
 use crate::controller::inbox::Wake;
 use crate::controller::object_watches::{ObjectEvent, OwnWatch, Subject};
 use crate::controller::related::RelatedChanges;
 use crate::shards::ConfiguratorClaim;
 use crate::tasks::TaskKind;
-use crate::watched::Watched;
+use crate::watched::LazyObject;
 
 impl Worker {
     /// Lists the objects again and restarts their watches.
@@ -48,20 +48,20 @@ impl Worker {
         let held = claim.held();
         let before = std::mem::replace(&mut self.held, held.clone());
         if before.difference(&held).next().is_some() {
-            let is_let_go = |uid: &str| !held.contains(&claim.of(uid));
+            let is_released = |uid: &str| !held.contains(&claim.of(uid));
             if let Some(ledger) = &self.parts.context.ledger {
-                ledger.let_go(is_let_go);
+                ledger.release_objects(is_released);
             }
             if let Some(finalizer) = &self.parts.context.finalizer {
-                finalizer.let_go(is_let_go);
+                finalizer.release_objects(is_released);
             }
             if let Some(sets) = &self.parts.context.sets {
-                sets.let_go(is_let_go);
+                sets.release_owners(is_released);
             }
-            self.failures.retain(|failed| !is_let_go(&failed.uid));
-            self.pending.retain(|uid| !is_let_go(uid));
+            self.failures.retain(|failed| !is_released(&failed.uid));
+            self.pending.retain(|uid| !is_released(uid));
             let now = self.now();
-            let actions = self.queue.let_go(is_let_go, now);
+            let actions = self.queue.release_objects(is_released, now);
             self.act(actions).await;
         }
         if held.is_empty() {
@@ -74,7 +74,7 @@ impl Worker {
     }
 
     /// Returns whether the object is in a namespace that the Configurator excludes or does not select.
-    pub(super) fn excludes(&self, object: &Watched) -> bool {
+    pub(super) fn excludes(&self, object: &LazyObject) -> bool {
         let namespace = object.meta().namespace.as_deref();
         let selected = self.parts.namespaces.as_ref();
         namespace.is_some_and(|namespace| {
@@ -141,7 +141,7 @@ impl Worker {
         let mut streams = SelectAll::new();
         for namespace in namespaces {
             let client = self.parts.client.clone();
-            let api: Api<Watched> = if namespace.is_empty() {
+            let api: Api<LazyObject> = if namespace.is_empty() {
                 Api::all_with(client, resource)
             } else {
                 Api::namespaced_with(client, &namespace, resource)
@@ -283,9 +283,9 @@ impl Worker {
     /// Records an observed object. `appeared` is the time when it appeared, used if the queue does not know the object yet.
     pub(super) fn observe(
         &mut self,
-        object: Watched,
+        object: LazyObject,
         appeared: Option<Timestamp>,
-    ) -> Vec<Action<Resting>> {
+    ) -> Vec<Action<PausedWork>> {
         if !self.has(object.uid()) {
             let now = self.now();
             return self.queue.displaced(&object.key(), object.uid(), now);

@@ -6,7 +6,7 @@ use configurator_core::queue::{CanaryObjects, Counts, Delayed};
 use configurator_core::request::{ObjectRef, SinkName};
 
 use super::{MAX_LISTED, MAX_MESSAGE, Worker};
-use crate::controller::report::KeeperReport;
+use crate::controller::report::ReconcilerReport;
 use crate::events::{HostEvent, Subject};
 use crate::resource::{DelayStatus, FailureStatus};
 
@@ -98,7 +98,7 @@ impl Worker {
             .metrics
             .counts(&self.parts.configurator.key, report.counts);
         self.has_said_settled = report.is_settled;
-        self.parts.reporter.say(KeeperReport {
+        self.parts.reporter.publish(ReconcilerReport {
             is_bootstrapped: report.is_bootstrapped,
             is_settled: report.is_settled,
             reads_in_vain: report.reads_in_vain,

@@ -18,7 +18,7 @@ use tokio::sync::mpsc;
 
 use super::{EndedRun, MAX_LISTED, MAX_MESSAGE, STANDINGS, Worker, WorkerParts};
 use crate::controller::cleanup::{Cleanup, Cleanups, Records};
-use crate::controller::driver::{Resting, RunReport, drive};
+use crate::controller::driver::{PausedWork, RunReport, drive};
 use crate::controller::machine_run::{TurnParts, take_turn};
 use crate::controller::places::{Place, PlaceNews};
 use crate::observer::Notice;
@@ -61,7 +61,7 @@ impl Worker {
         let actions = self.queue.end(ticket, outcome, now);
         self.act_with(actions, permit.as_ref()).await;
         drop(permit);
-        self.hear_on(&keys).await;
+        self.requeue_if_inbox_has_mail(&keys).await;
         for key in &keys {
             if self.members_changed.remove(key) {
                 self.on_members(key.clone()).await;
@@ -93,7 +93,7 @@ impl Worker {
     }
 
     /// Schedules another turn for each object whose mailbox received events as its turn ended.
-    pub(super) async fn hear_on(&mut self, keys: &[ObjectRef]) {
+    pub(super) async fn requeue_if_inbox_has_mail(&mut self, keys: &[ObjectRef]) {
         for key in keys {
             let is_empty = self.inboxes.get(key).is_none_or(|inbox| inbox.is_empty());
             let now = self.now();
@@ -127,12 +127,12 @@ impl Worker {
         }
     }
 
-    pub(super) async fn act(&mut self, actions: Vec<Action<Resting>>) {
+    pub(super) async fn act(&mut self, actions: Vec<Action<PausedWork>>) {
         self.act_with(actions, None).await;
     }
 
     /// Executes the queue's actions. `permit` belongs to the run whose end caused them.
-    async fn act_with(&mut self, actions: Vec<Action<Resting>>, permit: Option<&Arc<Permit>>) {
+    async fn act_with(&mut self, actions: Vec<Action<PausedWork>>, permit: Option<&Arc<Permit>>) {
         for action in actions {
             match action {
                 Action::Start {
@@ -159,12 +159,12 @@ impl Worker {
                     self.warn_about(&key, &uid, "DeletionTimedOut", message.into());
                     self.forget(key, uid, permit).await;
                 }
-                Action::GiveUp {
+                Action::FailPermanently {
                     key,
                     uid,
                     failure,
                     failures,
-                } => self.give_up(&key, uid, &failure, failures),
+                } => self.fail_permanently(&key, uid, &failure, failures),
                 Action::Recover { key } => {
                     self.failures.retain(|failed| !names(failed, &key));
                 }
@@ -222,15 +222,15 @@ impl Worker {
         &mut self,
         ticket: Ticket,
         members: Vec<Member>,
-        resting: Resting,
+        resting: PausedWork,
         is_suspect: bool,
     ) {
         match resting {
-            Resting::Run(mut run) => {
+            PausedWork::Run(mut run) => {
                 let step = run.resume();
                 self.drive(ticket, *run, step, is_suspect);
             }
-            Resting::Turn(tries) => {
+            PausedWork::Turn(tries) => {
                 // The previous turn already delivered this change.
                 let seen = |member: Member| Member {
                     event: match member.event {
@@ -253,7 +253,7 @@ impl Worker {
         self.spawn(ticket, members, |permit| {
             let driving = drive(context, run, step, permit, None, place.enter());
             let report = driving.map(|outcome| RunReport {
-                outcome: outcome.map(|run| Resting::Run(Box::new(run))),
+                outcome: outcome.map(|run| PausedWork::Run(Box::new(run))),
                 standing: None,
                 awaited: Vec::new(),
             });
@@ -381,7 +381,7 @@ impl Worker {
         cleanups.queue()
     }
 
-    pub(super) fn give_up(
+    pub(super) fn fail_permanently(
         &mut self,
         key: &ObjectRef,
         uid: String,
@@ -418,7 +418,7 @@ fn names(failed: &FailureStatus, key: &ObjectRef) -> bool {
 
 /// Returns a substitute outcome for an aborted run, so that its objects are not lost. A run is aborted by a bug in the host, or when another
 /// host takes over a shard of its objects. The remaining objects run again.
-fn broken_off(members: Vec<Member>) -> RunOutcome<Resting> {
+fn broken_off(members: Vec<Member>) -> RunOutcome<PausedWork> {
     let fault = Fault::new(
         FaultKind::ResourceGeneric,
         "the run broke off: another host took over an object of it, or the host has a bug",
@@ -434,6 +434,6 @@ fn broken_off(members: Vec<Member>) -> RunOutcome<Resting> {
     };
     RunOutcome {
         holds_readiness: true,
-        ..RunOutcome::new(RunEnd::Finished(finish), Resting::Turn(tries), members)
+        ..RunOutcome::new(RunEnd::Finished(finish), PausedWork::Turn(tries), members)
     }
 }

@@ -9,9 +9,9 @@ use configurator_core::machine::tree::{
 };
 use serde_json::Value;
 
-use super::{Flows, more_than_nothing};
+use super::{Flows, positive_duration};
 use crate::declaration::handler::{handler_ref, parameters};
-use crate::declaration::{DeclarationError, span, wrong};
+use crate::declaration::{DeclarationError, invalid_field, span};
 use crate::resource::machine::{
     FlowSpec, NodeRetrySpec, NodeSpec, RecoverFromSpec, ViewSpec, WhenUnfinishedSpec,
 };
@@ -23,7 +23,7 @@ const MAX_NODES: usize = 1000;
 
 /// The current depth and size of the tree being validated.
 #[derive(Default)]
-struct Growth {
+struct TreeWalk {
     /// The flows that enclose the current node, outermost first.
     within: Vec<String>,
     depth: usize,
@@ -45,30 +45,30 @@ impl<'a> Trees<'a> {
     /// Checks a flow of the Configurator.
     pub(super) fn check_flow(&self, name: &str) -> Result<(), DeclarationError> {
         let path = format!("spec.machine.flows[{name:?}]");
-        self.flow(&path, name, &mut Growth::default())?;
+        self.flow(&path, name, &mut TreeWalk::default())?;
         Ok(())
     }
 
     /// Checks the tree with this root.
     pub(super) fn tree(&self, path: &str, root: &NodeSpec) -> Result<Node, DeclarationError> {
-        self.node(path, root, &mut Growth::default())
+        self.node(path, root, &mut TreeWalk::default())
     }
 
     fn node(
         &self,
         path: &str,
         spec: &NodeSpec,
-        growth: &mut Growth,
+        growth: &mut TreeWalk,
     ) -> Result<Node, DeclarationError> {
         growth.nodes += 1;
         if growth.depth >= MAX_DEPTH {
             let message = format!("trees and flows are nested deeper than {MAX_DEPTH}");
-            return Err(wrong(path, &message));
+            return Err(invalid_field(path, &message));
         }
         if growth.nodes > MAX_NODES {
             let message =
                 format!("a phase has at most {MAX_NODES} nodes, those of its flows included");
-            return Err(wrong(path, &message));
+            return Err(invalid_field(path, &message));
         }
         let own = [
             ("handler", spec.handler.is_some()),
@@ -86,14 +86,14 @@ impl<'a> Trees<'a> {
             [_] => {}
             [] => {
                 let message = "no handler: set handler, pipeline, serial, parallel or flow";
-                return Err(wrong(path, message));
+                return Err(invalid_field(path, message));
             }
             [_, second, ..] => {
                 let message = format!(
                     "a node is one of handler, pipeline, serial, parallel and flow; this is {}",
                     own.join(" and ")
                 );
-                return Err(wrong(&format!("{path}.{second}"), &message));
+                return Err(invalid_field(&format!("{path}.{second}"), &message));
             }
         }
         let handler = handler_ref(
@@ -103,11 +103,14 @@ impl<'a> Trees<'a> {
         )?;
         if spec.once && handler.is_none() {
             let message = "is for a handler: say it where the requests are made";
-            return Err(wrong(&format!("{path}.once"), message));
+            return Err(invalid_field(&format!("{path}.once"), message));
         }
         let kind = if let Some(handler) = handler {
             if spec.handler.as_deref() == Some("") {
-                return Err(wrong(&format!("{path}.handler"), "must not be empty"));
+                return Err(invalid_field(
+                    &format!("{path}.handler"),
+                    "must not be empty",
+                ));
             }
             NodeKind::Leaf {
                 handler,
@@ -134,12 +137,12 @@ impl<'a> Trees<'a> {
                     format!("the name {name:?} must not contain /, which separates names in a path")
                 }
             };
-            return Err(wrong(&format!("{path}.name"), &message));
+            return Err(invalid_field(&format!("{path}.name"), &message));
         }
         let parameters = parameters(path, &spec.parameters)?;
         let timeout = spec
             .timeout
-            .map(|timeout| more_than_nothing(&format!("{path}.timeout"), timeout))
+            .map(|timeout| positive_duration(&format!("{path}.timeout"), timeout))
             .transpose()?;
         Ok(Node {
             name,
@@ -160,24 +163,27 @@ impl<'a> Trees<'a> {
         &self,
         path: &str,
         specs: &[Value],
-        growth: &mut Growth,
+        growth: &mut TreeWalk,
     ) -> Result<Vec<Node>, DeclarationError> {
         if specs.is_empty() {
-            return Err(wrong(path, "invalid composite handler: it has no nodes"));
+            return Err(invalid_field(
+                path,
+                "invalid composite handler: it has no nodes",
+            ));
         }
         growth.depth += 1;
         let mut nodes: Vec<Node> = Vec::with_capacity(specs.len());
         for (index, spec) in specs.iter().enumerate() {
             let path = format!("{path}[{index}]");
             let spec = NodeSpec::deserialize_value(spec)
-                .map_err(|error| wrong(&path, &error.to_string()))?;
+                .map_err(|error| invalid_field(&path, &error.to_string()))?;
             let node = self.node(&path, &spec, growth)?;
             if nodes.iter().any(|other| other.name == node.name) {
                 let message = format!(
                     "two nodes beside each other are named {:?}; each needs a name of its own",
                     node.name
                 );
-                return Err(wrong(&format!("{path}.name"), &message));
+                return Err(invalid_field(&format!("{path}.name"), &message));
             }
             nodes.push(node);
         }
@@ -189,19 +195,19 @@ impl<'a> Trees<'a> {
         &self,
         path: &str,
         name: &str,
-        growth: &mut Growth,
+        growth: &mut TreeWalk,
     ) -> Result<Arc<Flow>, DeclarationError> {
         let own = self.own.get_key_value(name);
         let Some((key, spec)) = own.or_else(|| self.shared.get_key_value(name)) else {
             let message =
                 format!("there is no flow {name:?}, neither in spec.machine.flows nor as a Flow");
-            return Err(wrong(path, &message));
+            return Err(invalid_field(path, &message));
         };
         if growth.within.contains(key) {
             let round = growth.within.iter().chain([key]).map(String::as_str);
             let round: Vec<&str> = round.collect();
             let message = format!("flows go round in a circle: {}", round.join(" → "));
-            return Err(wrong(path, &message));
+            return Err(invalid_field(path, &message));
         }
         let at = match own {
             Some(_) => format!("spec.machine.flows[{name:?}]"),
@@ -212,16 +218,19 @@ impl<'a> Trees<'a> {
             && other != name
         {
             let message = format!("the flow is named {name:?} by its key, and {other:?} here");
-            return Err(wrong(&format!("{at}.flowName"), &message));
+            return Err(invalid_field(&format!("{at}.flowName"), &message));
         }
         let (field, steps) = match (&spec.serial, &spec.steps) {
             (Some(serial), None) => ("serial", serial.clone()),
             (None, Some(steps)) => ("steps", steps.iter().map(step).collect()),
             (None, None) => {
-                return Err(wrong(&at, "a flow needs steps: say serial or steps"));
+                return Err(invalid_field(
+                    &at,
+                    "a flow needs steps: say serial or steps",
+                ));
             }
             (Some(_), Some(_)) => {
-                return Err(wrong(
+                return Err(invalid_field(
                     &format!("{at}.steps"),
                     "say serial or steps, not both",
                 ));
@@ -231,7 +240,10 @@ impl<'a> Trees<'a> {
             (Some(RecoverFromSpec::FailedStep), Some(true))
             | (Some(RecoverFromSpec::FirstStep), Some(false)) => {
                 let message = "contradicts recoverFrom: leave one of them out";
-                return Err(wrong(&format!("{at}.recoverFromFirstStep"), message));
+                return Err(invalid_field(
+                    &format!("{at}.recoverFromFirstStep"),
+                    message,
+                ));
             }
             (Some(RecoverFromSpec::FirstStep), _) | (None, Some(true)) => RecoverFrom::FirstStep,
             (Some(RecoverFromSpec::FailedStep) | None, _) => RecoverFrom::FailedStep,
@@ -282,7 +294,7 @@ fn step(step: &Value) -> Value {
 
 fn retry(path: &str, spec: &NodeRetrySpec) -> Result<NodeRetry, DeclarationError> {
     if spec.threshold == Some(0) {
-        return Err(wrong(
+        return Err(invalid_field(
             &format!("{path}.threshold"),
             "must be at least 1: the first attempt counts",
         ));

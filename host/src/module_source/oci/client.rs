@@ -144,7 +144,7 @@ impl Registry {
     /// Returns whether the client has credentials.
     #[must_use]
     pub const fn has_login(&self) -> bool {
-        self.transport.login().is_somebody()
+        self.transport.login().has_credentials()
     }
 
     /// Returns the digest of the manifest that the reference currently resolves to.

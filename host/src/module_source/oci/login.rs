@@ -9,11 +9,11 @@ use serde::Deserialize;
 
 /// The credentials for one registry. They are never displayed.
 #[derive(Clone)]
-pub struct Login(Who);
+pub struct Login(Credentials);
 
 /// The kind of credentials.
 #[derive(Clone)]
-pub(super) enum Who {
+pub(super) enum Credentials {
     /// No credentials.
     Nobody,
     /// A username and password.
@@ -66,13 +66,13 @@ impl Login {
     /// Returns a login without credentials.
     #[must_use]
     pub const fn anonymous() -> Self {
-        Self(Who::Nobody)
+        Self(Credentials::Nobody)
     }
 
     /// Returns a login with a username and password.
     #[must_use]
     pub fn basic(user: &str, password: &str) -> Self {
-        Self(Who::User {
+        Self(Credentials::User {
             name: user.to_owned(),
             password: password.to_owned(),
         })
@@ -120,11 +120,11 @@ impl Login {
 
     /// Returns whether the login has credentials.
     #[must_use]
-    pub const fn is_somebody(&self) -> bool {
-        !matches!(self.0, Who::Nobody)
+    pub const fn has_credentials(&self) -> bool {
+        !matches!(self.0, Credentials::Nobody)
     }
 
-    pub(super) const fn who(&self) -> &Who {
+    pub(super) const fn who(&self) -> &Credentials {
         &self.0
     }
 }
@@ -132,8 +132,8 @@ impl Login {
 impl fmt::Debug for Login {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self.0 {
-            Who::Nobody => "anonymous",
-            Who::User { .. } | Who::Identity(_) => "a login",
+            Credentials::Nobody => "anonymous",
+            Credentials::User { .. } | Credentials::Identity(_) => "a login",
         })
     }
 }
@@ -164,7 +164,7 @@ fn login(entry: &Entry) -> Result<Option<Login>, LoginError> {
         .as_ref()
         .filter(|token| !token.is_empty())
     {
-        return Ok(Some(Login(Who::Identity(token.clone()))));
+        return Ok(Some(Login(Credentials::Identity(token.clone()))));
     }
     if let (Some(user), Some(password)) = (&entry.username, &entry.password) {
         return Ok(Some(Login::basic(user, password)));
@@ -189,8 +189,8 @@ mod tests {
     fn check(configuration: &str, reference: &str, expected: Expect) {
         let (registry, repository) = reference.split_once('/').unwrap();
         let told = match Login::of(configuration.as_bytes(), registry, repository) {
-            Ok(Some(Login(Who::User { name, password }))) => format!("{name} {password}"),
-            Ok(Some(Login(Who::Identity(token)))) => format!("identity {token}"),
+            Ok(Some(Login(Credentials::User { name, password }))) => format!("{name} {password}"),
+            Ok(Some(Login(Credentials::Identity(token)))) => format!("identity {token}"),
             Ok(_) => "nobody".to_owned(),
             Err(error) => error.to_string(),
         };

@@ -243,7 +243,7 @@ impl<'m> Pinned<'m> {
     }
 
     /// Returns whether a digest is pinned, so that the module can never change.
-    fn is_for_ever(&self) -> bool {
+    fn is_pinned(&self) -> bool {
         self.manifest.is_some() || self.component.is_some()
     }
 }
@@ -301,7 +301,7 @@ impl ModuleSource for Registries {
         let pinned = Pinned::of(module, &reference);
         let repository = repository(&reference);
         let whole = by_reference(&reference);
-        if pinned.is_for_ever() {
+        if pinned.is_pinned() {
             let name = match pinned.component {
                 Some(digest) => by_component(&repository, digest),
                 None => whole.clone(),
@@ -343,7 +343,7 @@ impl ModuleSource for Registries {
             return Ok(None);
         };
         let reference = self.reference(oci, &policies.and(&self.policy))?;
-        if Pinned::of(module, &reference).is_for_ever() {
+        if Pinned::of(module, &reference).is_pinned() {
             return Ok(None);
         }
         let registry = self.registry(oci, reference).await?;

@@ -14,7 +14,7 @@ use tokio::sync::Mutex;
 use super::access::Access;
 use super::challenge::{Challenge, challenges};
 use super::client::RegistryError;
-use super::login::{Login, Who};
+use super::login::{Credentials, Login};
 use super::refusal::{refusal, shortened};
 use crate::network::{NetworkError, authority};
 
@@ -302,11 +302,11 @@ impl Transport {
                     let token = self.token(&realm, service.as_deref(), right);
                     return token.await.map(Some);
                 }
-                (Challenge::Password, Who::User { name, password }) => {
+                (Challenge::Password, Credentials::User { name, password }) => {
                     let text = BASE64_STANDARD.encode(format!("{name}:{password}"));
                     return secret(&format!("Basic {text}")).map(Some);
                 }
-                (Challenge::Password, Who::Nobody | Who::Identity(_)) => {}
+                (Challenge::Password, Credentials::Nobody | Credentials::Identity(_)) => {}
             }
         }
         Ok(None)
@@ -328,7 +328,7 @@ impl Transport {
         let mut said = vec![("scope", scope.as_str())];
         said.extend(service.map(|service| ("service", service)));
         let request = match self.login.who() {
-            Who::Identity(token) => {
+            Credentials::Identity(token) => {
                 said.push(("grant_type", "refresh_token"));
                 said.push(("client_id", "configurator"));
                 said.push(("refresh_token", token));
@@ -343,14 +343,16 @@ impl Transport {
                 url.query_pairs_mut().extend_pairs(said);
                 let request = client.get(url);
                 match who {
-                    Who::User { name, password } => request.basic_auth(name, Some(password)),
+                    Credentials::User { name, password } => {
+                        request.basic_auth(name, Some(password))
+                    }
                     _ => request,
                 }
             }
         };
         let request = request.build().map_err(failed)?;
         let answer = self.execute(&client, request, Some(self.silence)).await?;
-        let is_exchange = matches!(self.login.who(), Who::Identity(_));
+        let is_exchange = matches!(self.login.who(), Credentials::Identity(_));
         match answer.status() {
             status if status.is_success() => {}
             // A 400 means that the identity token has expired.

@@ -7,7 +7,7 @@ use configurator_core::request::ObjectRef;
 use futures::{Stream, StreamExt as _, stream};
 
 use crate::clock::SharedClock;
-use crate::sets::registry::{PolledMember, Sets, Shown};
+use crate::sets::registry::{MemberObservation, PolledMember, Sets};
 
 /// The longest time between two reads of a member that is not ready.
 const UNREADY: Duration = Duration::from_secs(5);
@@ -51,8 +51,8 @@ async fn owners(sets: &Sets, clock: &SharedClock, members: Vec<PolledMember>) ->
 async fn look(sets: &Sets, clock: &SharedClock, member: PolledMember) -> Option<ObjectRef> {
     let PolledMember { set, key } = member;
     let shown = match sets.stores.poll(&key).await {
-        Ok(Some(object)) => Shown::Object(Box::new(object)),
-        Ok(None) => Shown::Unselected,
+        Ok(Some(object)) => MemberObservation::Object(Box::new(object)),
+        Ok(None) => MemberObservation::Unselected,
         Err(fault) => {
             let error = fault.message;
             tracing::warn!(member = %key, error, "a member of a set cannot be read; the host retries");

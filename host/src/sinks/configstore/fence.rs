@@ -25,12 +25,12 @@ pub struct Fence {
 
 /// The current fence under a key.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct StandingFence {
+pub struct CurrentFence {
     key: String,
     value: Option<String>,
 }
 
-impl StandingFence {
+impl CurrentFence {
     /// Reads the fence of this name.
     ///
     /// # Errors
@@ -79,7 +79,7 @@ impl Fence {
     pub async fn raise(
         &self,
         store: &dyn ConfigStore,
-        standing: &StandingFence,
+        standing: &CurrentFence,
     ) -> Result<bool, Fault> {
         let stands = match &standing.value {
             Some(value) => Condition::is(self.key.as_str(), value.as_str()),
@@ -91,7 +91,7 @@ impl Fence {
         }
         // An earlier attempt may have succeeded although its response was lost.
         let name = self.key.strip_prefix("fences/").unwrap_or(&self.key);
-        let found = StandingFence::read(store, name).await?;
+        let found = CurrentFence::read(store, name).await?;
         Ok(found.value == Some(self.value()))
     }
 

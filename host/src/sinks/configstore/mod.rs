@@ -22,7 +22,7 @@ use configurator_core::result::Answer;
 
 pub(crate) use self::claimed::ClaimedStore;
 pub use self::embedded::EmbeddedConfigStore;
-pub use self::fence::{Fence, StandingFence};
+pub use self::fence::{CurrentFence, Fence};
 pub use self::host_keys::is_host_key;
 pub use self::transaction::{Companion, ConfigTransaction};
 use super::partitions::{NoPartitions, Partitions, partition};

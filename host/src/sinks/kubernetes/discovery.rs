@@ -12,7 +12,7 @@ use kube::client::Body;
 use serde::{Deserialize, Serialize};
 
 use super::{KubernetesSink, generic, text};
-use crate::answers::AnswerRoom;
+use crate::answers::AnswerReservation;
 use crate::kubernetes_faults::classify;
 
 /// The resource names that a group and version serves, such as `pods` and `pods/status`.
@@ -102,10 +102,10 @@ async fn ask(
     let outgoing = Request::get(path)
         .body(Body::empty())
         .map_err(|error| generic(format!("{what}: {error}")))?;
-    let room = AnswerRoom::default();
+    let room = AnswerReservation::default();
     let (parts, body) = sink.exchange(&what, outgoing, &room, 0).await?;
     if !parts.status.is_success() {
-        let told = sink.told(body, owner).await;
+        let told = sink.read_status(body, owner).await;
         return Err(classify(&what, false, parts.status, &parts.headers, &told));
     }
     let unread = what.clone();

@@ -3,7 +3,7 @@
 //! `serde_json` can also read a list from a stream, but needs five times the CPU time.
 
 use bytes::{Buf, Bytes};
-use configurator_background::rest::rest_if_due;
+use configurator_background::rest::pause_if_due;
 use memchr::memchr2;
 
 use super::pieces::NotText;
@@ -83,7 +83,7 @@ impl<P: Iterator<Item = Bytes>> ListItems<P> {
                     return Ok(Some(text(&self.item)?));
                 }
             } else if let Some(part) = self.parts.next() {
-                rest_if_due();
+                pause_if_due();
                 self.part = part;
             } else {
                 return Ok(None);

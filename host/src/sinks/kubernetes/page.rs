@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::fmt::Display;
 
-use configurator_background::rest::rest_if_due;
+use configurator_background::rest::pause_if_due;
 use configurator_core::document::Document;
 use configurator_core::fault::Fault;
 use configurator_core::request::{KubernetesRequest, api_version};
@@ -46,7 +46,7 @@ pub(super) fn read_page(
         prefix.take_if(|prefix| objects.is_empty() && has_kind(item, prefix));
         let object = parsed(with_type(item, prefix.as_deref()))?;
         objects.push(object);
-        rest_if_due();
+        pause_if_due();
     }
     let around = items.around().map_err(|error| unreadable(&error))?;
     let Page { metadata, .. } = serde_json::from_str(around).map_err(|error| unreadable(&error))?;

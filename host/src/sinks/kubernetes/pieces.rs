@@ -4,7 +4,7 @@ use std::iter;
 use std::str::from_utf8;
 
 use bytes::Bytes;
-use configurator_background::rest::rest_if_due;
+use configurator_background::rest::pause_if_due;
 
 /// The size of the parts in which a response is read, in bytes.
 const PART: usize = 256 << 10;
@@ -67,7 +67,7 @@ impl Pieces {
             };
             text.push_str(valid);
             begun = part.get(valid.len()..).unwrap_or_default().to_vec();
-            rest_if_due();
+            pause_if_due();
         }
         match begun.is_empty() {
             true => Ok(text),

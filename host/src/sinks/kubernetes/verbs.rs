@@ -17,7 +17,7 @@ use super::page::read_page;
 use super::pieces::Pieces;
 use super::versions::version_of;
 use super::{KubernetesSink, MAX_ANSWER, document, generic};
-use crate::answers::AnswerRoom;
+use crate::answers::AnswerReservation;
 use crate::identification::identify;
 use crate::impersonation::impersonate;
 use crate::kubernetes_faults::{classify, is_mismatch};
@@ -35,7 +35,7 @@ pub(super) struct Sender<'a> {
     /// True if the handler may see the object's content.
     pub(super) may_read: bool,
     /// The memory reservation for the response.
-    pub(super) room: &'a AnswerRoom,
+    pub(super) room: &'a AnswerReservation,
     /// The owner of work in the background.
     pub(super) owner: Owner,
     /// The ServiceAccount to impersonate. `None` sends the call as the host.
@@ -216,7 +216,10 @@ impl Sender<'_> {
             let uid = field::at(object, "/metadata/uid")?;
             uid.as_str()
         });
-        let pinned = self.call.pinned(uid.unwrap_or_default()).map_err(generic)?;
+        let pinned = self
+            .call
+            .with_uid_precondition(uid.unwrap_or_default())
+            .map_err(generic)?;
         let held = Sender {
             call: &pinned,
             ..*self
@@ -295,7 +298,7 @@ impl Sender<'_> {
         if parts.status.is_success() {
             return Ok(body);
         }
-        let told = self.sink.told(body, self.owner).await;
+        let told = self.sink.read_status(body, self.owner).await;
         let mut fault = classify(&what, is_mutating, parts.status, &parts.headers, &told);
         if is_mismatch(self.request(), parts.status, &told) {
             fault.kind = FaultKind::ResourceConflict;

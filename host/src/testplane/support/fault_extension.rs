@@ -9,7 +9,7 @@ use kube::Client;
 use serde::Deserialize;
 use serde_json::json;
 
-use super::fault_table::{FaultTable, Order, Rule};
+use super::fault_table::{FaultRequest, FaultTable, Rule};
 use super::faulty_api::CONTROL_PATH;
 use super::request::{answer, body_of, configurator_of, extension_request};
 use super::{check_namespace, refusal};
@@ -30,7 +30,7 @@ struct Body {
 }
 
 impl FaultExtension {
-    async fn forward(&self, order: &Order) -> Result<u32, Fault> {
+    async fn forward(&self, order: &FaultRequest) -> Result<u32, Fault> {
         let request =
             http::Request::put(CONTROL_PATH).body(serde_json::to_vec(order).map_err(refusal)?);
         self.api.request(request.map_err(refusal)?).await.map_err(|error| match error {
@@ -58,7 +58,7 @@ impl Sink for FaultExtension {
             return Err(Fault::new(FaultKind::ResourcePermission, message));
         }
         let Body { id, rule } = body_of(request)?;
-        let order = Order {
+        let order = FaultRequest {
             configurator: target.to_string(),
             // The prefix keeps two test controllers from clearing each other's faults.
             id: format!("{}/{id}", scope.configurator),

@@ -27,7 +27,7 @@ pub(super) const RETRY_AFTER: Duration = Duration::from_secs(1);
 
 /// A request to inject, renew or clear one fault.
 #[derive(Debug, Serialize, Deserialize)]
-pub(super) struct Order {
+pub(super) struct FaultRequest {
     pub(super) configurator: String,
     pub(super) id: String,
     pub(super) rule: Rule,
@@ -134,8 +134,8 @@ impl FaultTable {
     }
 
     /// Injects, renews or clears a fault, and returns its number of hits. Repeating an injection only renews the lease.
-    pub(super) fn execute(&self, order: Order) -> Result<u32, String> {
-        let Order {
+    pub(super) fn execute(&self, order: FaultRequest) -> Result<u32, String> {
+        let FaultRequest {
             configurator,
             id,
             rule,

@@ -169,11 +169,11 @@ struct Shared {
     /// The database, or `None` between a failure and the next successful open. Readers hold the read lock, so the database cannot be closed
     /// while they use it.
     database: RwLock<Option<Database>>,
-    open_group: Mutex<Option<OpenGroup>>,
+    open_group: Mutex<Option<UnresolvedGroup>>,
 }
 
 /// A group whose commit failed. It is kept until the reopened file shows whether it was written.
-struct OpenGroup {
+struct UnresolvedGroup {
     jobs: Vec<Box<dyn Job>>,
     /// The revision that the file has if the group was written.
     revision: u64,
@@ -234,7 +234,7 @@ impl Shared {
                 self.close(None);
                 finish_all(jobs, &Err(error));
             }
-            Some(revision) => self.close(Some(OpenGroup {
+            Some(revision) => self.close(Some(UnresolvedGroup {
                 jobs,
                 revision,
                 error,
@@ -250,7 +250,7 @@ impl Shared {
         }
     }
 
-    fn open_group(&self) -> MutexGuard<'_, Option<OpenGroup>> {
+    fn open_group(&self) -> MutexGuard<'_, Option<UnresolvedGroup>> {
         self.open_group
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
@@ -258,7 +258,7 @@ impl Shared {
 
     /// Closes the database and stores this group for later. The next caller that opens the database finishes the group, even if that caller
     /// only reads.
-    fn close(&self, group: Option<OpenGroup>) {
+    fn close(&self, group: Option<UnresolvedGroup>) {
         let mut slot = self
             .database
             .write()

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 
 use futures::future::join_all;
 
-use crate::testing::{Dice, Disk, Fault, Hold};
+use crate::testing::{Disk, Fault, Hold, SeededRng};
 use crate::{Read as _, Store, StoreError, StoreOptions, WriteError};
 
 type Published = Arc<Mutex<Vec<u64>>>;
@@ -119,7 +119,7 @@ async fn meet(after: u64, fault: Fault) -> bool {
     assert_eq!(*published.lock().unwrap(), every(last), "{context}");
 
     let acknowledged = store.range(b"", 10).unwrap();
-    disk.power_loss(&mut Dice::new(after));
+    disk.power_loss(&mut SeededRng::new(after));
     drop(store);
     let store = disk.store().unwrap();
     assert_eq!(store.range(b"", 10).unwrap(), acknowledged, "{context}");
@@ -169,7 +169,7 @@ fn what_a_failed_sync_of_an_earlier_process_left_is_not_built_upon() {
             let off = disk.fail(more, Fault::PowerOff);
             let acknowledged = put(&store, "c", vec![3; 3_000]).is_ok();
             let is_last = disk.operations() <= off;
-            disk.power_loss(&mut Dice::new(more));
+            disk.power_loss(&mut SeededRng::new(more));
             drop(store);
             let context = format!("sync {positions}, power off after {more}");
             let store = disk.store().expect(&context);
@@ -259,7 +259,7 @@ fn a_file_that_is_mostly_free_is_compacted_when_the_writer_has_time() {
     let store = sparse(&disk);
     wait_for_compaction(&store, &disk);
     assert_eq!(store.range(b"", 1000).unwrap().len(), 50);
-    disk.power_loss(&mut Dice::new(1));
+    disk.power_loss(&mut SeededRng::new(1));
     assert_eq!(disk.store().unwrap().range(b"", 1000).unwrap().len(), 50);
 }
 
@@ -338,7 +338,7 @@ fn a_compaction_that_fails_loses_nothing() {
             );
             put(&store, "e", vec![]).unwrap();
         }
-        disk.power_loss(&mut Dice::new(after));
+        disk.power_loss(&mut SeededRng::new(after));
         let store = disk.store().unwrap();
         let lengths: Vec<_> = ["kept", "a", "b", "c", "d", "big"]
             .map(|key| value(&store, key).unwrap())

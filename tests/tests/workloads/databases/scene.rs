@@ -107,7 +107,7 @@ impl Scene {
                 is_on,
                 ..Kills::default()
             }),
-            client: cluster::patient(client),
+            client: cluster::with_retries(client),
             config: EmbeddedConfigStore::memory(),
             secrets: EmbeddedSecretStore::memory(&SealingKey::random()?),
         };

@@ -17,9 +17,9 @@ const HISTORIES: u64 = 50_000;
 const SEED: u64 = 0x0b7e_c75e_75a2_d0a5;
 const MOST_ENTRIES: u64 = 60;
 
-struct Chance(u64);
+struct Rng(u64);
 
-impl Chance {
+impl Rng {
     fn below(&mut self, limit: u64) -> u64 {
         self.0 = self.0.wrapping_add(1);
         mix(self.0) % limit.max(1)
@@ -36,7 +36,7 @@ impl Chance {
 }
 
 struct History {
-    chance: Chance,
+    chance: Rng,
     server: Server,
     /// The sets so far, the newest last.
     versions: Vec<Version>,
@@ -103,7 +103,7 @@ fn last<'a>(versions: &'a [Version], key: &MemberKey) -> Option<(usize, &'a Entr
 
 impl History {
     fn new(seed: u64) -> Self {
-        let mut chance = Chance(mix(seed));
+        let mut chance = Rng(mix(seed));
         let has_strangers = chance.once_in(3);
         let mut history = Self {
             chance,
@@ -264,7 +264,7 @@ impl History {
             5..=7 => self.complete_one(),
             8 => self.become_ready(),
             _ if self.chance.once_in(8) => self.crash(),
-            _ if self.has_strangers => self.meddle(),
+            _ if self.has_strangers => self.change_externally(),
             _ => self.server.wait(1),
         }
     }
@@ -329,7 +329,7 @@ impl History {
     }
 
     /// Simulates a third party that deletes an object, removes its labels, or creates an object. The host observes the change now or later.
-    fn meddle(&mut self) {
+    fn change_externally(&mut self) {
         let key = key(&self.chance.below(MOST_ENTRIES).to_string());
         match (self.chance.below(3), self.server.objects.get_mut(&key)) {
             (0, Some(_)) => {

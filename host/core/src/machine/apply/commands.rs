@@ -25,14 +25,14 @@ impl<'m> Engine<'m> {
         self.is_dirty = true;
         push_bounded(&mut self.state.commands, uid.clone(), MAX_COMMANDS);
         let at = self.notices.len();
-        let notice = match self.carry_out(&requester, verb) {
+        let notice = match self.execute_command(&requester, verb) {
             Ok(()) => Notice::CommandDone { uid },
             Err(why) => Notice::CommandRefused { uid, why },
         };
         self.notices.insert(at, notice);
     }
 
-    fn carry_out(&mut self, requester: &Requester, verb: Verb) -> Result<(), String> {
+    fn execute_command(&mut self, requester: &Requester, verb: Verb) -> Result<(), String> {
         let phase = self.machine.phase(&self.state.phase);
         let kind = phase.map(|phase| &phase.kind);
         let is_active = matches!(kind, Some(PhaseKind::Active { .. }));
@@ -99,8 +99,8 @@ impl<'m> Engine<'m> {
         if self.state.root().is_some_and(NodeState::is_sent) {
             return Err(CANNOT_CALL_OFF.to_owned());
         }
-        self.in_tree(|engine, _, root| engine.call_off(root, None));
-        if self.begin_anew(&anew) {
+        self.in_tree(|engine, _, root| engine.cancel_node(root, None));
+        if self.start_phase(&anew) {
             self.settle();
         }
         Ok(())
@@ -125,15 +125,15 @@ impl<'m> Engine<'m> {
             state.start_time.get_or_insert(now);
             state.children.entry(name.to_owned()).or_default()
         });
-        if state.is_well() {
+        if state.has_succeeded() {
             return Err(format!("{path:?} is done"));
         }
         if state.is_sent() {
             return Err(CANNOT_CALL_OFF.to_owned());
         }
         let mut taken = std::mem::take(state);
-        self.call_off(&mut taken, None);
-        taken.mend();
+        self.cancel_node(&mut taken, None);
+        taken.clear_failure();
         taken.done = true;
         taken.end_time = Some(now);
         taken.skipped = Some(why);

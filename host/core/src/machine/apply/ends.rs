@@ -100,7 +100,7 @@ impl<'m> Engine<'m> {
             state.args = args;
         }
         if !is_remedy && goes_on {
-            leaf.mend();
+            leaf.clear_failure();
             leaf.leaf.entry = leaf.leaf.entry.saturating_add(1);
         }
         match outcome {
@@ -124,7 +124,7 @@ impl<'m> Engine<'m> {
                 leaf.leaf.turn = Turn::Ready(Cause::Retry);
             }
             Outcome::Done => {
-                leaf.mend();
+                leaf.clear_failure();
                 leaf.done = true;
                 leaf.end_time = Some(now);
                 leaf.leaf.turn = Turn::Idle;
@@ -177,7 +177,7 @@ impl<'m> Engine<'m> {
             retry_after: _,
         } = failure;
         if is_unknown {
-            leaf.lose(now);
+            leaf.fail_with_unknown_outcome(now);
             let path = path.clone();
             return self.notices.push(Notice::OutcomeUnknown { path });
         }
@@ -237,7 +237,7 @@ impl<'m> Engine<'m> {
             error.message = format!("still failing after {failures} attempts: {}", error.message);
             return self.fail_for_good(path, error);
         }
-        self.in_tree(|engine, _, root| engine.call_off(root, Some(again_at)));
+        self.in_tree(|engine, _, root| engine.cancel_node(root, Some(again_at)));
         if let Some(leaf) = State::node_mut(&mut self.state.nodes, path) {
             leaf.leaf.turn = Turn::Due {
                 at: again_at,
@@ -257,7 +257,7 @@ impl<'m> Engine<'m> {
             return;
         };
         let (start, message) = (leaf.start_time, error.message.clone());
-        leaf.break_off(error, now);
+        leaf.fail_permanently(error, now);
         self.step_ended(path, start, Some(message));
     }
 

@@ -25,7 +25,7 @@ impl<'m> Engine<'m> {
             return;
         }
         state.is_recorded = true;
-        let error = match state.is_well() {
+        let error = match state.has_succeeded() {
             true => None,
             false => Some(state.error().or(why.map(str::to_owned)).unwrap_or_default()),
         };
@@ -75,7 +75,7 @@ impl<'m> Engine<'m> {
         from: Option<RecoverFrom>,
     ) -> bool {
         let mut is_anew = false;
-        if state.is_well() || state.start_time.is_none() {
+        if state.has_succeeded() || state.start_time.is_none() {
             return is_anew;
         }
         if let NodeKind::Flow(flow) = &node.kind {
@@ -89,7 +89,7 @@ impl<'m> Engine<'m> {
                 is_anew = true;
             }
         }
-        state.mend();
+        state.clear_failure();
         state.done = false;
         state.end_time = None;
         // Restart the timeout.

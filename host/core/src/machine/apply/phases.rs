@@ -1,7 +1,7 @@
 //! Transitions between phases.
 
 use super::Engine;
-use super::turns::{Carry, Place};
+use super::turns::{LeafInputs, Place};
 use crate::machine::action::{Action, Notice};
 use crate::machine::phase::PhaseKind;
 use crate::machine::state::{NodeError, NodeState, Turn};
@@ -43,21 +43,21 @@ impl<'m> Engine<'m> {
                 None if root.is_over() => {}
                 None => {
                     root.start_time = Some(now);
-                    root.break_off(NodeError::new("no handler"), now);
+                    root.fail_permanently(NodeError::new("no handler"), now);
                 }
             }
             let is_ending =
                 self.state.next.is_some() || self.state.interrupt.is_some() || root.fatal;
             if is_ending {
-                self.call_off(&mut root, None);
+                self.cancel_node(&mut root, None);
                 if root.is_running() {
                     self.state.nodes.insert(phase.name.clone(), root);
                     return;
                 }
-            } else if !root.is_well() {
+            } else if !root.has_succeeded() {
                 let is_broken = tree.is_some_and(|tree| {
                     let place = Place::root(tree, root.visit);
-                    let mut carry = Carry::of(&self.state.args);
+                    let mut carry = LeafInputs::of(&self.state.args);
                     self.advance(tree, &mut root, &place, &mut carry)
                 });
                 self.state.nodes.insert(phase.name.clone(), root);
@@ -110,7 +110,7 @@ impl<'m> Engine<'m> {
             }
         } else if let Some(tree) = self.tree(&from) {
             if let Some(root) = self.state.nodes.get(&from) {
-                let mut carry = Carry::of(&self.state.args);
+                let mut carry = LeafInputs::of(&self.state.args);
                 carry.add(tree, root, "");
                 self.state.args = carry.args;
             }
@@ -154,10 +154,10 @@ impl<'m> Engine<'m> {
                 }
             }
         }
-        self.begin_anew(to)
+        self.start_phase(to)
     }
 
-    pub(super) fn begin_anew(&mut self, to: &str) -> bool {
+    pub(super) fn start_phase(&mut self, to: &str) -> bool {
         self.state.visit = self.state.visit.wrapping_add(1);
         let root = NodeState {
             visit: self.state.visit,

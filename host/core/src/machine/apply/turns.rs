@@ -24,7 +24,7 @@ pub(super) struct Place {
 
 /// The outputs and arguments that completed leaves pass on.
 #[derive(Clone)]
-pub(super) struct Carry {
+pub(super) struct LeafInputs {
     pub(super) outputs: Vec<(String, Document)>,
     pub(super) args: Vec<(String, Document)>,
 }
@@ -71,7 +71,7 @@ impl Place {
     }
 }
 
-impl Carry {
+impl LeafInputs {
     /// Creates the input for the first leaf of a tree.
     pub(super) fn of(args: &[(String, Document)]) -> Self {
         Self {
@@ -113,7 +113,7 @@ impl Carry {
 
 impl<'m> Engine<'m> {
     /// Cancels unfinished leaves, permanently or until `until`. An entry that has already sent at-most-once requests continues.
-    pub(super) fn call_off(&mut self, state: &mut NodeState, until: Option<Timestamp>) {
+    pub(super) fn cancel_node(&mut self, state: &mut NodeState, until: Option<Timestamp>) {
         let later = |cause| until.map_or(Turn::Idle, |at| Turn::Due { at, cause });
         state.leaf.turn = match std::mem::take(&mut state.leaf.turn) {
             Turn::Idle => Turn::Idle,
@@ -126,7 +126,7 @@ impl<'m> Engine<'m> {
             }
         };
         for child in state.children.values_mut() {
-            self.call_off(child, until);
+            self.cancel_node(child, until);
         }
     }
 
@@ -158,7 +158,7 @@ impl<'m> Engine<'m> {
         node: &'m Node,
         state: &mut NodeState,
         place: &Place,
-        carry: &mut Carry,
+        carry: &mut LeafInputs,
     ) -> bool {
         if state.is_over() {
             carry.add(node, state, &place.within);
@@ -178,7 +178,7 @@ impl<'m> Engine<'m> {
         if node.children().is_empty() {
             state.start_time.get_or_insert(self.now);
             state.is_broken = true;
-            state.break_off(NodeError::new("invalid composite handler"), self.now);
+            state.fail_permanently(NodeError::new("invalid composite handler"), self.now);
             self.is_dirty = true;
             return true;
         }
@@ -190,7 +190,7 @@ impl<'m> Engine<'m> {
             }
         }
         let below = place.below(node, state);
-        let mut inner = Carry {
+        let mut inner = LeafInputs {
             outputs: match node.kind {
                 NodeKind::Flow(_) => Vec::new(),
                 _ => carry.outputs.clone(),
@@ -207,7 +207,7 @@ impl<'m> Engine<'m> {
             if is_broken {
                 return true;
             }
-            if !node.is_parallel() && !child_state.is_well() {
+            if !node.is_parallel() && !child_state.has_succeeded() {
                 break;
             }
         }
@@ -226,7 +226,7 @@ impl<'m> Engine<'m> {
         state: &mut NodeState,
         place: &Place,
         cause: Cause,
-        carry: &Carry,
+        carry: &LeafInputs,
     ) {
         let was_entered = state.start_time.is_some();
         let mut last = was_entered.then(|| state.last());

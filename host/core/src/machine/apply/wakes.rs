@@ -16,7 +16,7 @@ impl<'m> Engine<'m> {
             self.is_dirty = true;
         }
         if self.state.phase.is_empty() {
-            self.begin_anew(&self.machine.initial);
+            self.start_phase(&self.machine.initial);
         }
         let Some(phase) = self.machine.phase(&self.state.phase) else {
             let phase = self.state.phase.clone();
@@ -31,7 +31,7 @@ impl<'m> Engine<'m> {
                     self.state.interrupt.get_or_insert(why);
                 }
                 if is_changed {
-                    self.in_tree(|_, _, root| root.each_mut(&mut hurry));
+                    self.in_tree(|_, _, root| root.each_mut(&mut wake_on_change));
                 }
                 self.settle();
             }
@@ -55,7 +55,7 @@ impl<'m> Engine<'m> {
         if let Turn::Running { is_sent, .. } = state.leaf.turn {
             state.leaf.turn = Turn::Ready(Cause::Recovered);
             if is_sent {
-                state.lose(self.now);
+                state.fail_with_unknown_outcome(self.now);
                 self.is_dirty = true;
                 let path = path.to_owned();
                 self.notices.push(Notice::OutcomeUnknown { path });
@@ -112,13 +112,13 @@ impl<'m> Engine<'m> {
             if matches!(state.leaf.turn, Turn::Running { is_sent: true, .. }) {
                 // The outcome is unknown, so a person must check it.
                 self.abandon(state);
-                state.lose(self.now);
+                state.fail_with_unknown_outcome(self.now);
                 let path = path.to_owned();
                 return self.notices.push(Notice::OutcomeUnknown { path });
             }
-            self.call_off(state, None);
+            self.cancel_node(state, None);
             state.is_broken = !node.is_leaf();
-            state.break_off(error, self.now);
+            state.fail_permanently(error, self.now);
             if node.is_leaf() {
                 self.step_ended(path, state.start_time, state.error());
             }
@@ -196,7 +196,7 @@ impl<'m> Engine<'m> {
 }
 
 /// Wakes a leaf after its object changed. The change ends any backoff, and any wait that names no time, signal or object.
-fn hurry(node: &mut NodeState) {
+fn wake_on_change(node: &mut NodeState) {
     match &node.leaf.turn {
         Turn::Due { cause, .. } => node.leaf.turn = Turn::Ready(cause.clone()),
         Turn::Waiting {

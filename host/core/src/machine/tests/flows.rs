@@ -442,7 +442,7 @@ fn a_flow_keeps_the_tree_that_it_has_begun_with() {
         let earlier = std::mem::replace(&mut play.machine, with(steps));
         let digest = play
             .machine
-            .lacks("Work", &play.node("Work"))
+            .missing_tree("Work", &play.node("Work"))
             .unwrap()
             .to_owned();
         let (_, stored, tree) = earlier.kept().next().unwrap();
@@ -450,7 +450,7 @@ fn a_flow_keeps_the_tree_that_it_has_begun_with() {
         assert_eq!(Node::restored(&digest, "{}"), None);
         let tree = Node::restored(&digest, tree.as_str()).unwrap();
         play.machine.remember(digest, tree);
-        assert_eq!(play.machine.lacks("Work", &play.node("Work")), None);
+        assert_eq!(play.machine.missing_tree("Work", &play.node("Work")), None);
     };
     declare(&mut play, &["a", "c"]);
     play.take_log();

@@ -244,6 +244,7 @@ fn the_namespace_of_app_conf_is_that_of_its_object() {
             max_requests: 10,
             applied: &BTreeMap::new(),
             is_leaf: false,
+            is_once: false,
             sets: SetRule::Undeclared,
             partition: "ns",
         };

@@ -214,3 +214,15 @@ fn an_entry_that_cannot_rest_fails_and_may_be_made_again() {
         LeafFailure { error: NodeError { message: "ConfigstoreUnavailable: away", code: None }, is_fatal: false, is_unknown: false, retry_after: Some(3s) }"#]]
     .assert_eq(&format!("{failure:?}"));
 }
+
+#[test]
+fn a_request_with_once_is_refused_unless_its_node_has_once() {
+    for once in [false, true] {
+        let mut request = get("a");
+        request.once = true;
+        let mut stage = leaf(Entry { once, ..entry() }, |_| Ok(asks([request.clone()])));
+        stage.play();
+        let (end, _) = stage.run.take_end().unwrap();
+        assert_eq!(matches!(end, End::Output(_)), once, "{}", stage.text);
+    }
+}

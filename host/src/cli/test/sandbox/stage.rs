@@ -12,7 +12,7 @@ use kube::{Api, Client};
 use tokio::sync::Notify;
 
 use super::observer::SandboxObserver;
-use super::{Attempt, Played, Requests, START, Sandbox, template, timestamp};
+use super::{Attempt, Requests, START, Sandbox, TestRunResult, template, timestamp};
 use crate::cli::embedded;
 use crate::cli::test::case::{Case, Control};
 use crate::clock::{Clock as _, SharedClock, SystemClock, VirtualClock};
@@ -110,7 +110,7 @@ impl<'a> Stage<'a> {
         case: &Case,
         control: &Control,
         recorder: impl Fn() -> anyhow::Result<Option<Recorder>>,
-    ) -> anyhow::Result<Played> {
+    ) -> anyhow::Result<TestRunResult> {
         let mut host = self.host(recorder()?)?;
         let mut report = host.report();
         let hosting = async {
@@ -131,7 +131,7 @@ impl<'a> Stage<'a> {
             let _ = tokio::time::timeout(control.timeout, started).await;
             self.observer.check_refusals()?;
             let before = self.requests();
-            let mut played = Played::of(case.run(&self.client, control).await);
+            let mut played = TestRunResult::of(case.run(&self.client, control).await);
             for (class, count) in self.requests() {
                 let count = count - before.get(&class).unwrap_or(&0);
                 played
@@ -142,7 +142,7 @@ impl<'a> Stage<'a> {
         };
         tokio::select! {
             biased;
-            found = self.observer.loops.found_loop() => Ok(Played::of(Err(anyhow!("NoProgress: {found}; let the handler wait")))),
+            found = self.observer.loops.found_loop() => Ok(TestRunResult::of(Err(anyhow!("NoProgress: {found}; let the handler wait")))),
             failed = hosting => failed,
             played = testing => played,
         }

@@ -10,7 +10,7 @@ use etcd_client::{Compare, Txn, TxnOp, TxnOpResponse, TxnResponse};
 
 use super::errors::RequestError;
 use super::snapshot::{gaps, questions, revision_of};
-use crate::gather::Question;
+use crate::gather::Batchable;
 
 /// The maximum number of operations per transaction: etcd's `max-txn-ops`. The count is the sum of the longest list at each nesting level.
 pub const MAX_TXN_OPS: usize = 128;
@@ -57,12 +57,12 @@ pub struct Failed {
     /// The fault to report.
     pub fault: Fault,
     /// The way to recover.
-    pub cure: Cure,
+    pub cure: Recovery,
 }
 
 /// The way to recover from a failed request.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Cure {
+pub enum Recovery {
     /// Retry shortly. The commit may already have been applied.
     Later,
     /// Retry the commit alone. Another commit in the batch may have caused the refusal.
@@ -164,7 +164,7 @@ impl Commit {
 
 /// etcd evaluates all conditions of a request before it writes anything, and refuses a request that writes a key twice. No commit in a batch
 /// may therefore write a key that another depends on.
-impl Question for Arc<Commit> {
+impl Batchable for Arc<Commit> {
     type Load = Load;
 
     fn fits(&self, load: &Load) -> bool {
@@ -193,9 +193,9 @@ impl Failed {
         Self {
             fault: error.fault(),
             cure: match commits {
-                _ if error.is_transient() => Cure::Later,
-                0 | 1 => Cure::None,
-                _ => Cure::Alone,
+                _ if error.is_transient() => Recovery::Later,
+                0 | 1 => Recovery::None,
+                _ => Recovery::Alone,
             },
         }
     }

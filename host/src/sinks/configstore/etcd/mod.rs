@@ -22,13 +22,13 @@ use configurator_core::layers::{MAX_READS, Read, Write};
 use etcd_client::{Compare, CompareOp, GetOptions, KvClient, Txn, TxnOp, TxnResponse};
 use tokio::time::Instant;
 
-use self::commit::{Commit, Committed, Cure, Failed, MAX_TXN_OPS};
+use self::commit::{Commit, Committed, Failed, MAX_TXN_OPS, Recovery};
 use self::connection::Connection;
 use self::errors::RequestError;
 pub use self::options::EtcdOptions;
 use self::snapshot::Snapshot;
 use super::{Condition, ConfigStore, ConfigTransaction, Fence, Transacted};
-use crate::gather::{Gather, Question};
+use crate::gather::{Batchable, Batcher};
 
 /// The maximum number of attempts for a transaction that conflicts with other writers.
 const MAX_CONFLICTS: u32 = 16;
@@ -46,11 +46,11 @@ pub struct EtcdConfigStore {
     connection: Connection,
     prefix: String,
     patience: Duration,
-    reads: Gather<Arc<[Read]>, Result<Snapshot, Fault>>,
-    commits: Gather<Arc<Commit>, Result<Committed, Failed>>,
+    reads: Batcher<Arc<[Read]>, Result<Snapshot, Fault>>,
+    commits: Batcher<Arc<Commit>, Result<Committed, Failed>>,
 }
 
-impl Question for Arc<[Read]> {
+impl Batchable for Arc<[Read]> {
     type Load = usize;
 
     fn fits(&self, load: &usize) -> bool {
@@ -70,8 +70,8 @@ impl EtcdConfigStore {
             prefix: options.prefix.clone(),
             patience: options.timeout,
             connection: Connection::new(options),
-            reads: Gather::new(),
-            commits: Gather::new(),
+            reads: Batcher::new(),
+            commits: Batcher::new(),
         }
     }
 
@@ -158,10 +158,10 @@ impl EtcdConfigStore {
                     FaultKind::ConfigstoreUnavailable,
                     "the config store: etcd did not answer to every part of a transaction",
                 ),
-                cure: Cure::Alone,
+                cure: Recovery::Alone,
             },
         };
-        if failed.cure != Cure::Alone {
+        if failed.cure != Recovery::Alone {
             return Err(failed);
         }
         let alone = [commit];
@@ -199,7 +199,7 @@ impl EtcdConfigStore {
         let committed = loop {
             match self.commit(commit.clone()).await {
                 Ok(committed) => break committed,
-                Err(failed) if failed.cure == Cure::Later && retry.wait().await => {}
+                Err(failed) if failed.cure == Recovery::Later && retry.wait().await => {}
                 Err(failed) => return Err(failed.fault),
             }
         };
@@ -214,7 +214,7 @@ impl EtcdConfigStore {
         let client = self.connection.client().await;
         let mut client = client.map_err(|fault| Failed {
             fault,
-            cure: Cure::None,
+            cure: Recovery::None,
         })?;
         let answer = self.within(client.txn(Commit::request(commits))).await;
         answer.map_err(|error| Failed::of(&error, commits.len()))
@@ -261,7 +261,7 @@ impl ConfigStore for EtcdConfigStore {
                     may_be_written = true;
                     snapshot = Snapshot::instead(&self.prefix, &reads, &committed);
                 }
-                Err(failed) if failed.cure == Cure::Later && retry.wait().await => {
+                Err(failed) if failed.cure == Recovery::Later && retry.wait().await => {
                     may_be_written = true;
                     snapshot = self.read(&reads).await?;
                 }

@@ -11,8 +11,8 @@ use reqwest::{Certificate, Method, Url};
 use rustls::crypto::CryptoProvider;
 use serde::Deserialize;
 
+use super::failure::{Cause, ErrorHint, VaultFailure};
 use super::options::VaultOptions;
-use super::trouble::{Cause, Said, Trouble};
 use crate::sinks::throttle::Throttle;
 
 /// The maximum response size, in bytes. This is eight times the largest value, because Vault escapes some characters as six.
@@ -124,7 +124,7 @@ pub struct Reply {
 
 /// The body of an error response from Vault.
 #[derive(Deserialize)]
-struct Told {
+struct ErrorBody {
     #[serde(default)]
     errors: Vec<String>,
     initialized: Option<bool>,
@@ -191,7 +191,7 @@ impl Client {
 
     /// Sends a request to the node that responded last, then to the others, until one accepts it. A request that a node may have started is
     /// never sent to another node.
-    pub async fn send(&self, request: Request<'_>) -> Result<Reply, Trouble> {
+    pub async fn send(&self, request: Request<'_>) -> Result<Reply, VaultFailure> {
         let mut nodes: VecDeque<Url> = self.nodes().into();
         let mut troubles = Vec::new();
         let mut redirects = 0;
@@ -225,7 +225,7 @@ impl Client {
     }
 
     /// Checks the health of each node until it finds a usable one.
-    pub async fn probe(&self) -> Result<(), Trouble> {
+    pub async fn probe(&self) -> Result<(), VaultFailure> {
         let health = Request {
             method: &Method::GET,
             path: "sys/health",
@@ -281,11 +281,11 @@ impl Client {
         *self.preferred() = self.addresses.get(next).cloned();
     }
 
-    async fn send_to(&self, node: &Url, request: Request<'_>) -> Result<Reply, Trouble> {
+    async fn send_to(&self, node: &Url, request: Request<'_>) -> Result<Reply, VaultFailure> {
         let address = shown(node);
         let throttle = self.throttle(node);
         if let Some((left, why)) = throttle.left() {
-            return Err(Trouble {
+            return Err(VaultFailure {
                 cause: Cause::Throttled,
                 text: format!("{why}; it has asked to be left alone for now"),
                 retry_after: Some(left),
@@ -351,7 +351,7 @@ impl Client {
         &self,
         response: &mut reqwest::Response,
         reply: &mut Reply,
-    ) -> Result<(), Trouble> {
+    ) -> Result<(), VaultFailure> {
         let address = &reply.address;
         while let Some(chunk) = response
             .chunk()
@@ -359,7 +359,7 @@ impl Client {
             .map_err(|error| self.failed(address, error))?
         {
             if reply.body.len() + chunk.len() > MAX_ANSWER {
-                return Err(Trouble {
+                return Err(VaultFailure {
                     cause: Cause::TooLong,
                     text: format!("Vault at {address} answers with more than {MAX_ANSWER} bytes"),
                     retry_after: None,
@@ -372,8 +372,8 @@ impl Client {
 
     /// Returns the node that a standby redirects to. The request carries the token, so the operator must have configured that node, or both
     /// nodes must use TLS. Only the node's address is taken from the redirect. The request itself is unchanged.
-    fn redirected(&self, node: &Url, reply: &Reply, path: &str) -> Result<Url, Trouble> {
-        let refused = |why: String| Trouble {
+    fn redirected(&self, node: &Url, reply: &Reply, path: &str) -> Result<Url, VaultFailure> {
+        let refused = |why: String| VaultFailure {
             cause: Cause::Redirect,
             text: format!("Vault at {} {why}", reply.address),
             retry_after: reply.retry_after,
@@ -396,7 +396,7 @@ impl Client {
         }
     }
 
-    fn failed(&self, address: &str, error: reqwest::Error) -> Trouble {
+    fn failed(&self, address: &str, error: reqwest::Error) -> VaultFailure {
         let (cause, text) = if error.is_connect() {
             let why = causes(error);
             (
@@ -416,7 +416,7 @@ impl Client {
                 format!("Vault at {address} broke off: {why}"),
             )
         };
-        Trouble {
+        VaultFailure {
             cause,
             text,
             retry_after: None,
@@ -431,14 +431,14 @@ impl Reply {
     }
 
     /// Reads the body.
-    pub fn read<'a, T: Deserialize<'a>>(&'a self) -> Result<T, Trouble> {
+    pub fn read<'a, T: Deserialize<'a>>(&'a self) -> Result<T, VaultFailure> {
         // The error could show a part of the body.
         serde_json::from_slice(&self.body).map_err(|_| self.unreadable())
     }
 
     /// Returns the error for a response that is not in Vault's format.
-    pub fn unreadable(&self) -> Trouble {
-        Trouble {
+    pub fn unreadable(&self) -> VaultFailure {
+        VaultFailure {
             cause: Cause::Unreadable,
             text: format!(
                 "Vault at {} answers {} with something that is not Vault's",
@@ -449,16 +449,16 @@ impl Reply {
     }
 
     /// Classifies the response's error text, which refines its status.
-    pub fn said(&self) -> Said {
-        Said::of(&self.errors(self.told().as_ref()))
+    pub fn error_hint(&self) -> ErrorHint {
+        ErrorHint::of(&self.errors(self.error_body().as_ref()))
     }
 
-    fn told(&self) -> Option<Told> {
+    fn error_body(&self) -> Option<ErrorBody> {
         serde_json::from_slice(&self.body).ok()
     }
 
     /// Returns the response's errors as one line.
-    fn errors(&self, told: Option<&Told>) -> String {
+    fn errors(&self, told: Option<&ErrorBody>) -> String {
         let Some(told) = told else {
             return String::new();
         };
@@ -472,10 +472,10 @@ impl Reply {
     }
 
     /// Returns the error for an unsuccessful response.
-    pub fn trouble(&self) -> Trouble {
-        let told = self.told();
+    pub fn trouble(&self) -> VaultFailure {
+        let told = self.error_body();
         let errors = self.errors(told.as_ref());
-        let said = Said::of(&errors);
+        let said = ErrorHint::of(&errors);
         let is_sealed = told.as_ref().and_then(|told| told.sealed);
         let is_initialised = told.as_ref().and_then(|told| told.initialized);
         let address = &self.address;
@@ -487,7 +487,9 @@ impl Reply {
             503 if is_sealed == Some(true) || errors.contains("is sealed") => {
                 "is sealed: unseal it with `vault operator unseal`".into()
             }
-            _ if said == Said::NoActiveNode => "is a standby, and there is no active node".into(),
+            _ if said == ErrorHint::NoActiveNode => {
+                "is a standby, and there is no active node".into()
+            }
             status if told.is_none() => format!("answers {status}, and not as Vault does"),
             status if errors.is_empty() => format!("answers {status}"),
             status => {
@@ -495,7 +497,7 @@ impl Reply {
                 format!("answers {status}: {errors}")
             }
         };
-        Trouble {
+        VaultFailure {
             cause: Cause::Status(self.status, said),
             text: format!("Vault at {address} {how}"),
             retry_after: self.retry_after,
@@ -504,7 +506,7 @@ impl Reply {
 }
 
 /// Combines the errors of several nodes. A status from a node takes precedence over failures without a response.
-fn together(troubles: Vec<Trouble>) -> Trouble {
+fn together(troubles: Vec<VaultFailure>) -> VaultFailure {
     let texts: Vec<&str> = troubles
         .iter()
         .map(|trouble| trouble.text.as_str())
@@ -520,7 +522,7 @@ fn together(troubles: Vec<Trouble>) -> Trouble {
         .find(|cause| matches!(cause, Cause::Status(_, _)))
         .or_else(|| troubles.first().map(|trouble| trouble.cause))
         .unwrap_or(Cause::Connect);
-    Trouble {
+    VaultFailure {
         cause,
         text,
         retry_after,

@@ -3,10 +3,10 @@
 //! Every write is a check-and-set. If a response is lost, the store reads the secret to learn the outcome.
 
 mod client;
+mod failure;
 mod name;
 mod options;
 mod session;
-mod trouble;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -22,10 +22,10 @@ use tokio::sync::OnceCell;
 
 pub use self::client::VaultError;
 use self::client::{Client, Reply, Request};
+use self::failure::{ErrorHint, Step, VaultFailure};
 use self::name::{is_path, path_of, plain};
 pub use self::options::{SecretText, VaultAuth, VaultOptions};
 use self::session::Sessions;
-use self::trouble::{Said, Step, Trouble};
 use super::{Secret, SecretStore, generic, other_version, sealing_key};
 use crate::clock::{Clock, SystemClock};
 
@@ -171,7 +171,7 @@ impl VaultSecretStore {
         let reply = self
             .ask(what, &Method::GET, &self.path("data", name), None)
             .await?;
-        let failed = |trouble: Trouble| trouble.fault(Step::Request, what);
+        let failed = |trouble: VaultFailure| trouble.fault(Step::Request, what);
         match reply.status {
             200 => {
                 let stored: Data<Stored<'_>> = reply.read().map_err(failed)?;
@@ -184,7 +184,7 @@ impl VaultSecretStore {
                         .map_err(|error| generic(format!("{what}: the value is {error}")))?,
                 }))
             }
-            404 if reply.said() == Said::NoHandler => Err(self.no_mount(what)),
+            404 if reply.error_hint() == ErrorHint::NoHandler => Err(self.no_mount(what)),
             404 => {
                 let absent: Absent = reply.read().map_err(failed)?;
                 match absent {
@@ -210,14 +210,14 @@ impl VaultSecretStore {
     async fn check_mount(&self, what: &str, name: &str) -> Result<(), Fault> {
         let path = format!("sys/internal/ui/mounts/{}", plain(&self.mount));
         let reply = self.ask(what, &Method::GET, &path, None).await?;
-        let failed = |trouble: Trouble| trouble.fault(Step::Request, what);
+        let failed = |trouble: VaultFailure| trouble.fault(Step::Request, what);
         if reply.status == 403 {
             // Vault returns 403 both for a missing mount and for a mount on which the token has no permissions.
             let reply = self
                 .ask(what, &Method::GET, &self.path("data", name), None)
                 .await?;
-            return Err(match reply.said() {
-                Said::NoHandler => self.no_mount(what),
+            return Err(match reply.error_hint() {
+                ErrorHint::NoHandler => self.no_mount(what),
                 _ if reply.is_success() || reply.status == 404 => Fault::new(
                     FaultKind::ResourcePermission,
                     format!(
@@ -285,7 +285,7 @@ impl VaultSecretStore {
             // This response comes from version 1, which has been mounted here since the check.
             return Err(self.no_versions(what));
         }
-        let failed = |trouble: Trouble| trouble.fault(Step::Request, what);
+        let failed = |trouble: VaultFailure| trouble.fault(Step::Request, what);
         if reply.is_success() {
             let written: Data<Metadata> = reply.read().map_err(failed)?;
             return match written.data {
@@ -293,12 +293,13 @@ impl VaultSecretStore {
                 None => Err(failed(reply.unreadable())),
             };
         }
-        match reply.said() {
-            Said::CheckAndSet => Ok(Written::Conflict(failed(reply.trouble()))),
-            Said::NoHandler => Err(self.no_mount(what)),
-            Said::Upgrading | Said::NoActiveNode | Said::LifeIsOver | Said::Nothing => {
-                Err(refusal(what, &reply))
-            }
+        match reply.error_hint() {
+            ErrorHint::CheckAndSet => Ok(Written::Conflict(failed(reply.trouble()))),
+            ErrorHint::NoHandler => Err(self.no_mount(what)),
+            ErrorHint::Upgrading
+            | ErrorHint::NoActiveNode
+            | ErrorHint::LifeIsOver
+            | ErrorHint::Nothing => Err(refusal(what, &reply)),
         }
     }
 
@@ -309,10 +310,10 @@ impl VaultSecretStore {
             200 => {
                 let listed: Data<Keys> = reply
                     .read()
-                    .map_err(|trouble: Trouble| trouble.fault(Step::Request, what))?;
+                    .map_err(|trouble: VaultFailure| trouble.fault(Step::Request, what))?;
                 Ok(listed.data.map(|listed| listed.keys).unwrap_or_default())
             }
-            404 if reply.said() == Said::NoHandler => Err(self.no_mount(what)),
+            404 if reply.error_hint() == ErrorHint::NoHandler => Err(self.no_mount(what)),
             404 => Ok(Vec::new()),
             _ => Err(refusal(what, &reply)),
         }
@@ -450,7 +451,7 @@ impl SecretStore for VaultSecretStore {
 
     async fn probe(&self) -> Result<(), Fault> {
         const WHAT: &str = "the secret store";
-        let failed = |trouble: Trouble| trouble.fault(Step::Login, WHAT);
+        let failed = |trouble: VaultFailure| trouble.fault(Step::Login, WHAT);
         self.client.probe().await.map_err(failed)?;
         // The health check does not cover the login, the active node or the storage backend.
         let session = self.sessions.current().await?;

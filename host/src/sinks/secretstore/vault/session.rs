@@ -16,9 +16,9 @@ use serde_json::json;
 use tokio::sync::Notify;
 
 use super::client::{Client, Reply, Request};
+use super::failure::{ErrorHint, Step, VaultFailure};
 use super::name;
 use super::options::{SecretText, VaultAuth};
-use super::trouble::{Said, Step, Trouble};
 use crate::clock::{SharedClock, until};
 use crate::tasks::{TaskKind, Tasks};
 
@@ -238,7 +238,7 @@ impl Sessions {
     async fn take(&self, secret: SecretText) -> Result<(HeaderValue, Grant), Fault> {
         const WHAT: &str = "the token for Vault";
         let token = header(&secret, WHAT)?;
-        let failed = |trouble: &Trouble| trouble.fault(Step::Login, WHAT);
+        let failed = |trouble: &VaultFailure| trouble.fault(Step::Login, WHAT);
         let reply = self
             .look_up(&token)
             .await
@@ -266,7 +266,7 @@ impl Sessions {
         body: &str,
     ) -> Result<(HeaderValue, Grant), Fault> {
         let what = format!("the login at Vault's auth/{mount}");
-        let failed = |trouble: &Trouble| {
+        let failed = |trouble: &VaultFailure| {
             let mut fault = trouble.fault(Step::Login, &what);
             fault.message = fault.message.replace(secret.reveal(), "…");
             fault
@@ -304,7 +304,7 @@ impl Sessions {
         Ok((header(token, &what)?, grant))
     }
 
-    async fn look_up(&self, token: &HeaderValue) -> Result<Reply, Trouble> {
+    async fn look_up(&self, token: &HeaderValue) -> Result<Reply, VaultFailure> {
         self.client
             .send(Request {
                 method: &Method::GET,
@@ -342,8 +342,11 @@ impl Sessions {
         };
         let answer = match self.client.send(request).await {
             Ok(reply) if reply.is_success() => reply.read::<LoggedIn>(),
-            Ok(reply) if matches!(reply.status, 400..=404) || reply.said() == Said::LifeIsOver => {
-                return self.give_up(session, &reply).await;
+            Ok(reply)
+                if matches!(reply.status, 400..=404)
+                    || reply.error_hint() == ErrorHint::LifeIsOver =>
+            {
+                return self.on_refused_renewal(session, &reply).await;
             }
             Ok(reply) => Err(reply.trouble()),
             Err(trouble) => Err(trouble),
@@ -374,7 +377,7 @@ impl Sessions {
     }
 
     /// Handles a refused renewal. Discards the session if its token has expired, and otherwise uses it until it does.
-    async fn give_up(&self, session: &Session, refusal: &Reply) {
+    async fn on_refused_renewal(&self, session: &Session, refusal: &Reply) {
         let fault = refusal.trouble().fault(Step::Login, "renew the token");
         if self.is_known(session).await.unwrap_or(true) {
             tracing::warn!(%fault, "the login at Vault cannot be renewed; it is made anew when it has ended");

@@ -3,11 +3,11 @@
 use futures::FutureExt as _;
 use kube::ResourceExt as _;
 
-use super::Keeper;
+use super::Reconciler;
 use crate::observer::Notice;
 use crate::shards::{ClaimFault, ConfiguratorClaim};
 
-impl Keeper {
+impl Reconciler {
     /// Starts a claim attempt if one is due: at startup, and when a host without shards gains some.
     pub(super) fn look_at_claim(&mut self) {
         let is_due = self.claim.as_ref().is_some_and(ConfiguratorClaim::is_due);
@@ -71,7 +71,7 @@ impl Keeper {
         if let Some(worker) = self.worker.take() {
             worker.stop().await;
         }
-        self.voice.fall_silent().await;
+        self.status_reporter.remove_host_entry().await;
         let uid = resource.uid().unwrap_or_default();
         self.release_claim(&uid).await;
         self.shared.observer.noticed(&key, &Notice::Stopped);

@@ -38,11 +38,11 @@ use super::canary::{Canary, ROLLBACK_ANNOTATION};
 use super::namespace_changes::NamespaceReceiver;
 use super::parameters::ParameterSources;
 use super::policies::{NamespacePolicy, PolicyChanges};
-use super::report::{KeeperReport, Reporter};
+use super::report::{ReconcilerReport, Reporter};
 use super::rights::{Reviewed, RightsReview, Verdict, wait_for_rights};
-use super::status::{Known, Refusal};
+use super::status::{ObservedState, Refusal};
+use super::status_reporter::{HostStatuses, StatusReporter};
 use super::sweep::{remove_records, retire_books};
-use super::voice::{Said, Voice};
 use super::worker::{WorkerHandle, WorkerReport};
 use crate::clock::until;
 use crate::declaration::{self, FlowSet};
@@ -66,9 +66,9 @@ pub type Desired = watch::Receiver<Arc<resource::Configurator>>;
 
 /// A handle that shows whether a reconciler is still running.
 #[derive(Debug)]
-pub struct KeeperLife(watch::Receiver<()>);
+pub struct ReconcilerLife(watch::Receiver<()>);
 
-impl KeeperLife {
+impl ReconcilerLife {
     /// Returns whether the reconciler has ended.
     #[must_use]
     pub fn is_over(&self) -> bool {
@@ -81,7 +81,7 @@ impl KeeperLife {
     }
 }
 
-pub(crate) struct Keeper {
+pub(crate) struct Reconciler {
     shared: Arc<Shared>,
     tasks: Tasks,
     desired: Desired,
@@ -90,8 +90,8 @@ pub(crate) struct Keeper {
     reporter: Reporter,
     worker: Option<WorkerHandle>,
     rights: RightsReview,
-    known: Known,
-    voice: Voice,
+    known: ObservedState,
+    status_reporter: StatusReporter,
     look_again: Option<Timestamp>,
     canary: Option<Canary>,
     /// When the next decision about the canary is due.
@@ -99,7 +99,7 @@ pub(crate) struct Keeper {
     /// The digest of the last canary that was promoted, and the module before it. Another host may still roll it back.
     promoted: Option<(String, Arc<Module>)>,
     /// The fetch and check of a module, if one is in progress. The current worker keeps running meanwhile.
-    loading: Option<BoxFuture<'static, Arrived>>,
+    loading: Option<BoxFuture<'static, LoadResult>>,
     /// The version that the module's source reported at the last fetch. `ask_source` is the time of the next poll.
     source: Option<String>,
     ask_source: Option<Timestamp>,
@@ -138,7 +138,7 @@ pub(crate) struct Keeper {
 }
 
 /// The next event for the reconciler.
-enum News {
+enum ReconcilerEvent {
     /// The resource has changed.
     Desired,
     /// Flow or ClusterFlow resources have changed.
@@ -172,7 +172,7 @@ enum News {
     /// The source has responded to a poll.
     Version(Result<Option<String>, SourceError>),
     /// A module has been fetched and checked.
-    Loaded(Box<Arrived>),
+    Loaded(Box<LoadResult>),
     /// A retry of the refused Configurator is due.
     LookAgain,
 }
@@ -188,19 +188,19 @@ enum End {
 }
 
 /// The result of fetching and checking the module of a resource.
-struct Arrived {
+struct LoadResult {
     resource: Arc<resource::Configurator>,
     /// The version that the source reported before the fetch, so that a change during the fetch triggers another fetch.
     version: Result<Option<String>, SourceError>,
     loaded: Result<Loaded, Refusal>,
 }
 
-impl Keeper {
+impl Reconciler {
     pub(crate) fn new(
         shared: Arc<Shared>,
         tasks: Tasks,
         desired: Desired,
-        said: Said,
+        said: HostStatuses,
         reporter: Reporter,
         leaving: CancellationToken,
     ) -> Self {
@@ -212,7 +212,7 @@ impl Keeper {
             shared.seed,
         );
         let claim = shared.shards.as_ref().map(Shards::configurator_claim);
-        let voice = Voice::new(&shared, &desired.borrow(), said, claim.clone());
+        let status_reporter = StatusReporter::new(&shared, &desired.borrow(), said, claim.clone());
         let flows = shared.flows.subscribe();
         let namespace = desired.borrow().key().namespace;
         let is_namespaced = !namespace.is_empty();
@@ -237,7 +237,7 @@ impl Keeper {
             worker: None,
             rights,
             known,
-            voice,
+            status_reporter,
             look_again: None,
             canary: None,
             decide_at: None,
@@ -277,7 +277,7 @@ impl Keeper {
                 if let Some(worker) = self.worker.take() {
                     worker.stop().await;
                 }
-                Box::pin(self.voice.fall_silent()).await;
+                Box::pin(self.status_reporter.remove_host_entry()).await;
             }
         }
     }
@@ -287,17 +287,17 @@ impl Keeper {
         self.flows.mark_unchanged();
         self.has_other_flows(&resource);
         self.retried = resource.annotations().get(RETRY_ANNOTATION).cloned();
-        self.goes_back(&resource);
+        self.take_rollback_request(&resource);
         self.look_at_claim();
         self.take_over(&resource).await;
-        self.say().await;
+        self.publish_status_unless_loading().await;
     }
 
     /// Waits for the next event. Returns `None` when a deadline is reached.
     async fn next(
         &mut self,
         changes: &mut Option<watch::Receiver<()>>,
-    ) -> Result<Option<News>, End> {
+    ) -> Result<Option<ReconcilerEvent>, End> {
         let due = pin!(until(self.shared.clock.clone(), self.next_deadline()));
         // `select!` stores its futures twice, and a reconciler waits here nearly all the time. Passing references saves memory.
         let drained = pin!(self.tasks.drain_token().cancelled());
@@ -312,40 +312,40 @@ impl Keeper {
         let rights = pin!(self.rights.next());
         let report = pin!(next_report(self.worker.as_mut()));
         let shards = pin!(changed(changes.as_mut()));
-        let said = pin!(self.voice.hear());
+        let said = pin!(self.status_reporter.hear());
         let news = tokio::select! {
             biased;
             () = drained => return Err(End::Drained),
             () = leaving => return Err(End::OutOfScope),
             changed = desired => match changed {
-                Ok(()) => News::Desired,
+                Ok(()) => ReconcilerEvent::Desired,
                 Err(_) => return Err(End::Deleted),
             },
-            Ok(()) = flows => News::Flows,
-            () = policies => News::Policies,
-            () = parameters => News::Parameters,
-            () = rbac => News::Rbac,
-            () = usage => News::Usage,
-            reviewed = rights => News::Reviewed(reviewed),
-            report = report => News::Report(report),
-            () = shards => News::Shards,
-            claimed = next_of(&mut self.claiming) => News::Claimed(claimed),
-            () = said => News::Said,
-            answered = next_of(&mut self.asking) => News::Version(answered),
-            arrived = next_of(&mut self.loading) => News::Loaded(Box::new(arrived)),
+            Ok(()) = flows => ReconcilerEvent::Flows,
+            () = policies => ReconcilerEvent::Policies,
+            () = parameters => ReconcilerEvent::Parameters,
+            () = rbac => ReconcilerEvent::Rbac,
+            () = usage => ReconcilerEvent::Usage,
+            reviewed = rights => ReconcilerEvent::Reviewed(reviewed),
+            report = report => ReconcilerEvent::Report(report),
+            () = shards => ReconcilerEvent::Shards,
+            claimed = next_of(&mut self.claiming) => ReconcilerEvent::Claimed(claimed),
+            () = said => ReconcilerEvent::Said,
+            answered = next_of(&mut self.asking) => ReconcilerEvent::Version(answered),
+            arrived = next_of(&mut self.loading) => ReconcilerEvent::Loaded(Box::new(arrived)),
             () = due => return Ok(None),
         };
         Ok(Some(news))
     }
 
     /// Returns each timer's deadline and event. If several are due, the first in the list is handled first.
-    fn deadlines(&self) -> [(Option<Timestamp>, News); 5] {
+    fn deadlines(&self) -> [(Option<Timestamp>, ReconcilerEvent); 5] {
         [
-            (self.claim_again, News::ClaimDue),
-            (self.voice.due(), News::StatusDue),
-            (self.ask_source, News::SourceDue),
-            (self.decide_at, News::CanaryDecisionDue),
-            (self.look_again, News::LookAgain),
+            (self.claim_again, ReconcilerEvent::ClaimDue),
+            (self.status_reporter.due(), ReconcilerEvent::StatusDue),
+            (self.ask_source, ReconcilerEvent::SourceDue),
+            (self.decide_at, ReconcilerEvent::CanaryDecisionDue),
+            (self.look_again, ReconcilerEvent::LookAgain),
         ]
     }
 
@@ -354,36 +354,36 @@ impl Keeper {
     }
 
     /// Returns the first event whose deadline has passed.
-    fn due(&self) -> Option<News> {
+    fn due(&self) -> Option<ReconcilerEvent> {
         let now = self.shared.clock.now();
         let mut deadlines = self.deadlines().into_iter();
         let due = deadlines.find(|(at, _)| at.is_some_and(|at| at <= now));
         due.map(|(_, news)| news)
     }
 
-    async fn on(&mut self, news: News) {
+    async fn on(&mut self, news: ReconcilerEvent) {
         match news {
-            News::Desired => {
+            ReconcilerEvent::Desired => {
                 let resource = self.desired.borrow_and_update().clone();
                 self.failures = 0;
                 self.retry(&resource);
-                let goes_back = self.goes_back(&resource);
+                let goes_back = self.take_rollback_request(&resource);
                 self.take_over(&resource).await;
                 // This replaces any load in progress that would start a canary.
                 if goes_back {
                     self.load(&resource);
                 }
-                self.say().await;
+                self.publish_status_unless_loading().await;
             }
-            News::Flows => {
+            ReconcilerEvent::Flows => {
                 let resource = self.desired.borrow().clone();
-                if self.has_other_flows(&resource) && self.may_be_of_other_flows(&resource) {
+                if self.has_other_flows(&resource) && self.needs_reload_for_flows(&resource) {
                     self.look_again = None;
                     self.load(&resource);
-                    self.say().await;
+                    self.publish_status_unless_loading().await;
                 }
             }
-            News::Policies => {
+            ReconcilerEvent::Policies => {
                 let resource = self.desired.borrow().clone();
                 let policy = self.shared.policies.of(&resource.key().namespace);
                 if policy != self.policy && resource.metadata.deletion_timestamp.is_none() {
@@ -395,14 +395,14 @@ impl Keeper {
                     }
                 }
             }
-            News::Parameters => {
+            ReconcilerEvent::Parameters => {
                 let resource = self.desired.borrow().clone();
                 if resource.metadata.deletion_timestamp.is_none() {
                     self.failures = 0;
                     self.load(&resource);
                 }
             }
-            News::Usage => {
+            ReconcilerEvent::Usage => {
                 let resource = self.desired.borrow().clone();
                 let was_over = self.is_over_quota;
                 let is_deleted = resource.metadata.deletion_timestamp.is_some();
@@ -414,13 +414,13 @@ impl Keeper {
                     self.load(&resource);
                 }
             }
-            News::Rbac => {
+            ReconcilerEvent::Rbac => {
                 self.rights.look_again();
                 // The missing right may have been granted.
                 let now = self.shared.clock.now();
                 self.look_again = self.look_again.map(|due| due.min(now.after(AFTER_RBAC)));
             }
-            News::Reviewed(reviewed) => {
+            ReconcilerEvent::Reviewed(reviewed) => {
                 self.on_reviewed(reviewed);
                 // An API server authorizes a watch only when the watch starts, so the host must stop the worker itself. The reload does
                 // that.
@@ -430,10 +430,10 @@ impl Keeper {
                 }
                 self.write_status().await;
             }
-            News::Report(report) => {
+            ReconcilerEvent::Report(report) => {
                 self.rights.look_at(&report);
                 self.known.report = report;
-                self.voice.speak_soon();
+                self.status_reporter.schedule_write();
                 // Until the objects are listed, the count from load time applies.
                 if self.policy.quotas.objects.is_some() && self.known.report.is_listed {
                     let resource = self.desired.borrow().clone();
@@ -441,29 +441,29 @@ impl Keeper {
                     usage.set_objects(&resource.key(), &resource.metadata, self.objects());
                 }
             }
-            News::Shards => {
+            ReconcilerEvent::Shards => {
                 self.look_at_claim();
-                self.voice.speak_soon();
+                self.status_reporter.schedule_write();
             }
-            News::Claimed(claimed) => self.on_claimed(claimed),
-            News::ClaimDue => self.try_claim(),
-            News::Said => {
+            ReconcilerEvent::Claimed(claimed) => self.on_claimed(claimed),
+            ReconcilerEvent::ClaimDue => self.try_claim(),
+            ReconcilerEvent::Said => {
                 self.follow_other_hosts();
-                self.voice.speak_soon();
+                self.status_reporter.schedule_write();
             }
-            News::StatusDue => self.write_status().await,
-            News::SourceDue => self.ask_source(),
-            News::CanaryDecisionDue => self.decide_canary(),
-            News::Version(answered) => self.on_version(answered),
-            News::Loaded(arrived) => {
+            ReconcilerEvent::StatusDue => self.write_status().await,
+            ReconcilerEvent::SourceDue => self.ask_source(),
+            ReconcilerEvent::CanaryDecisionDue => self.decide_canary(),
+            ReconcilerEvent::Version(answered) => self.on_version(answered),
+            ReconcilerEvent::Loaded(arrived) => {
                 // This future is larger than all the others, so it gets its own box.
                 Box::pin(self.on_loaded(*arrived)).await;
                 self.write_status().await;
             }
-            News::LookAgain => {
+            ReconcilerEvent::LookAgain => {
                 let resource = self.desired.borrow().clone();
                 self.take_over(&resource).await;
-                self.say().await;
+                self.publish_status_unless_loading().await;
             }
         }
     }
@@ -481,7 +481,7 @@ impl Keeper {
 
     /// Returns whether a change of flows requires a reload. That is the case if the current flows yield a different machine than the running
     /// one, or if a pending load or a refusal may be based on outdated flows.
-    fn may_be_of_other_flows(&self, resource: &resource::Configurator) -> bool {
+    fn needs_reload_for_flows(&self, resource: &resource::Configurator) -> bool {
         if resource.spec.machine.is_none() || resource.metadata.deletion_timestamp.is_some() {
             return false;
         }
@@ -513,7 +513,7 @@ impl Keeper {
 
     /// Returns whether a user has just requested a rollback, which applies to all objects at once. The requested module may already be
     /// pinned and running as the canary.
-    fn goes_back(&mut self, resource: &resource::Configurator) -> bool {
+    fn take_rollback_request(&mut self, resource: &resource::Configurator) -> bool {
         let asked = resource.annotations().get(ROLLBACK_ANNOTATION).cloned();
         let is_news = asked.is_some() && asked != self.asked_back;
         self.asked_back = asked;
@@ -601,7 +601,7 @@ impl Keeper {
             let checked = match check(&shared, &flows, &resource).await {
                 Ok(checked) => checked,
                 Err(refusal) => {
-                    return Arrived {
+                    return LoadResult {
                         resource,
                         version: Ok(None),
                         loaded: Err(refusal),
@@ -611,20 +611,20 @@ impl Keeper {
             let modules = &checked.policy.modules;
             let version = source::version(&*shared.modules, &resource.spec, modules).await;
             let loaded = load(&shared, checked, &resource, before).await;
-            Arrived {
+            LoadResult {
                 resource,
                 version,
                 loaded,
             }
         };
         self.loading = Some(loading.boxed());
-        self.voice.speak_soon();
+        self.status_reporter.schedule_write();
     }
 
     /// Runs the loaded Configurator. If only the module changed, the worker is not stopped. If the result cannot run, the current worker
     /// continues, unless the refusal is a denial.
-    async fn on_loaded(&mut self, arrived: Arrived) {
-        let Arrived {
+    async fn on_loaded(&mut self, arrived: LoadResult) {
+        let LoadResult {
             resource,
             version,
             loaded,
@@ -641,7 +641,7 @@ impl Keeper {
             self.ask_again();
         }
         self.source = version.ok().flatten();
-        match loaded.and_then(|loaded| self.beside(&resource, loaded)) {
+        match loaded.and_then(|loaded| self.attach_stable_module(&resource, loaded)) {
             Ok(mut loaded) => {
                 self.parameters = loaded.parameters.take();
                 self.failures = 0;
@@ -650,7 +650,7 @@ impl Keeper {
                 if loaded.copied.is_some() {
                     self.source = None;
                 }
-                self.say_of_source(loaded.copied.clone());
+                self.report_source_error(loaded.copied.clone());
                 self.roll_out(&resource, loaded).await;
             }
             Err(refusal) => {
@@ -700,7 +700,7 @@ impl Keeper {
                 }
                 self.known.refusal = Some(refusal);
                 if self.worker.is_none() {
-                    self.reporter.say(KeeperReport {
+                    self.reporter.publish(ReconcilerReport {
                         is_bootstrapped: true,
                         is_settled: true,
                         reads_in_vain: false,
@@ -711,7 +711,7 @@ impl Keeper {
     }
 
     /// Writes the status, unless a load in progress is about to change it.
-    async fn say(&mut self) {
+    async fn publish_status_unless_loading(&mut self) {
         if self.loading.is_none() {
             self.write_status().await;
         }
@@ -721,14 +721,14 @@ impl Keeper {
     async fn write_status(&mut self) {
         let resource = self.desired.borrow().clone();
         if resource.metadata.deletion_timestamp.is_some() {
-            return self.voice.fall_silent().await;
+            return self.status_reporter.remove_host_entry().await;
         }
-        self.voice.say(&resource, &self.known).await;
+        self.status_reporter.publish(&resource, &self.known).await;
         let is_abreast =
             |other: &resource::HostStatus| other.observed_generation >= self.known.generation;
         if self.shared.shards.is_some()
-            && self.voice.speaks()
-            && self.voice.others().iter().all(is_abreast)
+            && self.status_reporter.is_status_writer()
+            && self.status_reporter.others().iter().all(is_abreast)
         {
             self.release_earlier().await;
         }
@@ -736,13 +736,13 @@ impl Keeper {
 }
 
 /// Restores the state that another host, or this host before a restart, left in the status.
-fn known_before(resource: &resource::Configurator) -> Known {
+fn known_before(resource: &resource::Configurator) -> ObservedState {
     let status = resource.status.clone().unwrap_or_default();
-    Known {
+    ObservedState {
         stable: status.module_digest,
         previous: status.previous_module_digest,
         rolled_back: status.rolled_back,
-        ..Known::default()
+        ..ObservedState::default()
     }
 }
 
@@ -770,14 +770,14 @@ pub(crate) fn start(
     shared: &Arc<Shared>,
     tasks: &Tasks,
     desired: Desired,
-    said: Said,
+    said: HostStatuses,
     reporter: Reporter,
     leaving: CancellationToken,
-    before: Option<KeeperLife>,
-) -> KeeperLife {
+    before: Option<ReconcilerLife>,
+) -> ReconcilerLife {
     let (life, lives) = watch::channel(());
     // A future stores its arguments twice, so pass a box.
-    let keeper = Box::new(Keeper::new(
+    let reconciler = Box::new(Reconciler::new(
         shared.clone(),
         tasks.clone(),
         desired,
@@ -789,8 +789,8 @@ pub(crate) fn start(
         if let Some(before) = before {
             before.end().await;
         }
-        keeper.run().await;
+        reconciler.run().await;
         drop(life);
     });
-    KeeperLife(lives)
+    ReconcilerLife(lives)
 }

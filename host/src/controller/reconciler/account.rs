@@ -8,7 +8,7 @@ use crate::host::Shared;
 use crate::impersonation::{self, ImpersonationError, acting_as};
 use crate::objects;
 use crate::resource::ConfiguratorSpec;
-use crate::rights::{Rights, Watched};
+use crate::rights::{Rights, WatchedResource};
 
 /// Checks that the API server accepts the impersonation, and that the ServiceAccount may read the module and the parameters.
 pub(super) async fn check_account(
@@ -39,7 +39,7 @@ pub(super) async fn check_account(
 pub(super) async fn check_watching(
     shared: &Shared,
     configurator: &Configurator,
-    watched: &Watched,
+    watched: &WatchedResource,
 ) -> Result<(), Refusal> {
     let mut rights = Rights::default();
     rights.reads(configurator, watched);

@@ -8,7 +8,7 @@ use configurator_core::time::Timestamp;
 use kube::{Client, ResourceExt as _};
 use tokio::sync::watch;
 
-use super::status::{self, Known, Published, transitions};
+use super::status::{self, ObservedState, Published, transitions};
 use crate::clock::SharedClock;
 use crate::host::Shared;
 use crate::resource::{Configurator, HostStatus};
@@ -20,16 +20,16 @@ const INTERVAL: Duration = Duration::from_secs(1);
 const AGAIN: Duration = Duration::from_secs(5);
 
 /// The status entries of the hosts that share the objects.
-pub type Said = watch::Receiver<Vec<HostStatus>>;
+pub type HostStatuses = watch::Receiver<Vec<HostStatus>>;
 
-pub(super) struct Voice {
+pub(super) struct StatusReporter {
     client: Client,
     clock: SharedClock,
     shards: Option<Arc<Shards>>,
     claim: Option<ConfiguratorClaim>,
     key: ObjectRef,
     uid: String,
-    said: Said,
+    said: HostStatuses,
     /// The last published combined status.
     written: Option<Published>,
     /// The last published entry of this host.
@@ -37,11 +37,11 @@ pub(super) struct Voice {
     due: Option<Timestamp>,
 }
 
-impl Voice {
+impl StatusReporter {
     pub(super) fn new(
         shared: &Shared,
         configurator: &Configurator,
-        said: Said,
+        said: HostStatuses,
         claim: Option<ConfiguratorClaim>,
     ) -> Self {
         Self {
@@ -64,7 +64,7 @@ impl Voice {
     }
 
     /// Schedules a status write. Further changes within the interval join the same write.
-    pub(super) fn speak_soon(&mut self) {
+    pub(super) fn schedule_write(&mut self) {
         self.due.get_or_insert(self.clock.now().after(INTERVAL));
     }
 
@@ -77,7 +77,7 @@ impl Voice {
 
     /// Returns whether this host writes the combined status. If hosts share the objects, one host of the group that claimed the Configurator
     /// writes it. Otherwise always true.
-    pub(super) fn speaks(&self) -> bool {
+    pub(super) fn is_status_writer(&self) -> bool {
         let claim = self.claim.as_ref();
         claim.is_none_or(|claim| claim.speaks_for(&self.uid))
     }
@@ -103,15 +103,15 @@ impl Voice {
 
     /// Writes the status if it has changed, and schedules a retry if the write fails. `configurator` is the newest known version of the
     /// resource.
-    pub(super) async fn say(&mut self, configurator: &Configurator, known: &Known) {
+    pub(super) async fn publish(&mut self, configurator: &Configurator, known: &ObservedState) {
         self.due = None;
         if self.claim.as_ref().is_some_and(|claim| !claim.is_open()) {
-            return self.fall_silent().await;
+            return self.remove_host_entry().await;
         }
         if let Some(shards) = self.shards.clone() {
-            self.say_own(&shards, known).await;
+            self.publish_host_entry(&shards, known).await;
         }
-        if !self.speaks() {
+        if !self.is_status_writer() {
             self.written = None;
             return;
         }
@@ -138,7 +138,7 @@ impl Voice {
     }
 
     /// Writes this host's entry, and removes the entries of departed hosts.
-    async fn say_own(&mut self, shards: &Shards, known: &Known) {
+    async fn publish_host_entry(&mut self, shards: &Shards, known: &ObservedState) {
         let held = u16::try_from(shards.held().len()).unwrap_or(u16::MAX);
         let own = status::host_status(known, shards.identity(), held, self.others().len() + 1);
         if self.own.as_deref() != Some(&own) {
@@ -147,7 +147,7 @@ impl Voice {
                 Err(error) => self.failed(&error),
             }
         }
-        if !self.speaks() {
+        if !self.is_status_writer() {
             return;
         }
         let (gone, _) = self.heard(shards);
@@ -160,7 +160,7 @@ impl Voice {
     }
 
     /// Removes this host's entry. If the write fails, another host eventually removes it.
-    pub(super) async fn fall_silent(&mut self) {
+    pub(super) async fn remove_host_entry(&mut self) {
         self.due = None;
         let (Some(shards), true) = (&self.shards, self.own.is_some()) else {
             return;

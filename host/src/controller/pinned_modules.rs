@@ -20,7 +20,7 @@ use crate::resource::{Configurator, ModuleSpec};
 const MAX_HELD: usize = 8;
 
 /// The earlier modules of one Configurator, as far as they are still available.
-pub(crate) struct Earlier {
+pub(crate) struct PinnedModules {
     source: Arc<dyn ModuleSource>,
     guest: GuestRuntime,
     /// The owner whose turn is used when modules queue for compilation.
@@ -37,7 +37,7 @@ pub(crate) struct Earlier {
     loading: tokio::sync::Mutex<()>,
 }
 
-impl Earlier {
+impl PinnedModules {
     /// Creates the cache for a Configurator. If runs are recorded, the recorder stores the modules with them.
     pub(crate) fn new(
         shared: &Shared,

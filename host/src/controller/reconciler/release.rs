@@ -10,14 +10,14 @@ use kube::discovery::{self, Scope};
 use kube::{Client, ResourceExt as _};
 use serde_json::json;
 
-use super::Keeper;
+use super::Reconciler;
 use super::remaining_sets::remaining_set;
 use crate::controller::finalizer::Finalizer;
-use crate::controller::report::KeeperReport;
+use crate::controller::report::ReconcilerReport;
 use crate::controller::status;
 use crate::events::{HostEvent, Subject};
 use crate::impersonation::acting_as;
-use crate::kubernetes_faults::is_of_another;
+use crate::kubernetes_faults::is_uid_mismatch;
 use crate::objects;
 use crate::resource;
 use crate::resource::SetsDeletionSpec;
@@ -33,7 +33,7 @@ const OTHERS_AGAIN: Duration = Duration::from_secs(1);
 /// The time between two checks whether a Configurator that is being deleted still has sets.
 const SETS_AGAIN: Duration = Duration::from_secs(2);
 
-impl Keeper {
+impl Reconciler {
     /// Removes the finalizers that an earlier generation placed, if the current one places none.
     pub(super) async fn release_earlier(&mut self) {
         let Some(kind) = self.kind_to_release.take() else {
@@ -82,16 +82,18 @@ impl Keeper {
             }
         };
         if let Some(found) = &found {
-            self.tell_of_sets(resource, found);
+            self.report_remaining_sets(resource, found);
             self.look_again = Some(self.shared.clock.now().after(SETS_AGAIN));
         }
         found.is_some()
     }
 
     /// Publishes an Event that explains why the deletion is blocked, once for each value of `spec.deletion.sets`.
-    fn tell_of_sets(&mut self, resource: &resource::Configurator, set: &ObjectSet) {
+    fn report_remaining_sets(&mut self, resource: &resource::Configurator, set: &ObjectSet) {
         let policy = resource.spec.deletion.sets;
-        if !self.voice.speaks() || self.told_of_sets.replace(policy) == Some(policy) {
+        if !self.status_reporter.is_status_writer()
+            || self.told_of_sets.replace(policy) == Some(policy)
+        {
             return;
         }
         let owner = &set.spec.owner;
@@ -123,17 +125,17 @@ impl Keeper {
         }
         self.known.running = None;
         self.rights.end();
-        self.reporter.say(KeeperReport {
+        self.reporter.publish(ReconcilerReport {
             is_bootstrapped: true,
             is_settled: false,
             reads_in_vain: false,
         });
-        self.voice.fall_silent().await;
+        self.status_reporter.remove_host_entry().await;
         if !is_held(resource) {
             return;
         }
         // Another host may still place finalizers.
-        if !self.voice.speaks() || !self.voice.others().is_empty() {
+        if !self.status_reporter.is_status_writer() || !self.status_reporter.others().is_empty() {
             self.look_again = Some(self.shared.clock.now().after(OTHERS_AGAIN));
             return;
         }
@@ -215,7 +217,7 @@ async fn unhold(client: &Client, resource: &resource::Configurator) -> Result<()
     let api = objects::of(client.clone(), &resource::kind_of(&key), &key.namespace);
     let params = PatchParams::default();
     match api.patch(&key.name, &params, &Patch::Merge(&body)).await {
-        Err(kube::Error::Api(status)) if status.code == 404 || is_of_another(&status) => Ok(()),
+        Err(kube::Error::Api(status)) if status.code == 404 || is_uid_mismatch(&status) => Ok(()),
         patched => patched.map(drop),
     }
 }

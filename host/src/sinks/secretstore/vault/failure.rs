@@ -22,12 +22,12 @@ pub enum Cause {
     /// The node redirects to a node that the client may not contact.
     Redirect,
     /// An unsuccessful response.
-    Status(u16, Said),
+    Status(u16, ErrorHint),
 }
 
 /// The meaning of a response's error text, which refines its status.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Said {
+pub enum ErrorHint {
     /// Another client wrote first.
     CheckAndSet,
     /// The engine is being upgraded and is briefly unavailable.
@@ -53,7 +53,7 @@ pub enum Step {
 
 /// A failed request to Vault, with its cause and message.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Trouble {
+pub struct VaultFailure {
     /// The cause of the failure.
     pub cause: Cause,
     /// A human-readable message that names the node and the problem.
@@ -62,7 +62,7 @@ pub struct Trouble {
     pub retry_after: Option<Duration>,
 }
 
-impl Trouble {
+impl VaultFailure {
     /// Converts this error to the fault of a step. `what` names the step in the message.
     pub fn fault(&self, step: Step, what: &str) -> Fault {
         let kind = kind_of(step, self.cause);
@@ -85,14 +85,14 @@ impl Trouble {
         match self.cause {
             Cause::Connect | Cause::Throttled | Cause::Redirect => true,
             Cause::Status(status, said) => {
-                matches!(status, 472 | 501 | 503) || said == Said::NoActiveNode
+                matches!(status, 472 | 501 | 503) || said == ErrorHint::NoActiveNode
             }
             Cause::Timeout | Cause::Broken | Cause::TooLong | Cause::Unreadable => false,
         }
     }
 }
 
-impl Said {
+impl ErrorHint {
     /// Classifies the error text of a response.
     pub fn of(errors: &str) -> Self {
         if errors.contains("check-and-set parameter did not match") {
@@ -131,17 +131,21 @@ fn kind_of(step: Step, cause: Cause) -> FaultKind {
         (Step::Login, Cause::TooLong | Cause::Status(_, _)) => FaultKind::SecretstoreUnavailable,
         (Step::Request, Cause::TooLong) => FaultKind::ResourceGeneric,
         (Step::Request, Cause::Status(status, said)) => match (status, said) {
-            (_, Said::Upgrading | Said::NoHandler | Said::NoActiveNode | Said::LifeIsOver) => {
-                FaultKind::SecretstoreUnavailable
-            }
-            (_, Said::CheckAndSet) => FaultKind::ResourceConflict,
-            (401 | 403, Said::Nothing) => FaultKind::ResourcePermission,
-            (404, Said::Nothing) => FaultKind::ResourceNotFound,
-            (405 | 406 | 415, Said::Nothing) => FaultKind::UnsupportedResourceOperation,
-            (409, Said::Nothing) => FaultKind::ResourceConflict,
+            (
+                _,
+                ErrorHint::Upgrading
+                | ErrorHint::NoHandler
+                | ErrorHint::NoActiveNode
+                | ErrorHint::LifeIsOver,
+            ) => FaultKind::SecretstoreUnavailable,
+            (_, ErrorHint::CheckAndSet) => FaultKind::ResourceConflict,
+            (401 | 403, ErrorHint::Nothing) => FaultKind::ResourcePermission,
+            (404, ErrorHint::Nothing) => FaultKind::ResourceNotFound,
+            (405 | 406 | 415, ErrorHint::Nothing) => FaultKind::UnsupportedResourceOperation,
+            (409, ErrorHint::Nothing) => FaultKind::ResourceConflict,
             // 412: this node has not yet seen another node's write. 429: a quota. 472, 473: a replica that does not serve this request. 501:
             // not initialized. 503: sealed. Success and redirect statuses get here only if they are unexpected.
-            (0..=399 | 408 | 412 | 425 | 429 | 472 | 473 | 500.., Said::Nothing) => {
+            (0..=399 | 408 | 412 | 425 | 429 | 472 | 473 | 500.., ErrorHint::Nothing) => {
                 FaultKind::SecretstoreUnavailable
             }
             (
@@ -156,7 +160,7 @@ fn kind_of(step: Step, cause: Cause) -> FaultKind {
                 | 426..=428
                 | 430..=471
                 | 474..=499,
-                Said::Nothing,
+                ErrorHint::Nothing,
             ) => FaultKind::ResourceGeneric,
         },
     }
@@ -183,15 +187,15 @@ mod tests {
             Cause::TooLong,
             Cause::Unreadable,
             Cause::Redirect,
-            Cause::Status(400, Said::CheckAndSet),
-            Cause::Status(400, Said::Upgrading),
-            Cause::Status(404, Said::NoHandler),
-            Cause::Status(500, Said::NoActiveNode),
-            Cause::Status(500, Said::LifeIsOver),
+            Cause::Status(400, ErrorHint::CheckAndSet),
+            Cause::Status(400, ErrorHint::Upgrading),
+            Cause::Status(404, ErrorHint::NoHandler),
+            Cause::Status(500, ErrorHint::NoActiveNode),
+            Cause::Status(500, ErrorHint::LifeIsOver),
         ];
         for cause in plain
             .into_iter()
-            .map(|status| Cause::Status(status, Said::Nothing))
+            .map(|status| Cause::Status(status, ErrorHint::Nothing))
             .chain(causes)
         {
             let kind = kind_of(Step::Request, cause);

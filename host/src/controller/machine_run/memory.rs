@@ -15,11 +15,11 @@ use super::set_claims::SetClaims;
 use super::{LeafEnd, Results};
 use crate::controller::commands::CommandRef;
 use crate::controller::handler_status::HandlerStatus;
-use crate::controller::state_store::Held;
+use crate::controller::state_store::StateHandle;
 
 /// The in-memory state of a machine between two turns: the results to pass to handlers, and the unfinished work.
-pub(crate) struct Standing {
-    pub(super) held: Held,
+pub(crate) struct MachineMemory {
+    pub(super) held: StateHandle,
     pub(super) state: State,
     /// Actions that are not executed yet.
     pub(super) pending: VecDeque<Action>,
@@ -72,8 +72,8 @@ impl Rest {
     }
 }
 
-impl Standing {
-    pub(super) fn new(held: Held, state: State) -> Box<Self> {
+impl MachineMemory {
+    pub(super) fn new(held: StateHandle, state: State) -> Box<Self> {
         Box::new(Self {
             status: HandlerStatus::new(state.status.clone()),
             held,

@@ -4,15 +4,15 @@ use std::sync::Arc;
 
 use configurator_core::configurator::{Configurator, DeletionBy};
 
-use super::Keeper;
+use super::Reconciler;
 use super::load::{Loaded, recorder};
 use super::release::hold;
 use crate::controller::driver::RunContext;
-use crate::controller::earlier::Earlier;
 use crate::controller::finalizer::Finalizer;
 use crate::controller::machine_run::MachineContext;
 use crate::controller::object_watches::ObjectWatches;
-use crate::controller::report::KeeperReport;
+use crate::controller::pinned_modules::PinnedModules;
+use crate::controller::report::ReconcilerReport;
 use crate::controller::rollout::Rollout;
 use crate::controller::state_store::StateStore;
 use crate::controller::worker::{self, WorkerParts, WorkerReport, needs_ledger};
@@ -24,7 +24,7 @@ use crate::observer::Notice;
 use crate::sets::{InventoryStore, ServedKinds, Sets};
 use crate::suspect_requests::SuspectRequests;
 
-impl Keeper {
+impl Reconciler {
     /// Returns whether the running Configurator differs from `loaded` at most in its module.
     pub(super) fn is_of_same(&self, loaded: &Loaded) -> bool {
         let Some(worker) = &self.worker else {
@@ -97,7 +97,7 @@ impl Keeper {
             shared.state_key.clone(),
         );
         let recorder = recorder(shared, &configurator);
-        let earlier = Earlier::new(shared, &self.desired.borrow(), recorder.clone());
+        let earlier = PinnedModules::new(shared, &self.desired.borrow(), recorder.clone());
         let rolled_back = self.known.rolled_back.as_ref();
         let rolled_back = rolled_back.map(|rolled_back| rolled_back.digest.clone());
         let context = Arc::new(RunContext {
@@ -136,7 +136,7 @@ impl Keeper {
         if self.shared.unreviewed.as_ref() != Some(&configurator.key) {
             self.rights.begin(configurator.clone(), watched);
         }
-        self.reporter.say(KeeperReport::default());
+        self.reporter.publish(ReconcilerReport::default());
         tracing::info!(
             configurator = %key,
             digest,

@@ -3,7 +3,7 @@
 use configurator_core::configurator::Configurator;
 use kube::api::{ApiResource, ListParams};
 
-use super::Keeper;
+use super::Reconciler;
 use crate::controller::policies::NamespacePolicy;
 use crate::controller::status::Refusal;
 use crate::host::Shared;
@@ -90,7 +90,7 @@ pub(super) async fn check_objects(
     }
 }
 
-impl Keeper {
+impl Reconciler {
     /// Updates and returns whether older Configurators use up the quota of Configurators.
     pub(super) fn look_at_quota(&mut self, resource: &resource::Configurator) -> bool {
         let usage = &self.shared.quota_usage;
@@ -109,7 +109,7 @@ impl Keeper {
     /// Returns the number of its objects on all hosts.
     pub(super) fn objects(&self) -> u64 {
         let own = self.known.report.counts.objects as u64;
-        let others = self.voice.others();
+        let others = self.status_reporter.others();
         let others = others.iter().map(|other| other.counts.objects);
         others.fold(own, u64::saturating_add)
     }

@@ -94,13 +94,13 @@ impl Entry {
 }
 
 /// The state records of one Configurator.
-pub(crate) struct StateBooks {
+pub(crate) struct StateRecords {
     config: Arc<dyn ConfigStore>,
     /// The key segment of the Configurator. See [`segment_of`].
     owner: String,
 }
 
-impl StateBooks {
+impl StateRecords {
     /// Opens the records of a Configurator.
     pub(crate) fn new(config: Arc<dyn ConfigStore>, configurator: &ObjectRef) -> Self {
         Self::of_owner(config, &segment_of(configurator))

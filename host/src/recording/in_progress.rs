@@ -23,7 +23,7 @@ const MAX_CALLS: usize = 128;
 
 /// The original calls of a run, with their modules and secrets. They stay in memory until the run ends, because a value that a call saw may
 /// later turn out to be secret.
-pub(crate) struct Taking<M> {
+pub(crate) struct RecordingInProgress<M> {
     recorder: Arc<Recorder>,
     stand_ins: StandIns,
     recording: Recording,
@@ -39,7 +39,7 @@ struct MadeCall<M> {
     results: Vec<RequestResult>,
 }
 
-impl<M: Clone + Send + 'static> Taking<M> {
+impl<M: Clone + Send + 'static> RecordingInProgress<M> {
     pub(super) fn new(recorder: Arc<Recorder>, key: [u8; 32], recording: Recording) -> Self {
         Self {
             recorder,
@@ -162,7 +162,7 @@ impl<M: Clone + Send + 'static> Taking<M> {
     }
 }
 
-impl Taking<Arc<Module>> {
+impl RecordingInProgress<Arc<Module>> {
     /// Writes the recording now, or leaves that to the backlog of the recorder.
     pub(crate) async fn finish(self, end: &'static str, guest: GuestRuntime, mode: CallMode) {
         let recorder = self.recorder.clone();
@@ -341,7 +341,7 @@ mod tests {
 
     type Handler = fn(&HandlerInput) -> HandlerOutput;
 
-    fn taking(folder: &std::path::Path) -> Taking<Handler> {
+    fn taking(folder: &std::path::Path) -> RecordingInProgress<Handler> {
         let recorder = Recorder::new(folder, DEFAULT_RECORDINGS).unwrap();
         let recording = Recording {
             version: VERSION,
@@ -355,7 +355,7 @@ mod tests {
             calls: Vec::new(),
             end: String::new(),
         };
-        Taking::new(Arc::new(recorder), [7; 32], recording)
+        RecordingInProgress::new(Arc::new(recorder), [7; 32], recording)
     }
 
     fn document(value: &Value) -> Document {
@@ -403,7 +403,7 @@ mod tests {
 
     /// Makes a call, as a host does.
     fn call(
-        taking: &mut Taking<Handler>,
+        taking: &mut RecordingInProgress<Handler>,
         handler: Handler,
         input: &HandlerInput,
         results: &[RequestResult],
@@ -414,7 +414,7 @@ mod tests {
     }
 
     /// Finishes the recording and returns its stored form.
-    fn kept_of(taking: Taking<Handler>) -> Recording {
+    fn kept_of(taking: RecordingInProgress<Handler>) -> Recording {
         let mut ended = taking.clean("succeeded".into()).ok().unwrap();
         while let Some(again) = ended.next_call() {
             ended.made(again.number, Ok((again.module)(&again.input)));

@@ -7,7 +7,7 @@ use configurator_core::canary::{CanaryDecision, CanaryPolicy, RunCounts};
 use configurator_guest::module::Module;
 use kube::ResourceExt as _;
 
-use super::Keeper;
+use super::Reconciler;
 use super::handlers::check_handlers;
 use super::load::{Loaded, without_before};
 use crate::controller::canary::{self, Canary, CanaryEnd};
@@ -19,11 +19,11 @@ use crate::resource::{self, RolledBackStatus};
 /// The time between two decisions about a canary.
 const DECIDE_AGAIN: Duration = Duration::from_secs(1);
 
-impl Keeper {
+impl Reconciler {
     /// Adds the stable module to `loaded` if the loaded module will be a canary and the stable module fits the current Configurator.
     ///
     /// A canary that was rolled back handles no object, even if no other module is available.
-    pub(super) fn beside(
+    pub(super) fn attach_stable_module(
         &self,
         resource: &resource::Configurator,
         mut loaded: Loaded,
@@ -124,13 +124,13 @@ impl Keeper {
         let notice = Notice::CanaryStarted { digest, percent };
         self.shared.observer.noticed(key, &notice);
         let own = canary.host_status(RunCounts::default(), None);
-        let progress = canary::progress(&own, &self.voice.others());
+        let progress = canary::progress(&own, &self.status_reporter.others());
         self.known.rolled_back = None;
         self.known.canary = Some(canary.status(progress, now));
         self.known.own_canary = Some(own);
         self.canary = Some(canary);
         self.decide_at = Some(now.after(DECIDE_AGAIN));
-        self.voice.speak_soon();
+        self.status_reporter.schedule_write();
     }
 
     /// Ends the canary, if there is one. `rolled_back` holds the reason if it was rolled back.
@@ -145,7 +145,7 @@ impl Keeper {
         {
             worker.roll_back();
         }
-        self.voice.speak_soon();
+        self.status_reporter.schedule_write();
     }
 
     /// Promotes the canary, rolls it back, or lets it continue. If hosts share the objects, the host that writes the status decides, and the
@@ -161,7 +161,7 @@ impl Keeper {
             worker.rollout.canary_runs(&digest),
             self.known.report.canary.as_ref(),
         );
-        let others = self.voice.others();
+        let others = self.status_reporter.others();
         let progress = canary::progress(&own, &others);
         let status = canary.status(progress, now);
         let decide = || match canary.policy.decide(progress, canary.since, now) {
@@ -172,13 +172,18 @@ impl Keeper {
             }
         };
         let ended = canary::ended_by(&digest, &others);
-        match ended.or_else(|| self.voice.speaks().then(decide).flatten()) {
+        match ended.or_else(|| {
+            self.status_reporter
+                .is_status_writer()
+                .then(decide)
+                .flatten()
+        }) {
             None => {
                 self.decide_at = Some(now.after(DECIDE_AGAIN));
                 let known = (Some(status), Some(own));
                 if (&self.known.canary, &self.known.own_canary) != (&known.0, &known.1) {
                     (self.known.canary, self.known.own_canary) = known;
-                    self.voice.speak_soon();
+                    self.status_reporter.schedule_write();
                 }
             }
             Some(CanaryEnd::Promote) => {
@@ -200,7 +205,7 @@ impl Keeper {
         let Some((digest, before)) = &self.promoted else {
             return;
         };
-        let ended = canary::ended_by(digest, &self.voice.others());
+        let ended = canary::ended_by(digest, &self.status_reporter.others());
         if let Some(CanaryEnd::RollBack(rolled_back)) = ended {
             let before = before.clone();
             self.promoted = None;

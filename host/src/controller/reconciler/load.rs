@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use configurator_core::authorization::held_by;
+use configurator_core::authorization::check_all_rules;
 use configurator_core::ceiling::Ceiling;
 use configurator_core::configurator::{Configurator, StatePlace};
 use configurator_core::request::api_version;
@@ -17,9 +17,9 @@ use super::check::Checked;
 use super::modules::{LoadedModules, ModuleLoader};
 use super::quotas::check_objects;
 use crate::controller::canary;
-use crate::controller::earlier::Earlier;
 use crate::controller::namespaces::SelectedNamespaces;
 use crate::controller::parameters::ParameterSources;
+use crate::controller::pinned_modules::PinnedModules;
 use crate::controller::related::RelatedWatch;
 use crate::controller::state_schema;
 use crate::controller::status::Refusal;
@@ -29,7 +29,7 @@ use crate::objects;
 use crate::observer::Notice;
 use crate::recording::Recorder;
 use crate::resource;
-use crate::rights::Watched;
+use crate::rights::WatchedResource;
 
 /// A Configurator that can run.
 pub(super) struct Loaded {
@@ -40,7 +40,7 @@ pub(super) struct Loaded {
     pub(super) configurator: Configurator,
     pub(super) module: Arc<Module>,
     pub(super) resource: ApiResource,
-    pub(super) watched: Watched,
+    pub(super) watched: WatchedResource,
     pub(super) related: Vec<RelatedWatch>,
     /// The namespaces that `spec.watch.namespaceSelector` selects. `None`: all.
     pub(super) namespaces: Option<SelectedNamespaces>,
@@ -91,7 +91,9 @@ pub(super) async fn load(
     let before = before.filter(|digest| *digest != module.digest().to_string());
     let stable = match (canary::policy(resource), before) {
         (Some(_), Some(before)) => {
-            let loaded = Earlier::new(shared, resource, recorder).load(&before).await;
+            let loaded = PinnedModules::new(shared, resource, recorder)
+                .load(&before)
+                .await;
             let candidate = module.digest().to_string();
             let missing = |why: String| {
                 let why = format!("{before} is unavailable: {why}");
@@ -125,7 +127,7 @@ pub(super) async fn watched_kinds(
     shared: &Shared,
     configurator: &Configurator,
     ceiling: &Ceiling,
-) -> Result<(ApiResource, Watched, Vec<RelatedWatch>), Refusal> {
+) -> Result<(ApiResource, WatchedResource, Vec<RelatedWatch>), Refusal> {
     let watch = &configurator.watch;
     let kind = GroupVersionKind::gvk(&watch.group, &watch.version, &watch.kind);
     let (resource, mut watched) = discover(shared, &kind).await?;
@@ -145,7 +147,7 @@ pub(super) async fn watched_kinds(
 pub(super) async fn discover(
     shared: &Shared,
     kind: &GroupVersionKind,
-) -> Result<(ApiResource, Watched), Refusal> {
+) -> Result<(ApiResource, WatchedResource), Refusal> {
     let (resource, capabilities) = discovery::pinned_kind(&shared.client, kind)
         .await
         .map_err(|error| {
@@ -158,7 +160,7 @@ pub(super) async fn discover(
             };
             Refusal::for_now("WatchedKindMissing", message)
         })?;
-    let watched = Watched::of(&resource, &capabilities);
+    let watched = WatchedResource::of(&resource, &capabilities);
     Ok((resource, watched))
 }
 
@@ -167,7 +169,7 @@ async fn related(
     shared: &Shared,
     configurator: &Configurator,
     ceiling: &Ceiling,
-    (owner, watched): (&ApiResource, &Watched),
+    (owner, watched): (&ApiResource, &WatchedResource),
 ) -> Result<Vec<RelatedWatch>, Refusal> {
     let mut related = Vec::new();
     for (index, kind) in configurator.watch.related.iter().enumerate() {
@@ -177,7 +179,7 @@ async fn related(
             true => &configurator.watch.namespaces[..],
             false => &[],
         };
-        held_by(&configurator.capabilities, ceiling, |rules| {
+        check_all_rules(&configurator.capabilities, ceiling, |rules| {
             rules.check_watch(&kind.group, &resource.plural, namespaces)
         })
         .map_err(|fault| {
@@ -199,7 +201,7 @@ async fn related(
 pub(super) async fn select(
     shared: &Shared,
     selector: Option<Selector>,
-    watched: &Watched,
+    watched: &WatchedResource,
 ) -> Result<Option<SelectedNamespaces>, Refusal> {
     let Some(selector) = selector else {
         return Ok(None);
@@ -220,7 +222,7 @@ pub(super) async fn select(
 /// Checks that the operator of the host lets the Configurator read what it watches.
 pub(super) fn check_watch(
     configurator: &Configurator,
-    watched: &Watched,
+    watched: &WatchedResource,
     ceiling: &Ceiling,
 ) -> Result<(), Refusal> {
     let watch = &configurator.watch;

@@ -3,7 +3,7 @@
 use futures::FutureExt as _;
 use kube::ResourceExt as _;
 
-use super::Keeper;
+use super::Reconciler;
 use crate::events::{HostEvent, Subject};
 use crate::module_source::{ModulePolicies, ModuleSource, SourceError};
 use crate::resource::ConfiguratorSpec;
@@ -21,7 +21,7 @@ pub(super) async fn version(
     Ok((!versions.is_empty()).then(|| versions.join("\n")))
 }
 
-impl Keeper {
+impl Reconciler {
     /// Polls the source for a change since the last fetch.
     pub(super) fn ask_source(&mut self) {
         self.ask_source = None;
@@ -39,14 +39,14 @@ impl Keeper {
         self.ask_again();
         match answered {
             Ok(now) if now == self.source => {
-                self.say_of_source(None);
+                self.report_source_error(None);
             }
             Ok(_) => {
                 let resource = self.desired.borrow().clone();
                 self.failures = 0;
                 self.load(&resource);
             }
-            Err(error) => self.say_of_source(Some(error.to_string())),
+            Err(error) => self.report_source_error(Some(error.to_string())),
         }
     }
 
@@ -62,7 +62,7 @@ impl Keeper {
     }
 
     /// Reports once that the source is unavailable and that the running module may be outdated. `None` clears the report.
-    pub(super) fn say_of_source(&mut self, trouble: Option<String>) {
+    pub(super) fn report_source_error(&mut self, trouble: Option<String>) {
         if self.known.old_module == trouble {
             return;
         }
@@ -78,6 +78,6 @@ impl Keeper {
             self.shared.publisher.publish(event);
         }
         self.known.old_module = trouble;
-        self.voice.speak_soon();
+        self.status_reporter.schedule_write();
     }
 }
