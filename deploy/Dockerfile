@@ -8,7 +8,7 @@ RUN apt-get update \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /source
 COPY . .
-RUN cargo build --locked --release --package configurator-host --bin configurator
+RUN cargo build --locked --release --package configurator-cli --bin configurator
 
 # The C library, the certificates of public authorities, and a user 65532.
 FROM gcr.io/distroless/cc-debian12:nonroot

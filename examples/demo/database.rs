@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use anyhow::{Result, ensure};
 use configurator_apiserver::{ApiServer, ApiServerOptions};
+use configurator_cli::plan_text::PlanText;
 use configurator_core::request::ObjectRef;
-use configurator_host::cli::plan_text::PlanText;
 use configurator_host::objects::{key_of, text};
 use configurator_host::observer::NoObserver;
 use configurator_host::preview::{PreviewRequest, Subject};

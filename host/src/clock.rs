@@ -68,7 +68,7 @@ impl Clock for VirtualClock {
 pub type SharedClock = Arc<dyn Clock>;
 
 /// Sleeps until `at`. Never returns if `at` is `None`.
-pub(crate) async fn until(clock: SharedClock, at: Option<Timestamp>) {
+pub async fn until(clock: SharedClock, at: Option<Timestamp>) {
     match at {
         Some(at) => clock.sleep(at.since(clock.now())).await,
         None => std::future::pending().await,

@@ -381,7 +381,10 @@ fn bytes(path: &str, text: &str) -> Result<u64, DeclarationError> {
 const UNITS: [(&str, u64); 3] = [("Gi", 1 << 30), ("Mi", 1 << 20), ("Ki", 1 << 10)];
 
 /// Parses a byte size: digits with an optional `Ki`, `Mi` or `Gi` suffix.
-pub(crate) fn parse_bytes(text: &str) -> Result<u64, String> {
+///
+/// # Errors
+/// Returns a message for the author if the text is malformed or the size is too large.
+pub fn parse_bytes(text: &str) -> Result<u64, String> {
     let (digits, factor) = UNITS
         .into_iter()
         .find_map(|(suffix, factor)| text.strip_suffix(suffix).map(|digits| (digits, factor)))
@@ -395,7 +398,8 @@ pub(crate) fn parse_bytes(text: &str) -> Result<u64, String> {
 }
 
 /// Formats a byte size for [`parse_bytes`], with the largest unit that keeps the value exact.
-pub(crate) fn format_bytes(bytes: u64) -> String {
+#[must_use]
+pub fn format_bytes(bytes: u64) -> String {
     let unit = UNITS
         .into_iter()
         .find(|(_, factor)| bytes > 0 && bytes.is_multiple_of(*factor));

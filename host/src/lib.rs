@@ -1,7 +1,4 @@
-//! The embeddable configurator runtime.
-//!
-//! Handlers decide and the host acts. [`host::Host`] watches the objects that Configurators select, calls their handlers in WebAssembly
-//! modules, and executes the returned requests through the [`sinks`].
+#![doc = include_str!("../README.md")]
 
 pub mod declaration;
 pub mod host;
@@ -15,7 +12,6 @@ pub mod controller;
 pub mod declarative;
 mod dry_run;
 pub mod executor;
-mod gather;
 mod headers;
 mod idempotency;
 mod identification;
@@ -25,7 +21,7 @@ pub mod ledger;
 pub mod preview;
 mod readiness;
 pub mod recording;
-mod redaction;
+pub mod redaction;
 pub mod seal;
 mod sets;
 pub mod shards;
@@ -35,7 +31,7 @@ pub mod cluster;
 pub mod events;
 pub mod metrics;
 pub mod module_source;
-mod mutex;
+pub mod mutex;
 #[cfg(any(feature = "http", feature = "oci"))]
 pub mod network;
 pub mod objects;
@@ -46,9 +42,3 @@ pub mod tasks;
 pub mod testplane;
 mod watched;
 pub mod workloads;
-
-#[cfg(feature = "apiserver")]
-pub mod simulator;
-
-#[cfg(feature = "cli")]
-pub mod cli;

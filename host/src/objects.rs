@@ -81,7 +81,8 @@ pub async fn api(
 }
 
 /// Returns whether the error means that the API has no such group, version or kind.
-pub(crate) fn is_missing(error: &kube::Error) -> bool {
+#[must_use]
+pub fn is_missing(error: &kube::Error) -> bool {
     match error {
         kube::Error::Api(status) => status.code == 404,
         kube::Error::Discovery(_) => true,
@@ -96,7 +97,8 @@ pub(crate) fn next_page(params: ListParams, page: &ListMeta) -> Option<ListParam
 }
 
 /// Formats an error with its causes. For an API error, returns the server's message.
-pub(crate) fn explained(error: &(dyn std::error::Error + 'static)) -> String {
+#[must_use]
+pub fn explained(error: &(dyn std::error::Error + 'static)) -> String {
     let mut message = error.to_string();
     let mut next = Some(error);
     while let Some(cause) = next {

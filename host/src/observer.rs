@@ -38,10 +38,55 @@ pub trait RunObserver: Send + Sync + 'static {
     fn ended(&self, _run: &Run, _end: &RunEnd) {}
 
     /// Called with a notice about the machine of an object.
-    fn told(&self, _configurator: &ObjectRef, _object: &ObjectRef, _notice: &MachineNotice) {}
+    fn machine_noticed(
+        &self,
+        _configurator: &ObjectRef,
+        _object: &ObjectRef,
+        _notice: &MachineNotice,
+    ) {
+    }
 
     /// Called with a notice about a whole Configurator.
     fn noticed(&self, _configurator: &ObjectRef, _notice: &Notice) {}
+}
+
+impl<T: RunObserver> RunObserver for Arc<T> {
+    fn may_call(&self, run: &Run) -> bool {
+        T::may_call(self, run)
+    }
+
+    fn calling(&self, run: &Run, call: &Call, module: &Module) {
+        T::calling(self, run, call, module);
+    }
+
+    fn alter(&self, run: &Run, call: &Call, output: &mut HandlerOutput) {
+        T::alter(self, run, call, output);
+    }
+
+    fn called(&self, run: &Run, call: &Call, result: &Result<HandlerOutput, CallFault>) {
+        T::called(self, run, call, result);
+    }
+
+    fn executed(&self, run: &Run, phase: &str, plan: &Plan, results: &[RequestResult]) {
+        T::executed(self, run, phase, plan, results);
+    }
+
+    fn ended(&self, run: &Run, end: &RunEnd) {
+        T::ended(self, run, end);
+    }
+
+    fn machine_noticed(
+        &self,
+        configurator: &ObjectRef,
+        object: &ObjectRef,
+        notice: &MachineNotice,
+    ) {
+        T::machine_noticed(self, configurator, object, notice);
+    }
+
+    fn noticed(&self, configurator: &ObjectRef, notice: &Notice) {
+        T::noticed(self, configurator, notice);
+    }
 }
 
 /// An event that concerns a whole Configurator.

@@ -7,9 +7,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
+use configurator_etcd::{EtcdConfigStore, EtcdOptions};
 use configurator_host::cluster::{self, Cluster};
-use configurator_host::sinks::configstore::etcd::{EtcdConfigStore, EtcdOptions};
-use configurator_host::sinks::secretstore::vault::{VaultAuth, VaultOptions, VaultSecretStore};
+use configurator_vault::{VaultAuth, VaultOptions, VaultSecretStore};
 use etcd_client::{Certificate, ConnectOptions, Identity, TlsOptions};
 use kube::Client;
 use kube::config::{KubeConfigOptions, Kubeconfig};

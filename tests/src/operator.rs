@@ -1,7 +1,7 @@
 //! Administrative access to Vault.
 
 use anyhow::{Context as _, Result};
-use configurator_host::sinks::secretstore::vault::VaultSecretStore;
+use configurator_vault::VaultSecretStore;
 use reqwest::Method;
 use serde_json::Value;
 

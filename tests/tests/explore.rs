@@ -12,9 +12,9 @@ use std::fs;
 
 use anyhow::Result;
 use configurator_guest::options::GuestOptions;
-use configurator_host::simulator::Simulator;
-use configurator_host::simulator::explore::{Coverage, Exploration, ExplorationReport, Finding};
-use configurator_host::simulator::scenario::{ObjectName, Scenario, Step};
+use configurator_simulator::Simulator;
+use configurator_simulator::explore::{Coverage, Exploration, ExplorationReport, Finding};
+use configurator_simulator::scenario::{ObjectName, Scenario, Step};
 use configurator_tests::guests;
 use configurator_tests::program::Program;
 use expect_test::{Expect, expect};

@@ -12,8 +12,8 @@ use std::path::Path;
 
 use anyhow::Result;
 use configurator_guest::options::GuestOptions;
-use configurator_host::simulator::Simulator;
-use configurator_host::simulator::scenario::Scenario;
+use configurator_simulator::Simulator;
+use configurator_simulator::scenario::Scenario;
 use configurator_tests::guests;
 use expect_test::{Expect, expect};
 

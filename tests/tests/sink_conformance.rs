@@ -20,18 +20,18 @@ use configurator_core::request::{
     ConfigAppConf, ConfigBasic, ConfigOperation, ConfigRequest, ConfigResource, ConfigTwoLayers,
     ConfigType, ConfigVerb, Operation, SecretRequest, SecretVerb,
 };
+use configurator_etcd::EtcdConfigStore;
 use configurator_host::sinks::Scope;
-use configurator_host::sinks::configstore::etcd::EtcdConfigStore;
 use configurator_host::sinks::configstore::{
     Companion, Condition, ConfigStore, ConfigTransaction, ConfigstoreSink, CurrentFence,
     EmbeddedConfigStore, Fence,
 };
-use configurator_host::sinks::secretstore::vault::{VaultAuth, VaultOptions, VaultSecretStore};
 use configurator_host::sinks::secretstore::{
     EmbeddedSecretStore, RandomSecrets, SealingKey, SecretStore, SecretstoreSink,
 };
 use configurator_tests::controlplane::ControlPlane;
 use configurator_tests::unlimited::execute;
+use configurator_vault::{VaultAuth, VaultOptions, VaultSecretStore};
 use etcd_client::GetOptions;
 use expect_test::{Expect, expect};
 use futures::future::join_all;

@@ -19,15 +19,13 @@ use anyhow::{Context as _, Result};
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_host::sinks::secretstore::SecretStore as _;
-use configurator_host::sinks::secretstore::vault::{
-    VaultAuth, VaultError, VaultOptions, VaultSecretStore,
-};
 use configurator_tests::controlplane::{
     ConnectionInfo, ControlPlane, ControlPlaneOptions, ServerAction,
 };
 use configurator_tests::guests::workspace;
 use configurator_tests::operator::Operator;
 use configurator_tests::world::PATIENCE;
+use configurator_vault::{VaultAuth, VaultError, VaultOptions, VaultSecretStore};
 use expect_test::{Expect, expect};
 use k8s_openapi::api::authentication::v1::TokenRequest;
 use k8s_openapi::api::core::v1::ServiceAccount;

@@ -89,7 +89,7 @@ impl Bench {
             What::Waits => vec!["waits".to_owned()],
             What::Modules { mut files } => {
                 guests::build(&["workload-config"])?;
-                cargo::run(&["build", "--package", "configurator-host"])?;
+                cargo::run(&["build", "--package", "configurator-cli"])?;
                 guests::build_others(&languages::tools()?)?;
                 files.push(languages::starlingmonkey()?);
                 let mut parts = vec!["modules".to_owned()];
@@ -128,7 +128,7 @@ impl Bench {
                 // Including the benchmark's package gives both the same features, so they share their build.
                 let packages = [
                     "--package",
-                    "configurator-host",
+                    "configurator-cli",
                     "--package",
                     "configurator-tests",
                 ];

@@ -39,7 +39,7 @@ impl Demo {
         cargo::run(&[
             "build",
             "--package",
-            "configurator-host",
+            "configurator-cli",
             "--bin",
             "configurator",
         ])?;

@@ -39,7 +39,7 @@ const ASK_AGAIN: Duration = Duration::from_secs(5);
 pub(crate) const CLUSTER_NAMESPACE: &str = "default";
 
 /// Returns the namespace that holds the Commands and the ConfigMap of an object in `namespace`.
-pub(crate) fn namespace_beside(namespace: &str) -> &str {
+pub fn namespace_beside(namespace: &str) -> &str {
     match namespace {
         "" => CLUSTER_NAMESPACE,
         namespace => namespace,

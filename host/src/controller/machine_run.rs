@@ -643,7 +643,7 @@ impl MachineRun {
         self.context.metrics.count_notice(configurator, notice);
         self.context
             .observer
-            .told(configurator, &self.member.key, notice);
+            .machine_noticed(configurator, &self.member.key, notice);
         if let Some(event) = notices::event_of(&self.start.configurator, &self.member, notice) {
             self.context.publisher.publish(event);
         }

@@ -47,4 +47,6 @@ pub mod supervisor;
 mod sweep;
 pub mod worker;
 
+pub use self::commands::namespace_beside;
 pub(crate) use self::machine_run::missing_handler;
+pub use self::state_store::{config_map_name, read_unverified};

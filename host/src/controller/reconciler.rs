@@ -30,9 +30,9 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use self::check::check;
-pub(crate) use self::load::check_memory;
+pub use self::load::check_memory;
 use self::load::{Loaded, load};
-pub(crate) use self::modules::check_module;
+pub use self::modules::check_module;
 use self::quotas::QUOTA_EXCEEDED;
 use super::canary::{Canary, ROLLBACK_ANNOTATION};
 use super::namespace_changes::NamespaceReceiver;

@@ -645,7 +645,7 @@ impl StateStore {
 
 /// Returns the name of the ConfigMap that holds an object's state, in the object's namespace. The name identifies the Configurator and its
 /// kind, because other Configurators may keep a state for the same object.
-pub(crate) fn config_map_name(configurator: &ObjectRef, uid: &str) -> String {
+pub fn config_map_name(configurator: &ObjectRef, uid: &str) -> String {
     let kind = match configurator.namespace.as_str() {
         "" => "ccfgr",
         _ => "cfgr",
@@ -657,7 +657,7 @@ pub(crate) fn config_map_name(configurator: &ObjectRef, uid: &str) -> String {
 ///
 /// # Errors
 /// Fails if the content is not a valid state, or if the state is kept in the config store.
-pub(crate) fn read_unverified(place: &StatePlace, carrier: &Value) -> Result<State, String> {
+pub fn read_unverified(place: &StatePlace, carrier: &Value) -> Result<State, String> {
     let carried = carried_by(place, carrier);
     let Some(text) = carried.memento else {
         return Ok(State::default());

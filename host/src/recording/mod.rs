@@ -14,9 +14,9 @@ pub use self::backlog::Backlog;
 pub(crate) use self::in_progress::RecordingInProgress;
 pub use self::index::{Index, IndexEntry};
 pub use self::recorder::{DEFAULT_RECORDING_AGE, DEFAULT_RECORDINGS, RecordError, Recorder};
-pub(crate) use self::replay::result_as_json;
+pub use self::replay::result_as_json;
 pub use self::replay::{Difference, Exactness, ReadError, Replayed};
-pub(crate) use self::ring::make_folder;
+pub use self::ring::make_folder;
 pub use self::ring::{MODULES, module_path};
 
 use configurator_core::desired::Content;
@@ -82,7 +82,8 @@ pub struct RecordedCall {
 
 impl RecordedCall {
     /// Finds the request that a result of this call belongs to. In a pipeline it may be a read, or a request of an earlier step.
-    pub(crate) fn request(&self, name: &str) -> Option<&Request> {
+    #[must_use]
+    pub fn request(&self, name: &str) -> Option<&Request> {
         let output = self.result.as_ref().ok()?;
         let planned = self
             .input

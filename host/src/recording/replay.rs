@@ -191,7 +191,7 @@ fn of_the_machine(result: &Result<HandlerOutput, CallFault>) -> bool {
 }
 
 /// Converts a result to a JSON value, so that documents compare by content.
-pub(crate) fn result_as_json(result: &Result<HandlerOutput, CallFault>) -> Value {
+pub fn result_as_json(result: &Result<HandlerOutput, CallFault>) -> Value {
     match result {
         Ok(output) => serde_json::to_value(output),
         Err(fault) => serde_json::to_value(fault).map(|fault| serde_json::json!({"fault": fault})),

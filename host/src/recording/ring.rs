@@ -169,7 +169,10 @@ fn line_of(entry: &IndexEntry) -> io::Result<Vec<u8>> {
 }
 
 /// Creates a folder for recordings that only its owner can access.
-pub(crate) fn make_folder(folder: &Path) -> io::Result<()> {
+///
+/// # Errors
+/// Fails if the folder cannot be created.
+pub fn make_folder(folder: &Path) -> io::Result<()> {
     let mut made = fs::DirBuilder::new();
     made.recursive(true).mode(0o700).create(folder)
 }

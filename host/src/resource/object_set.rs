@@ -8,6 +8,9 @@ use kube::{CustomResource, CustomResourceExt as _, KubeSchema};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+/// The maximum number of members that the status of an `ObjectSet` lists.
+pub const MAX_LISTED_MEMBERS: usize = 100;
+
 /// The inventory of one desired set: the members that a Configurator has created for one owner. The host writes it; do not edit it. It is
 /// the parent of an ApplySet, so `kubectl apply --prune` does not delete its members.
 #[derive(CustomResource, KubeSchema, Serialize, Deserialize, Clone, Debug, PartialEq, Hash)]

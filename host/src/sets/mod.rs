@@ -38,7 +38,6 @@ pub(crate) use self::inventory::InventoryStore;
 pub(crate) use self::kinds::ServedKinds;
 pub(crate) use self::reconcile::SetRun;
 pub(crate) use self::registry::Sets;
-pub(crate) use self::status::MAX_LISTED;
 pub(crate) use self::stores::{Stores, poll};
 pub(crate) use self::watches::{MemberEvent, MemberWatches, WatchOptions};
 

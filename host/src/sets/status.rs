@@ -9,7 +9,9 @@ use configurator_core::graph::plan::{EntryState, Plan, SetState};
 use configurator_core::graph::removal::RemovalState;
 use configurator_core::time::Timestamp;
 
-use crate::resource::object_set::{MemberStatus, ObjectSetStatus, SetCondition, SetOwner};
+use crate::resource::object_set::{
+    MAX_LISTED_MEMBERS, MemberStatus, ObjectSetStatus, SetCondition, SetOwner,
+};
 
 /// The state of a set whose change would delete more members than is allowed.
 pub(super) const UNCONFIRMED: &str = "Unconfirmed";
@@ -17,8 +19,6 @@ pub(super) const UNCONFIRMED: &str = "Unconfirmed";
 const SUSPENDED: &str = "Suspended";
 /// The state of a set that was changed externally and that no handler currently maintains.
 const DRIFTED: &str = "Drifted";
-/// The maximum number of members listed in the status.
-pub(crate) const MAX_LISTED: usize = 100;
 /// The maximum length of a reason, in characters.
 const MAX_REASON: usize = 1024;
 
@@ -42,7 +42,7 @@ pub(super) fn of_plan(
     let mut unready: Vec<_> = unready.collect();
     // Keep only the most relevant entries, because a set may have more than a user can read.
     unready.sort_by_key(|(_, (_, state))| rank(name_of_state(state)));
-    unready.truncate(MAX_LISTED);
+    unready.truncate(MAX_LISTED_MEMBERS);
     let unready = unready
         .into_iter()
         .map(|(index, (entry, state))| MemberStatus {
@@ -163,7 +163,7 @@ fn status(
                 false => format!("{}: {}", first.object, first.reason),
             })
     });
-    listed.truncate(MAX_LISTED);
+    listed.truncate(MAX_LISTED_MEMBERS);
     ObjectSetStatus {
         state: state.to_owned(),
         objects: u32::try_from(members.len()).unwrap_or(u32::MAX),

@@ -7,7 +7,7 @@ pub mod http;
 pub mod kubernetes;
 pub mod partitions;
 pub mod secretstore;
-mod throttle;
+pub mod throttle;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -132,12 +132,12 @@ impl Sink for AbsentSink {
 }
 
 /// Returns whether an HTTP method is safe, meaning that it changes nothing (RFC 9110, section 9.2.1).
-pub(crate) fn is_safe(method: &str) -> bool {
+pub fn is_safe(method: &str) -> bool {
     matches!(method, "GET" | "HEAD" | "OPTIONS" | "TRACE")
 }
 
 /// Returns the fault for an operation that was routed to the wrong sink.
-pub(crate) fn misrouted(operation: &AuthorizedOperation, sink: SinkName) -> Fault {
+pub fn misrouted(operation: &AuthorizedOperation, sink: SinkName) -> Fault {
     Fault::new(
         FaultKind::UnsupportedResourceOperation,
         format!(

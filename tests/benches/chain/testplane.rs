@@ -16,7 +16,8 @@ use crate::row;
 const TESTS: usize = 1_000;
 /// Chainsaw runs this many tests with each value of `--parallel`, and then all with the best.
 const TRIAL: usize = 200;
-const PARALLEL: [usize; 3] = [25, 100, 200];
+/// Each is well below [`TRIAL`]: a value that starts all its tests at once looks best there, and is the slowest for the whole suite.
+const PARALLEL: [usize; 3] = [25, 50, 100];
 
 /// The cost in seconds, excluding the startup time measured with a single test.
 #[derive(Clone, Copy)]
@@ -117,7 +118,8 @@ fn write_suite(folder: &Path, count: usize) -> Result<()> {
         ];
         let test = json!({
             "apiVersion": "chainsaw.kyverno.io/v1alpha1", "kind": "Test", "metadata": {"name": format!("t{number}")},
-            "spec": {"steps": operations.map(|operation| json!({"try": [operation]}))},
+            // The random namespaces of chainsaw collide when many tests run at a time.
+            "spec": {"namespace": format!("test-t{number}"), "steps": operations.map(|operation| json!({"try": [operation]}))},
         });
         let own = folder.join(format!("chainsaw/t{number}"));
         std::fs::create_dir_all(&own)?;

@@ -4,13 +4,13 @@ use std::sync::Arc;
 
 use anyhow::Result;
 use configurator_core::layers::Write;
+use configurator_etcd::EtcdConfigStore;
 use configurator_host::sinks::configstore::ConfigStore as _;
-use configurator_host::sinks::configstore::etcd::EtcdConfigStore;
 use configurator_host::sinks::secretstore::SecretStore as _;
-use configurator_host::sinks::secretstore::vault::{VaultOptions, VaultSecretStore};
 use configurator_tests::configurator::scripted;
 use configurator_tests::operator::Operator;
 use configurator_tests::world::{Servers, World};
+use configurator_vault::{VaultOptions, VaultSecretStore};
 use expect_test::expect;
 use serde_json::{Value, json};
 

@@ -1,9 +1,9 @@
 //! Vault tokens that expire or are revoked while the host works.
 
 use anyhow::Result;
-use configurator_host::sinks::secretstore::vault::VaultAuth;
 use configurator_tests::controlplane::ControlPlane;
 use configurator_tests::operator::Operator;
+use configurator_vault::VaultAuth;
 use serde_json::json;
 
 use crate::scene::{Options, Scene, patiently};

@@ -278,7 +278,7 @@ async fn a_flow_whose_handler_has_gone_is_interrupted() -> Result<()> {
 struct Journal(Arc<Mutex<Vec<String>>>);
 
 impl RunObserver for Journal {
-    fn told(&self, _: &ObjectRef, object: &ObjectRef, notice: &MachineNotice) {
+    fn machine_noticed(&self, _: &ObjectRef, object: &ObjectRef, notice: &MachineNotice) {
         let notice = format!("{object}: {notice:?}");
         // Omit the duration and the Command's identity.
         let told = notice

@@ -71,7 +71,7 @@ fn a_collector_that_is_away_is_named_once_and_harms_nothing() -> Result<()> {
     let complaint = String::from_utf8(output.stderr)?.replace(&free.to_string(), "ADDRESS");
     let (_, complaint) = complaint.split_once(" WARN ").unwrap();
     expect![[r#"
-        configurator_host::cli::telemetry: traces cannot be sent to http://ADDRESS; they are dropped error=Operation failed: HTTP export failed: network error
+        configurator_cli::telemetry: traces cannot be sent to http://ADDRESS; they are dropped error=Operation failed: HTTP export failed: network error
     "#]].assert_eq(complaint);
     Ok(())
 }

@@ -1,8 +1,8 @@
 //! Previews of sets, requests and machines.
 
 use anyhow::Result;
+use configurator_cli::plan_text::PlanText;
 use configurator_core::request::ObjectRef;
-use configurator_host::cli::plan_text::PlanText;
 use configurator_host::preview::{Preview, PreviewRequest, Subject};
 use expect_test::{Expect, expect};
 use kube::api::{Patch, PatchParams};

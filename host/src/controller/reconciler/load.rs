@@ -305,7 +305,7 @@ pub(super) fn without_before(
 }
 
 /// Checks that one call of the Configurator fits into `memory`, the total guest memory of the host in bytes.
-pub(crate) fn check_memory(configurator: &Configurator, memory: u64) -> Result<(), Refusal> {
+pub fn check_memory(configurator: &Configurator, memory: u64) -> Result<(), Refusal> {
     let wanted = configurator.limits.memory;
     if wanted <= memory {
         return Ok(());

@@ -117,7 +117,7 @@ impl ModuleLoader<'_> {
 }
 
 /// Checks that the module is the pinned one and has the handlers that the Configurator names.
-pub(crate) fn check_module(
+pub fn check_module(
     declared: DeclaredModule<'_>,
     configurator: &Configurator,
     module: &Module,

@@ -101,17 +101,23 @@ impl Fence {
         &self.key
     }
 
-    pub(super) fn value(&self) -> String {
+    /// Returns the value that the fence's key must have.
+    #[must_use]
+    pub fn value(&self) -> String {
         format!("{} {} {}", self.number, self.holder, self.term)
     }
 
     /// Returns the read that shows whether the fence still holds.
-    pub(super) fn read(&self) -> Read {
+    #[must_use]
+    pub fn read(&self) -> Read {
         Read::Key(self.key.clone())
     }
 
-    /// Fails unless every fence matches the stored values.
-    pub(super) fn check(fences: &[Self], stored: &BTreeMap<String, String>) -> Result<(), Fault> {
+    /// Checks that every fence matches the stored values.
+    ///
+    /// # Errors
+    /// Fails with `ConfigstoreUnavailable` if another host has taken over.
+    pub fn check(fences: &[Self], stored: &BTreeMap<String, String>) -> Result<(), Fault> {
         let stands = |fence: &&Self| stored.get(&fence.key) != Some(&fence.value());
         match fences.iter().find(stands) {
             None => Ok(()),

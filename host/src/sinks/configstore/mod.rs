@@ -2,8 +2,6 @@
 
 mod claimed;
 mod embedded;
-#[cfg(feature = "etcd")]
-pub mod etcd;
 mod fence;
 mod host_keys;
 mod transaction;
@@ -125,8 +123,10 @@ impl ConfigStore for Arc<dyn ConfigStore> {
 /// A condition on a key that a write depends on.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Condition {
-    key: String,
-    value: Option<String>,
+    /// The key.
+    pub key: String,
+    /// The value that the key must have. `None` if the key must be absent.
+    pub value: Option<String>,
 }
 
 impl Condition {
@@ -153,7 +153,8 @@ impl Condition {
     }
 
     /// Returns the read that shows whether the condition holds.
-    pub(crate) fn read(&self) -> Read {
+    #[must_use]
+    pub fn read(&self) -> Read {
         Read::Key(self.key.clone())
     }
 

@@ -2,8 +2,6 @@
 
 mod embedded;
 mod sealing_key;
-#[cfg(feature = "vault")]
-pub mod vault;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -22,7 +20,7 @@ use serde::Serialize;
 use serde_json::value::RawValue;
 
 pub use self::embedded::{EmbeddedSecretStore, OpenSecretsError};
-pub(crate) use self::sealing_key::random;
+pub use self::sealing_key::random;
 pub use self::sealing_key::{KeyError, SealingKey};
 use super::partitions::{NoPartitions, Partitions, partition};
 use super::{Scope, Sink, misrouted};
@@ -37,7 +35,7 @@ const MAX_NAME: usize = 512;
 const MAX_VALUE: usize = 1 << 20;
 
 /// Returns whether a secret belongs to the host itself. No request can reach it.
-pub(crate) fn is_host_secret(name: &str) -> bool {
+pub fn is_host_secret(name: &str) -> bool {
     configurator_core::partition::within(name).starts_with("configurator.dev/")
 }
 
@@ -287,7 +285,7 @@ fn answer(name: &str, secret: &Secret, changed: bool) -> Result<Answer, Fault> {
 }
 
 /// Returns the fault for an update whose version differs from the stored one. Version `0` means that the secret does not exist.
-pub(crate) fn other_version(name: &str, wanted: u64, stored: u64) -> Fault {
+pub fn other_version(name: &str, wanted: u64, stored: u64) -> Fault {
     let stored = match stored {
         0 => "the secret store has no such secret".to_owned(),
         version => format!("the secret store has version {version}"),

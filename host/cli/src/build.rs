@@ -1,0 +1,134 @@
+//! `configurator build` and `configurator new`.
+
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::time::Instant;
+
+use clap::Args;
+use configurator_build::{Build, BuildError, Built, Language, Progress, Scaffold, Tools};
+
+use crate::settings::user_folder;
+use crate::terminal::{BAD, FAINT, GOOD, NAME};
+
+/// Build a module.
+#[derive(Args)]
+pub struct BuildArgs {
+    /// Folder with the sources of the module.
+    #[arg(default_value = ".", value_name = "DIR")]
+    folder: PathBuf,
+    /// Where to write the component: a file, or an existing folder. Default: the module's folder.
+    #[arg(short, long, value_name = "PATH")]
+    output: Option<PathBuf>,
+    /// Language of the module, if the folder has manifests of several languages.
+    #[arg(long)]
+    language: Option<Language>,
+    /// Omit the git revision from the component, so that the same sources always produce the same digest.
+    #[arg(long)]
+    no_revision: bool,
+}
+
+/// Create a module.
+#[derive(Args)]
+pub struct NewArgs {
+    /// Language: rust, go, javascript, typescript, python or c.
+    language: Language,
+    /// Name of the module: lower-case letters, digits and hyphens.
+    name: String,
+    /// Folder to create. Default: the name of the module.
+    #[arg(long, value_name = "DIR")]
+    folder: Option<PathBuf>,
+}
+
+/// Builds a module and prints the compiler output.
+///
+/// # Errors
+/// Fails if the module cannot be built. The error explains how to fix the problem.
+pub fn build(args: &BuildArgs) -> anyhow::Result<ExitCode> {
+    let since = Instant::now();
+    let build = Build {
+        folder: args.folder.clone(),
+        language: args.language,
+        output: args.output.clone(),
+        cache: work_folder(),
+        with_revision: !args.no_revision,
+        tools: Tools::from_env(),
+    };
+    match build.run(&mut shown) {
+        Ok(built) => {
+            print_built(&built, since);
+            Ok(ExitCode::SUCCESS)
+        }
+        // The compiler output was already printed above.
+        Err(error @ BuildError::Failed { .. }) => {
+            anstream::eprintln!("{BAD}✗{BAD:#} {error}");
+            Ok(ExitCode::FAILURE)
+        }
+        Err(error) => Err(error.into()),
+    }
+}
+
+/// Returns the folder for intermediate build files.
+pub(super) fn work_folder() -> PathBuf {
+    user_folder("XDG_CACHE_HOME", ".cache")
+        .unwrap_or_else(std::env::temp_dir)
+        .join("build")
+}
+
+/// Prints one line of build progress.
+pub(super) fn shown(progress: Progress<'_>) {
+    match progress {
+        Progress::Step(step) => anstream::eprintln!("{FAINT}…{FAINT:#} {step}"),
+        Progress::Said(line) => anstream::eprintln!("  {line}"),
+    }
+}
+
+/// Prints a summary of the built module.
+pub(super) fn print_built(built: &Built, since: Instant) {
+    let Built {
+        path,
+        size,
+        language,
+        metadata,
+    } = built;
+    let version = metadata.version.as_deref().unwrap_or_default();
+    anstream::println!(
+        "{GOOD}✓{GOOD:#} {NAME}{}{NAME:#} {version} {FAINT}({language}, {} kB, {:.1?}){FAINT:#} {}",
+        metadata.name,
+        size.div_ceil(1000),
+        since.elapsed(),
+        path.display()
+    );
+}
+
+/// Creates a module and prints the next steps.
+///
+/// # Errors
+/// Fails if the destination is already in use or cannot be written.
+pub fn new(args: &NewArgs) -> anyhow::Result<ExitCode> {
+    let NewArgs {
+        language,
+        name,
+        folder,
+    } = args;
+    let mut scaffold = Scaffold::within(Path::new(""), *language, name);
+    if let Some(folder) = folder {
+        scaffold.folder.clone_from(folder);
+    }
+    let files = scaffold.make()?;
+    for file in files.iter().filter(|file| !file.starts_with("sdk")) {
+        anstream::println!("{FAINT}+{FAINT:#} {}", scaffold.folder.join(file).display());
+    }
+    anstream::println!(
+        "{FAINT}+{FAINT:#} {} {FAINT}(the SDK){FAINT:#}",
+        scaffold.folder.join("sdk").display()
+    );
+    anstream::println!("\n{GOOD}✓{GOOD:#} {NAME}{name}{NAME:#}, a module in {language}. Now:\n");
+    let mut steps = vec![format!("cd {}", scaffold.folder.display())];
+    steps.extend(language.preparation().map(str::to_owned));
+    steps.push("configurator build        # its sources to a component".to_owned());
+    steps.push("configurator simulate .   # its scenarios, without a cluster".to_owned());
+    for step in steps {
+        anstream::println!("  {step}");
+    }
+    Ok(ExitCode::SUCCESS)
+}

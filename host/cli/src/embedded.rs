@@ -1,0 +1,159 @@
+//! The embedded API, config store and secret store. They are the default and need no external server.
+
+use std::os::unix::fs::DirBuilderExt as _;
+use std::path::{Path, PathBuf};
+
+use anyhow::Context as _;
+use configurator_apiserver::{ApiServer, ApiServerOptions};
+use configurator_background::work::Background;
+use configurator_store::{Store, StoreOptions};
+use kube::Client;
+
+use crate::settings::{Settings, user_folder};
+use configurator_host::clock::{Clock as _, SystemClock};
+use configurator_host::sinks::configstore::EmbeddedConfigStore;
+use configurator_host::sinks::secretstore::{EmbeddedSecretStore, SealingKey};
+use configurator_host::workloads;
+
+/// Opens the embedded config store in the data folder, or in memory if no data folder is set.
+///
+/// # Errors
+/// Fails if the file is damaged, is locked by another process, or cannot be created.
+pub fn open_config_store(settings: &Settings) -> anyhow::Result<EmbeddedConfigStore> {
+    Ok(match &settings.data_dir {
+        None => EmbeddedConfigStore::memory(),
+        Some(folder) => {
+            make_folder(folder)?;
+            EmbeddedConfigStore::open(&folder.join("config.redb"))?
+        }
+    })
+}
+
+/// Opens the embedded secret store in the data folder, or in memory if no data folder is set.
+///
+/// # Errors
+/// Fails if the file is damaged, is locked by another process, is sealed with a different key, or cannot be created.
+pub async fn open_secret_store(settings: &Settings) -> anyhow::Result<EmbeddedSecretStore> {
+    Ok(match &settings.data_dir {
+        None => EmbeddedSecretStore::memory(&SealingKey::random()?),
+        Some(folder) => {
+            make_folder(folder)?;
+            let sealed = folder.join("secrets.redb");
+            let key = sealing_key(settings, &sealed)?;
+            EmbeddedSecretStore::open(&sealed, &key).await?
+        }
+    })
+}
+
+/// Opens the embedded API in the data folder, or in memory if no data folder is set. The API encodes large lists on `background`.
+///
+/// # Errors
+/// Fails if the file is damaged, is locked by another process, or cannot be created.
+pub async fn open_api(settings: &Settings, background: Background) -> anyhow::Result<ApiServer> {
+    let store = match &settings.data_dir {
+        None => Store::memory(),
+        Some(folder) => {
+            make_folder(folder)?;
+            Store::open(&folder.join("cluster.redb"), StoreOptions::default())?
+        }
+    };
+    ApiServer::open(store, api_options(settings, background))
+        .await
+        .context("the embedded API cannot be opened")
+}
+
+fn api_options(settings: &Settings, background: Background) -> ApiServerOptions {
+    let mut options = ApiServerOptions::new(|| {
+        jiff::Timestamp::from_millisecond(SystemClock.now().as_millis()).unwrap_or_default()
+    });
+    options.background = background;
+    options.namespace_defaults = settings.namespace_defaults || settings.workloads;
+    options
+}
+
+/// Checks that one of the module folders contains the workloads module. Falls back to the output folder of `cargo xtask guests`.
+///
+/// # Errors
+/// Fails if no folder contains the module.
+pub fn find_workloads(folders: &mut Vec<PathBuf>) -> anyhow::Result<()> {
+    let has_module = |folder: &PathBuf| folder.join(workloads::MODULE).is_file();
+    if folders.iter().any(has_module) {
+        return Ok(());
+    }
+    folders.push(built_modules().filter(has_module).with_context(|| {
+        format!(
+            "--workloads needs the module {}: build it with `cargo xtask guests workloads stages`, or name its folder with --modules",
+            workloads::MODULE
+        )
+    })?);
+    Ok(())
+}
+
+/// Returns the output folder of `cargo xtask guests`.
+pub fn built_modules() -> Option<PathBuf> {
+    user_folder("XDG_CACHE_HOME", ".cache").map(|cache| cache.join("guests"))
+}
+
+/// Creates a `Background` from the settings.
+pub fn background(settings: &Settings) -> Background {
+    let given = settings.background_work;
+    given.map_or_else(Background::default, |work| Background::new(work.get()))
+}
+
+/// Returns a client that calls the embedded API directly, without a socket.
+pub fn client(server: &ApiServer) -> Client {
+    Client::new(server.clone(), "default")
+}
+
+/// Creates the data folder with owner-only access, because it holds the token and the key of the API.
+fn make_folder(folder: &Path) -> anyhow::Result<()> {
+    std::fs::DirBuilder::new()
+        .recursive(true)
+        .mode(0o700)
+        .create(folder)
+        .with_context(|| format!("cannot make the data folder {}", folder.display()))
+}
+
+/// Returns the key of the store at `sealed`. Generates a missing key, unless the store already exists.
+fn sealing_key(settings: &Settings, sealed: &Path) -> anyhow::Result<SealingKey> {
+    if let Some(text) = &settings.secret_key {
+        return Ok(SealingKey::from_text(text, "the setting secret_key")?);
+    }
+    let file: PathBuf = match &settings.secret_key_file {
+        Some(file) => file.clone(),
+        None => user_folder("XDG_CONFIG_HOME", ".config")
+            .context("there is no home folder to keep the key of the secret store in; give --secret-key-file")?
+            .join("secret.key"),
+    };
+    if sealed.exists() && !file.exists() {
+        anyhow::bail!(
+            "{} is sealed with a key that was in {}, which is gone: put the key back, or move the store away to start with an empty one",
+            sealed.display(),
+            file.display()
+        );
+    }
+    Ok(SealingKey::from_file(&file)?)
+}
+
+/// Atomically writes a file that only its owner can read.
+///
+/// # Errors
+/// Fails if the file cannot be written.
+pub fn write_private(file: &Path, text: &str) -> anyhow::Result<()> {
+    use std::io::Write as _;
+    use std::os::unix::fs::OpenOptionsExt as _;
+    let aside = file.with_extension("new");
+    let write = || {
+        let mut open = std::fs::OpenOptions::new();
+        let mut new = open
+            .write(true)
+            .create(true)
+            .truncate(true)
+            .mode(0o600)
+            .open(&aside)?;
+        new.write_all(text.as_bytes())?;
+        new.sync_all()?;
+        std::fs::rename(&aside, file)
+    };
+    write().with_context(|| format!("cannot write {}", file.display()))
+}

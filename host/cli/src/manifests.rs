@@ -1,0 +1,363 @@
+//! Manifests: YAML files with objects.
+
+use std::io::{ErrorKind, Write as _};
+use std::num::NonZeroUsize;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::thread;
+
+use anyhow::{Context as _, bail};
+use configurator_schema::Schema;
+use kube::Client;
+use kube::api::{PatchParams, ValidationDirective};
+use serde_json::Value;
+
+use configurator_host::declaration::FlowSet;
+use configurator_host::objects::{self, ObjectError};
+use configurator_host::resource;
+use configurator_host::resource::flow;
+
+/// The field manager for objects that are applied from files.
+const MANAGER: &str = "configurator-run";
+/// The minimum number of files that justifies an additional thread.
+const MIN_FILES_PER_THREAD: usize = 32;
+
+/// An object read from a manifest file.
+#[derive(Debug, Clone)]
+pub struct Manifest {
+    /// The file.
+    pub file: PathBuf,
+    /// The object.
+    pub object: Value,
+}
+
+impl Manifest {
+    /// Returns the object's kind.
+    pub fn kind(&self) -> &str {
+        objects::text(&self.object, "/kind")
+    }
+
+    /// Returns the object's name.
+    pub fn name(&self) -> &str {
+        objects::text(&self.object, "/metadata/name")
+    }
+
+    /// Returns whether the object is a Configurator or a ClusterConfigurator.
+    pub fn is_configurator(&self) -> bool {
+        resource::is_configurator(&self.object)
+    }
+
+    /// Parses the object as a Configurator.
+    ///
+    /// # Errors
+    /// Fails if the object does not have the structure of a Configurator.
+    pub fn configurator(&self) -> Result<resource::Configurator, serde_json::Error> {
+        resource::read(self.object.clone())
+    }
+}
+
+/// Reads all objects from these files. For a folder, reads each YAML or JSON file in it.
+///
+/// # Errors
+/// Fails if a file cannot be read or contains a document that is not a Kubernetes object.
+pub fn read(paths: &[PathBuf]) -> anyhow::Result<Vec<Manifest>> {
+    let files = paths.iter().map(|path| files_at(path));
+    let files = files.collect::<anyhow::Result<Vec<_>>>()?.concat();
+    let cores = thread::available_parallelism().map_or(1, NonZeroUsize::get);
+    let share = files.len().div_ceil(cores).max(MIN_FILES_PER_THREAD);
+    let mut shares = files.chunks(share);
+    let own = shares.next().unwrap_or_default();
+    thread::scope(|scope| {
+        let readers = Vec::from_iter(shares.map(|files| scope.spawn(|| read_files(files))));
+        let mut manifests = read_files(own)?;
+        for reader in readers {
+            let read = reader.join();
+            manifests.extend(read.unwrap_or_else(|panic| std::panic::resume_unwind(panic))?);
+        }
+        Ok(manifests)
+    })
+}
+
+/// Returns the path itself for a file. For a folder, returns its YAML and JSON files, sorted by name.
+fn files_at(path: &Path) -> anyhow::Result<Vec<PathBuf>> {
+    if !path.is_dir() {
+        return Ok(vec![path.to_owned()]);
+    }
+    let mut files: Vec<PathBuf> = std::fs::read_dir(path)
+        .with_context(|| format!("cannot read the folder {}", path.display()))?
+        .filter_map(|entry| Some(entry.ok()?.path()))
+        .filter(|file| {
+            matches!(
+                file.extension().and_then(|e| e.to_str()),
+                Some("yaml" | "yml" | "json")
+            )
+        })
+        .collect();
+    files.sort();
+    Ok(files)
+}
+
+fn read_files(files: &[PathBuf]) -> anyhow::Result<Vec<Manifest>> {
+    let mut manifests = Vec::new();
+    for file in files {
+        read_file(file, &mut manifests)?;
+    }
+    Ok(manifests)
+}
+
+fn read_file(file: &Path, manifests: &mut Vec<Manifest>) -> anyhow::Result<()> {
+    let text =
+        std::fs::read_to_string(file).with_context(|| format!("cannot read {}", file.display()))?;
+    let documents: Vec<Value> = serde_saphyr::from_multiple(&text)
+        .map_err(|error| anyhow::anyhow!("{} is no YAML: {error}", file.display()))?;
+    for document in documents {
+        let items = match document.get("items") {
+            Some(Value::Array(items)) if document.get("kind") == Some(&"List".into()) => {
+                items.clone()
+            }
+            _ => vec![document],
+        };
+        for object in items.into_iter().filter(|object| !object.is_null()) {
+            let manifest = Manifest {
+                file: file.to_owned(),
+                object: flow::resource_of(object),
+            };
+            if manifest.kind().is_empty()
+                || objects::text(&manifest.object, "/apiVersion").is_empty()
+            {
+                bail!(
+                    "{} holds something without apiVersion and kind",
+                    file.display()
+                );
+            }
+            manifests.push(manifest);
+        }
+    }
+    Ok(())
+}
+
+/// Returns the flows among these manifests.
+///
+/// # Errors
+/// Fails if a flow cannot be parsed.
+pub fn flows(manifests: &[Manifest]) -> anyhow::Result<FlowSet> {
+    let is_flow = |manifest: &&Manifest| {
+        matches!(manifest.kind(), "Flow" | "ClusterFlow")
+            && objects::text(&manifest.object, "/apiVersion").starts_with("configurator.dev/")
+    };
+    let flows = manifests.iter().filter(is_flow).map(|manifest| {
+        flow::read(manifest.object.clone())
+            .with_context(|| format!("{} {}", manifest.file.display(), manifest.name()))
+    });
+    flows.collect()
+}
+
+/// Applies the objects in this order: CustomResourceDefinitions, namespaces, other objects, Configurators.
+///
+/// # Errors
+/// Fails if the API rejects an object. The message names the object and its file.
+pub async fn apply(client: &Client, mut manifests: Vec<Manifest>) -> anyhow::Result<()> {
+    manifests.sort_by_key(|manifest| match manifest.kind() {
+        "CustomResourceDefinition" => 0,
+        "Namespace" => 1,
+        "Configurator" | "ClusterConfigurator" => 3,
+        _ => 2,
+    });
+    for manifest in manifests {
+        let named = format!(
+            "{} {:?} of {}",
+            manifest.kind(),
+            manifest.name(),
+            manifest.file.display()
+        );
+        apply_one(client, &manifest)
+            .await
+            .with_context(|| format!("cannot apply {named}"))?;
+    }
+    Ok(())
+}
+
+async fn apply_one(client: &Client, manifest: &Manifest) -> anyhow::Result<()> {
+    let params = PatchParams {
+        field_validation: Some(ValidationDirective::Strict),
+        ..PatchParams::apply(MANAGER).force()
+    };
+    objects::apply(client, &manifest.object, &params).await?;
+    Ok(())
+}
+
+/// Applies the host's CustomResourceDefinitions and waits until they are served. Skips a definition that is already up to date. Uses an
+/// existing definition unchanged if the host is forbidden to update it, because in a cluster the host does not own the definitions.
+///
+/// # Errors
+/// Fails if a definition is missing and the API refuses to create it.
+pub async fn apply_crds(client: &Client) -> anyhow::Result<()> {
+    for definition in resource::definitions() {
+        apply_crd(client, definition).await?;
+    }
+    Ok(())
+}
+
+async fn apply_crd(client: &Client, object: Value) -> anyhow::Result<()> {
+    let api_version = objects::text(&object, "/apiVersion");
+    let definitions =
+        objects::api(client, api_version, objects::text(&object, "/kind"), "").await?;
+    // Ignore read errors. If the host lacks read permission, the apply below reports it.
+    let live = definitions
+        .get_opt(objects::text(&object, "/metadata/name"))
+        .await;
+    let live = live.ok().flatten().map(|live| live.data);
+    let is_same = match (&live, object.get("spec")) {
+        (Some(live), Some(wanted)) => live.get("spec").is_some_and(|live| holds(live, wanted)),
+        _ => false,
+    };
+    if is_same {
+        return Ok(());
+    }
+    let manifest = Manifest {
+        file: "the program".into(),
+        object,
+    };
+    let kind = objects::text(&manifest.object, "/spec/names/kind");
+    match apply_one(client, &manifest).await {
+        Err(error) if live.is_some() && is_forbidden(&error) => {
+            tracing::warn!(
+                "the cluster has another CustomResourceDefinition of the {kind} than `configurator crds` prints, and this host may not change it"
+            );
+            Ok(())
+        }
+        applied => applied
+            .with_context(|| format!("cannot apply the CustomResourceDefinition of the {kind}")),
+    }
+}
+
+/// Returns whether the live document contains every wanted value. Additional fields are allowed.
+fn holds(live: &Value, wanted: &Value) -> bool {
+    match (live, wanted) {
+        (Value::Object(live), Value::Object(wanted)) => wanted.iter().all(|(name, wanted)| {
+            live.get(name)
+                .map_or(wanted.is_null(), |live| holds(live, wanted))
+        }),
+        (Value::Array(live), Value::Array(wanted)) => {
+            live.len() == wanted.len()
+                && live
+                    .iter()
+                    .zip(wanted)
+                    .all(|(live, wanted)| holds(live, wanted))
+        }
+        // The server serializes a whole number without a fractional part.
+        (Value::Number(live), Value::Number(wanted)) => live.as_f64() == wanted.as_f64(),
+        _ => live == wanted,
+    }
+}
+
+/// Returns whether a cluster error is transient, that is, whether it may clear without a local change.
+pub fn is_transient(error: &anyhow::Error) -> bool {
+    match error.downcast_ref::<ObjectError>() {
+        Some(ObjectError::Client(_)) => true,
+        Some(ObjectError::Refused(status)) => {
+            matches!(status.code, 401 | 403 | 408 | 429 | 500..=599)
+        }
+        Some(ObjectError::NoKind { .. }) | None => false,
+    }
+}
+
+fn is_forbidden(error: &anyhow::Error) -> bool {
+    matches!(
+        error.downcast_ref::<ObjectError>(),
+        Some(ObjectError::Refused(status)) if status.code == 403
+    )
+}
+
+/// Returns the schema of the Configurator resource.
+///
+/// # Errors
+/// Fails only if the built-in schema is invalid.
+pub fn schema() -> anyhow::Result<Schema> {
+    schema_of(
+        &resource::definitions()
+            .into_iter()
+            .next()
+            .unwrap_or_default(),
+    )
+}
+
+/// Returns the schema of a built-in CustomResourceDefinition.
+///
+/// # Errors
+/// When the schema is invalid.
+pub fn schema_of(definition: &Value) -> anyhow::Result<Schema> {
+    let schema = definition
+        .pointer("/spec/versions/0/schema/openAPIV3Schema")
+        .cloned()
+        .unwrap_or(Value::Null);
+    Schema::from_crd(&schema).map_err(|errors| {
+        let texts: Vec<String> = errors.iter().map(ToString::to_string).collect();
+        anyhow::anyhow!("a built-in schema has mistakes: {}", texts.join("; "))
+    })
+}
+
+/// Prints the host's CustomResourceDefinitions.
+pub fn print_crds() -> anyhow::Result<ExitCode> {
+    let texts = resource::definitions()
+        .iter()
+        .map(serde_saphyr::to_string)
+        .collect::<Result<Vec<String>, _>>()?;
+    match std::io::stdout().write_all(texts.join("---\n").as_bytes()) {
+        // The reader closed the pipe early.
+        Err(error) if error.kind() == ErrorKind::BrokenPipe => {}
+        written => written?,
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::holds;
+    use configurator_host::resource::definitions;
+
+    #[test]
+    fn a_live_definition_may_say_more_and_nothing_else() {
+        let wanted = json!({"a": 1.0, "b": [{"c": "x"}], "d": null});
+        for (live, expected) in [
+            (
+                json!({"a": 1, "b": [{"c": "x", "more": 2}], "more": 3}),
+                true,
+            ),
+            (json!({"a": 2, "b": [{"c": "x"}]}), false),
+            (json!({"a": 1, "b": [{"c": "x"}, {"c": "y"}]}), false),
+            (json!({"b": [{"c": "x"}]}), false),
+            (json!({"a": 1, "b": [{"c": "x"}], "d": 4}), false),
+        ] {
+            assert_eq!(holds(&live, &wanted), expected, "{live}");
+        }
+    }
+
+    #[test]
+    fn the_definition_has_only_formats_that_kubernetes_knows() {
+        fn formats(schema: &Value, found: &mut Vec<String>) {
+            match schema {
+                Value::Object(fields) => {
+                    found.extend(
+                        fields
+                            .get("format")
+                            .and_then(Value::as_str)
+                            .map(str::to_owned),
+                    );
+                    fields.values().for_each(|field| formats(field, found));
+                }
+                Value::Array(items) => items.iter().for_each(|item| formats(item, found)),
+                _ => {}
+            }
+        }
+        let mut found = Vec::new();
+        for definition in &definitions() {
+            formats(definition, &mut found);
+        }
+        found.sort();
+        found.dedup();
+        assert_eq!(found, ["date-time", "int64"]);
+    }
+}

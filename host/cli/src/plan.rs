@@ -1,0 +1,225 @@
+//! `configurator plan` and `configurator undo`.
+
+use std::io::Write as _;
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use anyhow::{Context as _, Result, bail, ensure};
+use clap::{Args, ValueEnum};
+use configurator_core::request::ObjectRef;
+use serde::Serialize;
+
+use crate::plan_text::PlanText;
+use crate::settings::Settings;
+use crate::{admin, key_of, manifests, validate};
+use configurator_host::preview::{DEFAULT_LIMIT, DEFAULT_TIMEOUT_SECONDS, PreviewRequest, Subject};
+
+/// The exit code of a plan with changes.
+const CHANGES: u8 = 2;
+
+/// Show the changes that a running host would make.
+#[derive(Args)]
+pub struct PlanArgs {
+    /// Configurator: NAMESPACE/NAME, or NAME of a ClusterConfigurator. Default: the one in the files.
+    configurator: Option<String>,
+    /// Watched objects: NAMESPACE/NAME or NAME. Default: those in the files, or else all.
+    owners: Vec<String>,
+    /// Assume that these manifests are applied: the Configurator, watched objects, or both. Repeatable.
+    #[arg(short = 'f', long = "filename", value_name = "FILE")]
+    files: Vec<PathBuf>,
+    /// Assume this module instead of spec.module.
+    #[arg(long, value_name = "FILE")]
+    module: Option<PathBuf>,
+    /// Assume that the named objects are deleted.
+    #[arg(long, requires = "owners")]
+    delete: bool,
+    /// Maximum number of objects to plan when no objects are named.
+    #[arg(long, value_name = "NUMBER", default_value_t = DEFAULT_LIMIT)]
+    limit: usize,
+    #[command(flatten)]
+    common: CommonArgs,
+}
+
+/// Restore an earlier revision of a set.
+#[derive(Args)]
+pub struct UndoArgs {
+    /// Configurator: NAMESPACE/NAME, or NAME of a ClusterConfigurator.
+    configurator: String,
+    /// Owner of the set: NAMESPACE/NAME or NAME.
+    owner: String,
+    /// Revision to restore. Default: the newest earlier one that was ready.
+    #[arg(long, value_name = "REVISION")]
+    to: Option<u64>,
+    /// End the undo, so that the handlers control the set again.
+    #[arg(long, conflicts_with = "to")]
+    release: bool,
+    /// Execute the plan. Without this flag, the plan is only shown.
+    #[arg(long)]
+    yes: bool,
+    #[command(flatten)]
+    common: CommonArgs,
+}
+
+#[derive(Args)]
+struct CommonArgs {
+    #[command(flatten)]
+    host: HostArgs,
+    /// Settings file of the host.
+    #[arg(long, value_name = "FILE", env = "CONFIGURATOR_CONFIG")]
+    config: Option<PathBuf>,
+    /// Send Kubernetes requests as this user. The host needs permission to impersonate the user.
+    #[arg(long = "as", value_name = "USER")]
+    user: Option<String>,
+    /// Group of the impersonated user. Repeatable.
+    #[arg(long = "as-group", value_name = "GROUP", requires = "user")]
+    groups: Vec<String>,
+    /// Time limit for computing the plan.
+    #[arg(long, value_name = "SECONDS", default_value_t = DEFAULT_TIMEOUT_SECONDS)]
+    timeout: u64,
+    /// Output format.
+    #[arg(short, long, value_enum, default_value_t = Format::Text)]
+    output: Format,
+}
+
+#[derive(Args, Serialize)]
+struct HostArgs {
+    /// Data folder of the host.
+    #[arg(long, value_name = "DIR")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    data_dir: Option<PathBuf>,
+    /// Admin socket of the host. Default: admin.sock in its data folder.
+    #[arg(long, value_name = "FILE")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    admin_socket: Option<PathBuf>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum Format {
+    /// The changes, including the fields of updated objects.
+    Text,
+    /// Like text, but also includes the fields of new objects.
+    Wide,
+    /// The full plan, in machine-readable form.
+    Json,
+}
+
+/// Prints the plan.
+///
+/// # Errors
+/// Fails if a file is invalid or the host cannot compute the plan.
+pub fn plan(args: PlanArgs) -> Result<ExitCode> {
+    let (mut declarations, objects): (Vec<_>, Vec<_>) = manifests::read(&args.files)?
+        .into_iter()
+        .partition(manifests::Manifest::is_configurator);
+    ensure!(
+        declarations.len() <= 1,
+        "the files have several Configurators; plan one at a time"
+    );
+    let declaration = declarations.pop();
+    ensure!(
+        args.files.is_empty() || declaration.is_some() || !objects.is_empty(),
+        "the files have no objects"
+    );
+    if let Some(manifest) = &declaration {
+        validate::check_schema(manifest)?;
+    }
+    let configurator = match (&args.configurator, &declaration) {
+        (Some(name), _) => key_of(name)?,
+        (None, Some(manifest)) => manifest.configurator()?.key(),
+        (None, None) => bail!("name a Configurator, or give its manifest with -f"),
+    };
+    let owners: Vec<ObjectRef> = args.owners.iter().map(|text| owner_of(text)).collect();
+    let subject = match (owners.is_empty(), objects.is_empty()) {
+        (true, true) => Subject::All,
+        (true, false) => Subject::Applied(
+            objects
+                .into_iter()
+                .map(|manifest| manifest.object)
+                .collect(),
+        ),
+        (false, true) if args.delete => Subject::Deleted(owners),
+        (false, true) => Subject::Stored(owners),
+        (false, false) => bail!("give watched objects either by name or in files"),
+    };
+    let module = args.module.map(|file| {
+        std::fs::read(&file).with_context(|| format!("cannot read the module {}", file.display()))
+    });
+    let request = PreviewRequest {
+        declaration: declaration.map(|manifest| manifest.object),
+        module: module.transpose()?,
+        limit: args.limit,
+        ..PreviewRequest::new(configurator, subject)
+    };
+    args.common.show(request, false)
+}
+
+/// Prints the plan of an undo. With `--yes`, the host also executes the plan.
+///
+/// # Errors
+/// Fails if the revision does not exist or the host cannot compute the plan.
+pub fn undo(args: UndoArgs) -> Result<ExitCode> {
+    let owner = owner_of(&args.owner);
+    let subject = match args.release {
+        true => Subject::Released(owner),
+        false => Subject::Undone { owner, to: args.to },
+    };
+    let code = args.common.show(
+        PreviewRequest::new(key_of(&args.configurator)?, subject),
+        args.yes,
+    )?;
+    anstream::eprintln!(
+        "{}",
+        match (code == ExitCode::FAILURE, args.yes) {
+            (true, _) => "Nothing was changed.",
+            (false, false) => "Nothing was changed. Add --yes to execute this plan.",
+            (false, true) =>
+                "The host executes this plan. Follow it with `kubectl get objectsets --watch`.",
+        }
+    );
+    Ok(code)
+}
+
+impl CommonArgs {
+    fn show(self, request: PreviewRequest, executes: bool) -> Result<ExitCode> {
+        let settings = Settings::read(self.config.as_deref(), &self.host)?;
+        let request = PreviewRequest {
+            user: self.user,
+            groups: self.groups,
+            timeout_seconds: self.timeout,
+            ..request
+        };
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_all()
+            .build()?;
+        let preview = runtime.block_on(admin::ask(&settings, request, executes))?;
+        match self.output {
+            Format::Json => writeln!(
+                std::io::stdout(),
+                "{}",
+                serde_json::to_string_pretty(&preview)?
+            )?,
+            format => anstream::print!(
+                "{}",
+                PlanText {
+                    preview: &preview,
+                    is_wide: format == Format::Wide
+                }
+            ),
+        }
+        // Owners beyond the limit may have changes.
+        let has_changes = preview.writes().next().is_some() || preview.is_truncated;
+        Ok(match (preview.has_errors(), has_changes && !executes) {
+            (true, _) => ExitCode::FAILURE,
+            (false, true) => CHANGES.into(),
+            (false, false) => ExitCode::SUCCESS,
+        })
+    }
+}
+
+fn owner_of(text: &str) -> ObjectRef {
+    let (namespace, name) = text.split_once('/').unwrap_or(("", text));
+    ObjectRef {
+        namespace: namespace.to_owned(),
+        name: name.to_owned(),
+    }
+}

@@ -1,0 +1,126 @@
+//! Shows a preview on a terminal.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use anstyle::Style;
+use serde_json::Value;
+
+use crate::escape::Escaped;
+use crate::terminal::{BAD, FAINT, GOOD, NAME, WAITING};
+use configurator_host::preview::{Change, ChangeAction, OwnerPreview, Preview};
+
+/// A preview as text with ANSI colors. Owners with nothing to show are left out.
+pub struct PlanText<'a> {
+    /// The preview.
+    pub preview: &'a Preview,
+    /// True if the fields of new objects are shown as well.
+    pub is_wide: bool,
+}
+
+impl PlanText<'_> {
+    fn owner(&self, f: &mut fmt::Formatter<'_>, preview: &OwnerPreview) -> fmt::Result {
+        let OwnerPreview {
+            owner,
+            irreversible,
+            changes,
+            notes,
+            errors,
+        } = preview;
+        if changes.is_empty() && notes.is_empty() && errors.is_empty() {
+            return Ok(());
+        }
+        writeln!(f, "{NAME}{} {}{NAME:#}", self.preview.kind, Escaped(owner))?;
+        lines(f, BAD, "cannot be restored", irreversible)?;
+        changes
+            .iter()
+            .try_for_each(|change| self.change(f, change))?;
+        lines(f, WAITING, "note", notes)?;
+        lines(f, BAD, "error", errors)
+    }
+
+    fn change(&self, f: &mut fmt::Formatter<'_>, change: &Change) -> fmt::Result {
+        let (style, verb) = appearance(change.action);
+        let approximate = change
+            .approximate
+            .map(|why| format!("; approximate: {why}"))
+            .unwrap_or_default();
+        writeln!(
+            f,
+            "  {style}{verb:7}{style:#} {} {FAINT}({}{approximate}){FAINT:#}",
+            Escaped(&change.object),
+            Escaped(&change.reason)
+        )?;
+        if change.action == ChangeAction::Create && !self.is_wide {
+            return Ok(());
+        }
+        let shown = |value: &Option<Value>| {
+            Escaped(
+                value
+                    .as_ref()
+                    .map_or_else(|| "(absent)".to_owned(), Value::to_string),
+            )
+        };
+        change.fields.iter().try_for_each(|field| {
+            writeln!(
+                f,
+                "            {}: {} → {}",
+                Escaped(&field.path),
+                shown(&field.before),
+                shown(&field.after)
+            )
+        })
+    }
+}
+
+impl fmt::Display for PlanText<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let owners = &self.preview.owners;
+        owners.iter().try_for_each(|owner| self.owner(f, owner))?;
+        let mut counts = BTreeMap::<ChangeAction, usize>::new();
+        for change in self.preview.writes() {
+            *counts.entry(change.action).or_default() += 1;
+        }
+        let mut parts: Vec<String> = counts
+            .into_iter()
+            .map(|(action, count)| format!("{count} to {}", appearance(action).1))
+            .collect();
+        match owners
+            .iter()
+            .filter(|owner| !owner.errors.is_empty())
+            .count()
+        {
+            0 if parts.is_empty() => parts.push("no changes".to_owned()),
+            0 => {}
+            failing => parts.push(format!("{failing} failing")),
+        }
+        let noun = if owners.len() == 1 { "owner" } else { "owners" };
+        writeln!(f, "Plan for {} {noun}: {}.", owners.len(), parts.join(", "))?;
+        if self.preview.is_truncated {
+            writeln!(
+                f,
+                "{WAITING}There are more owners. Raise --limit to see them.{WAITING:#}"
+            )?;
+        }
+        Ok(())
+    }
+}
+
+fn lines(f: &mut fmt::Formatter<'_>, style: Style, label: &str, texts: &[String]) -> fmt::Result {
+    texts.iter().try_for_each(|text| {
+        let lines: Vec<String> = text.lines().map(|line| Escaped(line).to_string()).collect();
+        writeln!(f, "  {style}{label}:{style:#} {}", lines.join("\n    "))
+    })
+}
+
+const fn appearance(action: ChangeAction) -> (Style, &'static str) {
+    match action {
+        ChangeAction::Create => (GOOD, "create"),
+        ChangeAction::Update => (WAITING, "update"),
+        ChangeAction::Adopt => (WAITING, "adopt"),
+        ChangeAction::Delete => (BAD, "delete"),
+        ChangeAction::Release => (WAITING, "release"),
+        ChangeAction::Send => (WAITING, "send"),
+        ChangeAction::Wait => (FAINT, "wait"),
+    }
+}

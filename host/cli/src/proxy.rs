@@ -1,0 +1,102 @@
+//! `configurator proxy`.
+
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use anyhow::ensure;
+use clap::Args;
+use configurator_apiserver::{ServeOptions, serve_proxy};
+use http::{Request, Response, header};
+use http_body_util::{BodyExt as _, Limited};
+use hyper::body::Incoming;
+use kube::Client;
+use kube::client::Body;
+use tower::BoxError;
+
+use crate::signals::StopSignals;
+use crate::terminal::{GOOD, NAME};
+use crate::{embedded, servers};
+use configurator_host::cluster;
+use configurator_host::testplane::with_faults;
+
+/// The maximum size of a request body, in bytes. The API server accepts 3 MiB.
+const MAX_BODY: usize = 4 << 20;
+
+/// Run the proxy.
+#[derive(Args)]
+pub struct ProxyArgs {
+    /// Kubeconfig of the cluster. Default: the cluster of the Pod this runs in.
+    #[arg(long, value_name = "FILE", env = "KUBECONFIG")]
+    kubeconfig: Option<PathBuf>,
+    /// The loopback address to listen on. Port 0 picks a free port.
+    #[arg(long, value_name = "ADDR", default_value = "127.0.0.1:0")]
+    listen: SocketAddr,
+    /// Kubeconfig file to write for the host. It contains the proxy's token, but no cluster credentials.
+    #[arg(short, long, value_name = "FILE")]
+    output: PathBuf,
+}
+
+/// Serves the proxy until a signal stops it.
+///
+/// # Errors
+/// Fails if the cluster is not verified by TLS, or the address or the file is unusable.
+pub fn proxy(args: &ProxyArgs) -> anyhow::Result<ExitCode> {
+    let runtime = tokio::runtime::Builder::new_multi_thread()
+        .enable_all()
+        .build()?;
+    runtime.block_on(serve(args)).map(|()| ExitCode::SUCCESS)
+}
+
+async fn serve(args: &ProxyArgs) -> anyhow::Result<()> {
+    let config = servers::cluster_config(args.kubeconfig.as_deref()).await?;
+    ensure!(
+        config.cluster_url.scheme_str() == Some("https") && !config.accept_invalid_certs,
+        "the proxy sends credentials only to a verified server: use an https address, and remove insecure-skip-tls-verify"
+    );
+    let [input, output] =
+        [args.kubeconfig.as_ref(), Some(&args.output)].map(|file| file?.canonicalize().ok());
+    ensure!(
+        input.is_none() || input != output,
+        "--output would replace the kubeconfig of the cluster: name another file"
+    );
+    let api = with_faults(cluster::connect(&config)?.client);
+    let forward = tower::service_fn(move |request| forward(api.clone(), request));
+    let mut signals = StopSignals::listen()?;
+    let options = ServeOptions {
+        addr: args.listen,
+        token: None,
+    };
+    let (served, serving) =
+        serve_proxy(forward, options, async move { signals.next().await }).await?;
+    embedded::write_private(&args.output, &served.kubeconfig())?;
+    anstream::println!(
+        "{GOOD}▶{GOOD:#} the proxy listens at {}; start the host with {NAME}--allow-faults --kubeconfig {}{NAME:#}",
+        served.url,
+        args.output.display()
+    );
+    serving.await;
+    Ok(())
+}
+
+/// Forwards a request, replacing the proxy's token with the cluster credentials.
+async fn forward(api: Client, request: Request<Incoming>) -> Result<Response<Body>, BoxError> {
+    let (head, body) = request.into_parts();
+    let body = Limited::new(body, MAX_BODY).collect().await?.to_bytes();
+    // Keep only the path, so that a request cannot target another server.
+    let path = head.uri.path_and_query().map_or("/", |path| path.as_str());
+    let mut request = Request::builder()
+        .method(head.method)
+        .uri(path)
+        .body(Body::from(body))?;
+    *request.headers_mut() = head.headers;
+    for name in [
+        header::AUTHORIZATION,
+        header::HOST,
+        header::CONNECTION,
+        header::TRANSFER_ENCODING,
+    ] {
+        request.headers_mut().remove(name);
+    }
+    Ok(api.send(request).await?)
+}

@@ -1,0 +1,112 @@
+//! `configurator record`: lists recordings, and turns them into tests.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+use anyhow::Context as _;
+use clap::{Args, Subcommand};
+
+use crate::table::table;
+use crate::terminal::{FAINT, NAME};
+use configurator_host::recording::{Index, Recording};
+
+/// Work with recordings.
+#[derive(Args)]
+pub struct RecordArgs {
+    #[command(subcommand)]
+    command: Command,
+}
+
+#[derive(Subcommand)]
+enum Command {
+    /// List the recordings of a folder from its index, oldest first.
+    List {
+        /// Folder of recordings written by `run --record`.
+        folder: PathBuf,
+        /// Only recordings whose Configurator, object, uid, digest, outcome or targets contain this text. Repeatable.
+        #[arg(long, value_name = "TEXT")]
+        filter: Vec<String>,
+    },
+    /// Convert a recorded run into a scenario: a test that reproduces the run.
+    ToScenario {
+        /// Recording file, from the folder written by `run --record`.
+        recording: PathBuf,
+        /// File to write. Default: standard output.
+        #[arg(short, long, value_name = "FILE")]
+        output: Option<PathBuf>,
+        /// Path of the Configurator, relative to the scenario.
+        #[arg(long, value_name = "FILE", default_value = "../configurator.yaml")]
+        configurator: String,
+    },
+}
+
+/// Runs the subcommand.
+///
+/// # Errors
+/// When the recording cannot be read, or the scenario cannot be written.
+pub fn record(args: &RecordArgs) -> anyhow::Result<ExitCode> {
+    match &args.command {
+        Command::List { folder, filter } => list(folder, filter),
+        Command::ToScenario {
+            recording,
+            output,
+            configurator,
+        } => to_scenario(recording, output.as_deref(), configurator),
+    }
+}
+
+fn list(folder: &Path, filters: &[String]) -> anyhow::Result<ExitCode> {
+    let Index { entries, dropped } = Index::read(folder)?;
+    let mut rows = vec![["TIME", "CONFIGURATOR", "OBJECTS", "OUTCOME", "FILE"].map(str::to_owned)];
+    for entry in &entries {
+        let own = [entry.configurator.to_string(), entry.outcome.clone()];
+        let texts = own
+            .iter()
+            .chain(&entry.objects)
+            .chain(&entry.uids)
+            .chain(&entry.digests)
+            .chain(&entry.targets);
+        if filters
+            .iter()
+            .all(|filter| texts.clone().any(|text| text.contains(filter)))
+        {
+            let [configurator, outcome] = own;
+            let file = folder.join(&entry.file).display().to_string();
+            rows.push([
+                entry.time.to_string(),
+                configurator,
+                entry.objects.join(","),
+                outcome,
+                file,
+            ]);
+        }
+    }
+    anstream::print!("{}", table(&rows));
+    anstream::println!(
+        "{} of {} recordings; {dropped} were dropped",
+        rows.len() - 1,
+        entries.len()
+    );
+    Ok(ExitCode::SUCCESS)
+}
+
+fn to_scenario(
+    recording: &Path,
+    output: Option<&Path>,
+    configurator: &str,
+) -> anyhow::Result<ExitCode> {
+    let scenario = Recording::read(recording)?.to_scenario(configurator);
+    let text = serde_saphyr::to_string(&scenario)?;
+    let Some(output) = output else {
+        print!("{text}");
+        return Ok(ExitCode::SUCCESS);
+    };
+    fs::write(output, text).with_context(|| format!("cannot write {}", output.display()))?;
+    anstream::println!("{NAME}{}{NAME:#}", output.display());
+    anstream::println!(
+        "{FAINT}read it, then record what it does with `configurator simulate {} --update`{FAINT:#}",
+        output.display()
+    );
+    Ok(ExitCode::SUCCESS)
+}

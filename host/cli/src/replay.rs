@@ -1,0 +1,232 @@
+//! `configurator replay`: repeats the handler calls of recorded runs.
+
+use std::collections::HashMap;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::sync::Arc;
+
+use anyhow::Context as _;
+use clap::Args;
+use configurator_guest::module::Module;
+use configurator_guest::options::GuestOptions;
+use configurator_guest::runtime::GuestRuntime;
+use similar::TextDiff;
+
+use crate::settings::user_folder;
+use crate::terminal::{BAD, FAINT, GOOD, WAITING};
+use configurator_host::recording::{Difference, Exactness, Recording, Replayed, module_path};
+use configurator_host::resource::segment_of;
+
+/// Replay recorded runs.
+#[derive(Args)]
+pub struct ReplayArgs {
+    /// Folder of recordings written by `run --record`, or one file in it.
+    recordings: PathBuf,
+    /// Use this module instead of the recorded ones, and show how its requests differ.
+    #[arg(long, value_name = "FILE")]
+    module: Option<PathBuf>,
+}
+
+/// Replays the recorded calls. Returns a failure exit code if a call produces different output or cannot be replayed.
+///
+/// # Errors
+/// Fails if the folder or the specified module cannot be read.
+pub fn replay(args: &ReplayArgs) -> anyhow::Result<ExitCode> {
+    let found = find(&args.recordings)?;
+    let guest = runtime()?;
+    let other = match &args.module {
+        None => None,
+        Some(file) => Some(load(&guest, file)?),
+    };
+    let mut modules = HashMap::new();
+    let mut made = ReplayTotals::default();
+    for path in &found {
+        let recording = match Recording::read(path) {
+            Ok(recording) => recording,
+            Err(error) => {
+                made.unread += 1;
+                anstream::println!("{BAD}✗{BAD:#} {error}");
+                continue;
+            }
+        };
+        let recorded = |digest: &str| {
+            let file = module_path(&folder_of(path, &recording), digest);
+            let known = modules
+                .entry(file)
+                .or_insert_with_key(|file| recorded(&guest, file, digest));
+            known.clone()
+        };
+        match replay_run(&guest, &recording, other.as_ref(), recorded) {
+            Ok(replayed) => {
+                made.runs += 1;
+                made.calls += recording.calls.len();
+                made.not_compared += replayed.not_compared;
+                if !replayed.differences.is_empty() {
+                    made.differing += 1;
+                    show(&recording, path, &replayed.differences);
+                }
+            }
+            Err(error) => {
+                made.unread += 1;
+                anstream::println!(
+                    "{BAD}✗{BAD:#} {} {FAINT}{}{FAINT:#}\n  {error}",
+                    recording.configurator,
+                    path.display()
+                );
+            }
+        }
+    }
+    made.print();
+    Ok(match made.is_good() {
+        true => ExitCode::SUCCESS,
+        false => ExitCode::FAILURE,
+    })
+}
+
+/// Returns the recording files in a folder. Fails if the folder has no recordings.
+pub(super) fn find(folder: &Path) -> anyhow::Result<Vec<PathBuf>> {
+    let found = Recording::find(folder)?;
+    anyhow::ensure!(
+        !found.is_empty(),
+        "there are no recordings in {}: `configurator run --record DIR` makes them",
+        folder.display()
+    );
+    Ok(found)
+}
+
+/// Creates a runtime that executes one call at a time.
+pub(super) fn runtime() -> anyhow::Result<GuestRuntime> {
+    Ok(GuestRuntime::new(GuestOptions {
+        parallel_calls: 1,
+        // The result must not depend on the memory of the machine.
+        memory: u64::MAX,
+        module_cache: user_folder("XDG_CACHE_HOME", ".cache").map(|cache| cache.join("modules")),
+        ..GuestOptions::default()
+    })?)
+}
+
+/// Repeats the calls of all modules of a run. `other` replaces the main module.
+fn replay_run(
+    guest: &GuestRuntime,
+    recording: &Recording,
+    other: Option<&Arc<Module>>,
+    mut recorded: impl FnMut(&str) -> Result<Arc<Module>, String>,
+) -> Result<Replayed, String> {
+    let mut all = match other {
+        Some(module) => recording.replay(guest, module, Exactness::Values),
+        None => recording.replay(guest, &recorded(&recording.module)?, Exactness::Bytes),
+    };
+    for digest in recording.step_modules() {
+        let replayed =
+            recording.replay_calls_of(Some(digest), guest, &recorded(digest)?, Exactness::Bytes);
+        all.differences.extend(replayed.differences);
+        all.not_compared += replayed.not_compared;
+    }
+    Ok(all)
+}
+
+/// The running totals of a replay.
+#[derive(Default)]
+struct ReplayTotals {
+    runs: usize,
+    calls: usize,
+    differing: usize,
+    not_compared: usize,
+    /// The number of runs that cannot be replayed.
+    unread: usize,
+}
+
+impl ReplayTotals {
+    const fn is_good(&self) -> bool {
+        self.differing == 0 && self.unread == 0
+    }
+
+    fn print(&self) {
+        let Self {
+            runs,
+            calls,
+            differing,
+            not_compared,
+            unread,
+        } = self;
+        let (style, mark) = if self.is_good() {
+            (GOOD, "✓")
+        } else {
+            (BAD, "✗")
+        };
+        anstream::println!(
+            "{style}{mark}{style:#} {runs} runs with {calls} calls, {differing} of them with a difference"
+        );
+        if *not_compared > 0 {
+            anstream::println!(
+                "  {WAITING}{not_compared} calls are not compared: a limit of the machine was exceeded{WAITING:#}"
+            );
+        }
+        if *unread > 0 {
+            anstream::println!("  {BAD}{unread} runs could not be made again{BAD:#}");
+        }
+    }
+}
+
+/// Loads the recorded module. Fails if the file is missing or its digest has changed.
+pub(super) fn recorded(
+    guest: &GuestRuntime,
+    file: &Path,
+    digest: &str,
+) -> Result<Arc<Module>, String> {
+    let module = load(guest, file).map_err(|error| format!("{error:#}"))?;
+    let found = module.digest().to_string();
+    match found == digest {
+        true => Ok(module),
+        false => Err(format!(
+            "{} is {found}, and not the module that was recorded",
+            file.display()
+        )),
+    }
+}
+
+/// Returns the root folder of a recording. Each Configurator's recordings are in a subfolder named after it, next to the modules folder.
+pub(super) fn folder_of(path: &Path, recording: &Recording) -> PathBuf {
+    let own = path.parent().unwrap_or(Path::new("."));
+    let segment = segment_of(&recording.configurator);
+    let above = match own.file_name().is_some_and(|name| *name == *segment) {
+        true => own.parent().unwrap_or(Path::new(".")),
+        false => own,
+    };
+    above.to_owned()
+}
+
+pub(super) fn load(guest: &GuestRuntime, file: &Path) -> anyhow::Result<Arc<Module>> {
+    let bytes =
+        fs::read(file).with_context(|| format!("cannot read the module {}", file.display()))?;
+    Ok(guest.load_blocking(&bytes, &file.display().to_string())?)
+}
+
+fn show(recording: &Recording, path: &Path, differences: &[Difference]) {
+    let objects = recording.objects.join(", ");
+    anstream::println!(
+        "{BAD}✗{BAD:#} {} {objects} {FAINT}{}{FAINT:#}",
+        recording.configurator,
+        path.display()
+    );
+    for Difference {
+        call,
+        node,
+        handler,
+        recorded,
+        found,
+    } in differences
+    {
+        anstream::println!("  call {} of {node}, handler {handler}", call + 1);
+        let diff = TextDiff::from_lines(recorded, found);
+        let diff = diff
+            .unified_diff()
+            .context_radius(2)
+            .header("recorded", "now")
+            .to_string();
+        for line in diff.lines() {
+            anstream::println!("  {line}");
+        }
+    }
+}

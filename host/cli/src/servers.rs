@@ -1,0 +1,248 @@
+//! Clients for the servers configured in the settings.
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use anyhow::Context as _;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
+use kube::Client;
+use kube::config::{KubeConfigOptions, Kubeconfig};
+use kube::core::Selector;
+use serde::{Deserialize, Serialize};
+
+use crate::settings::Settings;
+use configurator_etcd::{EtcdConfigStore, EtcdOptions};
+use configurator_host::cluster;
+use configurator_host::network::InnerHost;
+use configurator_host::scope::HostScope;
+use configurator_host::shards::Sharding;
+
+/// The etcd settings: the table `[etcd]` in the file, or `CONFIGURATOR_ETCD__…` in the environment.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct EtcdSettings {
+    /// The etcd members. If the list is not empty, etcd is the config store.
+    #[serde(default, deserialize_with = "super::settings::list")]
+    pub endpoints: Vec<String>,
+    /// The prefix of every key. Defaults to `configurator/`.
+    pub prefix: Option<String>,
+    /// The CA for the server certificates, in PEM. Defaults to the system CAs.
+    pub ca: Option<PathBuf>,
+    /// The client certificate, in PEM.
+    pub cert: Option<PathBuf>,
+    /// The private key of the client certificate.
+    pub key: Option<PathBuf>,
+    /// The etcd user name.
+    pub user: Option<String>,
+    /// The file that contains the user's password.
+    pub password_file: Option<PathBuf>,
+    /// The password. Takes precedence over `password_file`.
+    pub password: Option<String>,
+    /// The timeout of one request, in seconds.
+    pub timeout_seconds: Option<u64>,
+}
+
+/// The module registry settings: the table `[registries]` in the file, or `CONFIGURATOR_REGISTRIES__…` in the environment.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct RegistrySettings {
+    /// PEM certificate files to trust in addition to the system CAs.
+    #[serde(default, deserialize_with = "super::settings::folders")]
+    pub ca: Vec<PathBuf>,
+    /// Servers to contact without TLS, such as `127.0.0.1:5000`. Applies to registries and to the servers that they refer to.
+    #[serde(default, deserialize_with = "super::settings::list")]
+    pub plain_http: Vec<String>,
+    /// Servers that may have non-public addresses. Applies to registries and to the servers that they refer to.
+    #[serde(default, deserialize_with = "super::settings::inner_hosts")]
+    pub inner_hosts: Vec<InnerHost>,
+}
+
+/// The sharding settings: the table `[sharding]` in the file, or `CONFIGURATOR_SHARDING__…` in the environment.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ShardingSettings {
+    /// The number of shards to split objects into. If unset, this host handles all objects.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub shards: Option<u16>,
+    /// The name of the group of hosts, used as the prefix of its Lease names. Defaults to `configurator`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
+    /// The namespace of the Leases. Defaults to the namespace of the Pod or the kubeconfig.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub namespace: Option<String>,
+    /// The name of this host. Defaults to the name of its machine or Pod.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub host: Option<String>,
+    /// The duration of a Lease after each renewal, in seconds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lease_seconds: Option<u64>,
+}
+
+/// Checks that the settings are consistent.
+///
+/// # Errors
+/// Fails if an embedded API setting is used with a cluster, if sharded hosts would not share all their servers, or if a limited scope is set
+/// without a group of hosts.
+pub fn check(settings: &Settings) -> anyhow::Result<()> {
+    anyhow::ensure!(
+        settings.listen.is_none() || !settings.is_cluster(),
+        "--listen serves the embedded API, and --kubeconfig uses a cluster instead: give one of them"
+    );
+    anyhow::ensure!(
+        !settings.namespace_defaults || !settings.is_cluster(),
+        "--namespace-defaults applies to the embedded API, and this host uses a cluster, whose own controllers create these objects: remove it"
+    );
+    anyhow::ensure!(
+        !settings.workloads || !settings.is_cluster(),
+        "--workloads applies to the embedded API, and this host uses a cluster, which has its own controllers: remove it"
+    );
+    if scope(settings)?.is_limited() {
+        anyhow::ensure!(
+            settings.sharding.shards.is_some() && settings.sharding.name.is_some(),
+            "namespaces, selector: hosts claim the Configurators that they run by Leases, so that no other runs them: set sharding.shards, and \
+             sharding.name to a name for the hosts with this scope"
+        );
+    }
+    if settings.sharding.shards.is_none() {
+        return Ok(());
+    }
+    anyhow::ensure!(
+        settings.is_cluster(),
+        "sharding.shards: hosts share the objects of a cluster: give --kubeconfig or --in-cluster"
+    );
+    anyhow::ensure!(
+        !settings.etcd.endpoints.is_empty(),
+        "sharding.shards: hosts that share objects need one config store: give --etcd-endpoint"
+    );
+    anyhow::ensure!(
+        settings.vault.is_some(),
+        "sharding.shards: hosts that share objects need one secret store, and the embedded one belongs to one host. Each host would \
+         generate secrets of its own, and reject the states that the others have sealed: set vault.addresses and vault.auth"
+    );
+    Ok(())
+}
+
+/// Returns the scope of the host.
+///
+/// # Errors
+/// When the selector is invalid.
+pub fn scope(settings: &Settings) -> anyhow::Result<HostScope> {
+    let text = settings.selector.as_deref().unwrap_or_default();
+    let selector = configurator_apiserver::label_selector(text)
+        .map_err(|error| anyhow::anyhow!("selector {text:?}: {error}"))?;
+    let selector: LabelSelector = serde_json::from_value(selector)?;
+    let selector = Selector::try_from(selector)?;
+    Ok(HostScope::default()
+        .namespaces(settings.namespaces.iter().cloned())
+        .selector(selector))
+}
+
+/// Returns the sharding configuration, if the settings enable sharding.
+pub fn sharding(settings: &Settings, client: &Client) -> Option<Sharding> {
+    let given = &settings.sharding;
+    let shards = given.shards?;
+    let namespace = given.namespace.as_deref();
+    let host = given.host.clone().unwrap_or_else(default_host_name);
+    let mut sharding = Sharding::new(namespace.unwrap_or(client.default_namespace()), &host);
+    sharding.shards = shards;
+    if let Some(name) = &given.name {
+        sharding.name.clone_from(name);
+    }
+    if let Some(seconds) = given.lease_seconds {
+        sharding.lease = Duration::from_secs(seconds);
+    }
+    Some(sharding)
+}
+
+/// Returns the name of the machine or Pod, converted to a valid Kubernetes name.
+fn default_host_name() -> String {
+    let name = std::env::var("HOSTNAME")
+        .or_else(|_| std::fs::read_to_string("/etc/hostname"))
+        .unwrap_or_default();
+    let plain = |letter: char| match letter.to_ascii_lowercase() {
+        letter @ ('a'..='z' | '0'..='9') => letter,
+        _ => '-',
+    };
+    // Leave room for the random suffix in the Lease name.
+    let name: String = name.trim().chars().map(plain).take(48).collect();
+    match name.trim_matches('-') {
+        "" => "host".to_owned(),
+        name => name.to_owned(),
+    }
+}
+
+/// Returns a client for the cluster of the kubeconfig, or else for the cluster that this Pod runs in.
+///
+/// # Errors
+/// When the kubeconfig or the service account cannot be read.
+pub async fn cluster_client(kubeconfig: Option<&Path>) -> anyhow::Result<Client> {
+    Ok(cluster::connect(&cluster_config(kubeconfig).await?)?.client)
+}
+
+/// Returns the cluster address and credentials, from the kubeconfig or else from the Pod's service account.
+///
+/// # Errors
+/// When the kubeconfig or the service account cannot be read.
+pub async fn cluster_config(kubeconfig: Option<&Path>) -> anyhow::Result<kube::Config> {
+    Ok(match kubeconfig {
+        Some(file) => {
+            let read = Kubeconfig::read_from(file)
+                .with_context(|| format!("cannot read {}", file.display()))?;
+            kube::Config::from_custom_kubeconfig(read, &KubeConfigOptions::default())
+                .await
+                .with_context(|| format!("{} leads nowhere", file.display()))?
+        }
+        None => kube::Config::incluster()
+            .context("this is no Pod with a service account: give --kubeconfig")?,
+    })
+}
+
+/// Returns the etcd config store, if the settings list any members.
+///
+/// # Errors
+/// Fails if a setting is invalid or the password cannot be read.
+pub fn etcd(settings: &EtcdSettings) -> anyhow::Result<Option<EtcdConfigStore>> {
+    if settings.endpoints.is_empty() {
+        return Ok(None);
+    }
+    let defaults = EtcdOptions::default();
+    let certificate = match (&settings.cert, &settings.key) {
+        (Some(cert), Some(key)) => Some((cert.clone(), key.clone())),
+        (None, None) => None,
+        _ => anyhow::bail!("etcd.cert and etcd.key belong together: give both"),
+    };
+    let user = match &settings.user {
+        None => None,
+        Some(user) => {
+            let password = secret(
+                settings.password.as_deref(),
+                settings.password_file.as_deref(),
+            )?
+            .with_context(|| format!("etcd.user is {user}: give etcd.password_file"))?;
+            Some((user.clone(), password))
+        }
+    };
+    Ok(Some(EtcdConfigStore::new(EtcdOptions {
+        endpoints: settings.endpoints.clone(),
+        prefix: settings.prefix.clone().unwrap_or(defaults.prefix),
+        ca: settings.ca.clone(),
+        certificate,
+        user,
+        timeout: settings
+            .timeout_seconds
+            .map_or(defaults.timeout, Duration::from_secs),
+    })))
+}
+
+/// Returns a secret that is given directly or in a file.
+fn secret(text: Option<&str>, file: Option<&Path>) -> anyhow::Result<Option<String>> {
+    match (text, file) {
+        (Some(text), _) => Ok(Some(text.to_owned())),
+        (None, Some(file)) => {
+            let text = std::fs::read_to_string(file)
+                .with_context(|| format!("cannot read {}", file.display()))?;
+            Ok(Some(text.trim_end().to_owned()))
+        }
+        (None, None) => Ok(None),
+    }
+}

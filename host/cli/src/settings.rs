@@ -1,0 +1,478 @@
+//! The settings of `configurator run`. In order of increasing precedence, they come from defaults, a file, the environment and flags.
+
+mod names;
+
+use std::net::SocketAddr;
+use std::num::NonZeroU32;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use configurator_core::backoff::DEFAULT_MAX_RETRY_AFTER;
+use configurator_core::handler::DEFAULT_MAX_STATUS_SIZE;
+use configurator_guest::code_size::CodeLimits;
+use configurator_guest::options::GuestOptions;
+use figment::error::Kind;
+use figment::providers::{Env, Format as _, Serialized, Toml};
+use figment::{Figment, Source};
+use serde::de::Error as _;
+use serde::{Deserialize, Serialize};
+
+use crate::servers::{EtcdSettings, RegistrySettings, ShardingSettings};
+use configurator_host::controller::pending::CommandLimits;
+use configurator_host::declaration::{format_bytes, parse_bytes};
+use configurator_host::host::DEFAULT_STATE_RETENTION;
+use configurator_host::network::{
+    DEFAULT_IDLE_CONNECTIONS, DEFAULT_IDLE_TIMEOUT, DEFAULT_SERVERS, InnerHost,
+};
+use configurator_host::recording::{DEFAULT_RECORDING_AGE, DEFAULT_RECORDINGS};
+use configurator_vault::VaultOptions;
+
+/// All settings of the host. A setting such as `data_dir = "…"` in the file is `CONFIGURATOR_DATA_DIR` in the environment. A setting in a
+/// table, such as `prefix` in `[etcd]`, is `CONFIGURATOR_ETCD__PREFIX`.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Settings {
+    /// The folder for the files of the embedded API and stores. If unset, their data is kept in memory.
+    pub data_dir: Option<PathBuf>,
+    /// The loopback address on which the embedded API is served for kubectl.
+    pub listen: Option<SocketAddr>,
+    /// Create the ServiceAccount `default` and the ConfigMap `kube-root-ca.crt` in each namespace of the embedded API.
+    pub namespace_defaults: bool,
+    /// Simulate Nodes and workloads on the embedded API. Implies `namespace_defaults`.
+    pub workloads: bool,
+    /// The address of the metrics and health endpoints.
+    pub metrics_listen: Option<SocketAddr>,
+    /// The Unix socket for `configurator plan` and `configurator undo`. Defaults to `admin.sock` in the data folder.
+    pub admin_socket: Option<PathBuf>,
+    /// The module folders, as a list or a colon-separated string.
+    #[serde(deserialize_with = "folders")]
+    pub modules: Vec<PathBuf>,
+    /// Use the cluster of this kubeconfig instead of the embedded API.
+    pub kubeconfig: Option<PathBuf>,
+    /// Use the cluster that this Pod runs in instead of the embedded API.
+    pub in_cluster: bool,
+    /// The settings for using etcd as the config store.
+    pub etcd: EtcdSettings,
+    /// The settings for sharing objects with other hosts.
+    pub sharding: ShardingSettings,
+    /// Namespaces whose Configurators this host runs. Default: all.
+    #[serde(deserialize_with = "list")]
+    pub namespaces: Vec<String>,
+    /// The label selector for the namespaces whose Configurators this host runs, and for the ClusterConfigurators that it runs, for example
+    /// `tier=gold,stage in (test,live)`. Default: all.
+    pub selector: Option<String>,
+    /// The settings for using Vault as the secret store.
+    #[serde(default, skip_serializing)]
+    pub vault: Option<VaultOptions>,
+    /// The key file of the embedded secret store. Created if it does not exist.
+    pub secret_key_file: Option<PathBuf>,
+    /// The key of the embedded secret store, in Base64. Takes precedence over `secret_key_file`.
+    pub secret_key: Option<String>,
+    /// Registries that modules are pulled from.
+    pub registries: RegistrySettings,
+    /// The folder for module copies, which the host uses when a source is unavailable. Defaults to a folder in the user's cache folder.
+    pub module_copies: Option<PathBuf>,
+    /// The folder in which every run is recorded for replay. If unset, only Configurators that request recording are recorded, in the data
+    /// folder.
+    pub record: Option<PathBuf>,
+    /// The maximum size of the recordings folder. New recordings evict the oldest.
+    pub max_recordings_size: ByteSize,
+    /// The maximum age of a recording, in seconds. Expired recordings are removed when the next recording is written.
+    pub max_recording_age_seconds: u64,
+    /// Let tests inject faults into the requests of Configurators. Implies `allow_measurements`.
+    pub allow_faults: bool,
+    /// Let tests count the requests of Configurators and measure load.
+    pub allow_measurements: bool,
+    /// The policy file. It sets the upper bound on all capabilities, in the format of `spec.capabilities`, and the rules for modules. If
+    /// unset, only a Configurator's own capabilities apply.
+    pub policy: Option<PathBuf>,
+    /// Hosts that HTTP requests may reach at non-public addresses.
+    #[serde(deserialize_with = "inner_hosts")]
+    pub http_inner_hosts: Vec<InnerHost>,
+    /// Number of HTTP servers that a Configurator keeps connections to.
+    pub http_servers: usize,
+    /// Idle connections that a Configurator keeps to one HTTP server.
+    pub http_idle_connections: usize,
+    /// The timeout for idle HTTP connections, in seconds.
+    pub http_idle_seconds: u64,
+    /// The longest `Retry-After` delay that the host honors, in seconds.
+    pub max_retry_after_seconds: u64,
+    /// The maximum size of a status that handlers may set on an object.
+    pub max_status_size: ByteSize,
+    /// The maximum number of Commands per Configurator that may wait for objects that the Configurator does not select.
+    pub max_pending_commands: usize,
+    /// The number of seconds after which finished Commands are deleted and waiting Commands are rejected. 0 means never.
+    pub command_ttl_seconds: u64,
+    /// The number of seconds to retain machine states after their Configurator is deleted. 0 disables retention.
+    pub state_retention_seconds: u64,
+    /// The log format.
+    pub log_format: LogFormat,
+    /// The log filter, for example `info,configurator=debug`. Defaults to `warn` for the text format, which already prints a line for each
+    /// run, and to `info` for JSON.
+    pub log: Option<String>,
+    /// The endpoint that receives traces, for example `http://127.0.0.1:4318`.
+    pub otlp_endpoint: Option<String>,
+    /// The maximum number of concurrent handler calls. Defaults to one per core.
+    pub parallel_calls: Option<u32>,
+    /// The maximum number of additional concurrent calls that take more than 10 ms. They run at low priority. Defaults to the number of
+    /// processors minus one.
+    pub parallel_long_calls: Option<u32>,
+    /// The maximum number of large responses and large embedded API lists that are processed concurrently, at low priority. Defaults to the
+    /// number of processors minus one.
+    pub background_work: Option<NonZeroU32>,
+    /// The process-wide memory limit for modules, covering running calls and retained instances. Defaults to a quarter of the memory
+    /// available to the process.
+    pub guest_memory: Option<ByteSize>,
+    /// The memory limit for server responses held by runs in progress. Defaults to an eighth of the memory available to the process.
+    pub answer_memory: Option<ByteSize>,
+    /// The maximum number of modules that are compiled concurrently, each in its own process.
+    pub parallel_compilations: u32,
+    /// The memory limit of a compiler process.
+    pub compile_memory: ByteSize,
+    /// The CPU time limit of a compiler process, in seconds.
+    pub compile_seconds: u64,
+    /// The maximum size of a module.
+    pub max_module_size: ByteSize,
+    /// The maximum total code size of all functions in a module.
+    pub max_code_size: ByteSize,
+    /// The maximum code size of one function in a module.
+    pub max_function_size: ByteSize,
+    /// The maximum number of functions in a module.
+    pub max_functions: u64,
+    /// The folder for precompiled modules. Defaults to a folder in the user's cache folder.
+    pub module_cache: Option<PathBuf>,
+    /// The time that runs have to finish when the host stops, in seconds.
+    pub grace_seconds: u64,
+    /// Warnings about ignored environment variables.
+    #[serde(skip)]
+    pub warnings: Vec<String>,
+}
+
+/// A size in bytes, written as a number or as a string with a unit, such as `512Mi`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(try_from = "ByteSizeText", into = "String")]
+pub struct ByteSize(pub u64);
+
+#[derive(Deserialize)]
+#[serde(untagged)]
+enum ByteSizeText {
+    Number(u64),
+    Text(String),
+}
+
+impl TryFrom<ByteSizeText> for ByteSize {
+    type Error = String;
+
+    fn try_from(text: ByteSizeText) -> Result<Self, String> {
+        match text {
+            ByteSizeText::Number(bytes) => parse_bytes(&bytes.to_string()),
+            ByteSizeText::Text(text) => parse_bytes(&text),
+        }
+        .map(Self)
+    }
+}
+
+impl From<ByteSize> for String {
+    fn from(size: ByteSize) -> Self {
+        format_bytes(size.0)
+    }
+}
+
+/// The log format.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
+#[serde(rename_all = "lowercase")]
+pub enum LogFormat {
+    /// Human-readable, with one line per run.
+    Text,
+    /// Machine-readable, with one JSON object per line.
+    Json,
+}
+
+impl Default for Settings {
+    fn default() -> Self {
+        Self {
+            data_dir: None,
+            listen: None,
+            namespace_defaults: false,
+            workloads: false,
+            metrics_listen: None,
+            admin_socket: None,
+            modules: Vec::new(),
+            kubeconfig: None,
+            in_cluster: false,
+            etcd: EtcdSettings::default(),
+            sharding: ShardingSettings::default(),
+            namespaces: Vec::new(),
+            selector: None,
+            vault: None,
+            secret_key_file: None,
+            secret_key: None,
+            registries: RegistrySettings::default(),
+            module_copies: None,
+            record: None,
+            max_recordings_size: ByteSize(DEFAULT_RECORDINGS),
+            max_recording_age_seconds: DEFAULT_RECORDING_AGE.as_secs(),
+            allow_faults: false,
+            allow_measurements: false,
+            policy: None,
+            http_inner_hosts: Vec::new(),
+            http_servers: DEFAULT_SERVERS,
+            http_idle_connections: DEFAULT_IDLE_CONNECTIONS,
+            http_idle_seconds: DEFAULT_IDLE_TIMEOUT.as_secs(),
+            max_retry_after_seconds: DEFAULT_MAX_RETRY_AFTER.as_secs(),
+            max_status_size: ByteSize(DEFAULT_MAX_STATUS_SIZE),
+            max_pending_commands: CommandLimits::default().max_pending,
+            command_ttl_seconds: CommandLimits::default().ttl.as_secs(),
+            state_retention_seconds: DEFAULT_STATE_RETENTION.as_secs(),
+            log_format: LogFormat::Text,
+            log: None,
+            otlp_endpoint: None,
+            parallel_calls: None,
+            parallel_long_calls: None,
+            background_work: None,
+            guest_memory: None,
+            answer_memory: None,
+            parallel_compilations: 2,
+            compile_memory: ByteSize(640 << 20),
+            compile_seconds: 120,
+            max_module_size: ByteSize(GuestOptions::default().max_module_size),
+            max_code_size: ByteSize(CodeLimits::default().code_size),
+            max_function_size: ByteSize(CodeLimits::default().function_size),
+            max_functions: CodeLimits::default().functions,
+            module_cache: None,
+            grace_seconds: 30,
+            warnings: Vec::new(),
+        }
+    }
+}
+
+impl Settings {
+    /// Returns the explicitly configured folders in which the host keeps its files. Excludes the default per-user folders.
+    ///
+    /// # Errors
+    /// Fails if the current directory does not exist.
+    pub fn own_folders(&self) -> std::io::Result<Vec<PathBuf>> {
+        let folders = [
+            &self.data_dir,
+            &self.record,
+            &self.module_copies,
+            &self.module_cache,
+        ];
+        folders
+            .into_iter()
+            .flatten()
+            .map(|folder| {
+                folder
+                    .canonicalize()
+                    .or_else(|_| std::path::absolute(folder))
+            })
+            .collect()
+    }
+
+    /// Reads the settings. `flags` holds only the values given on the command line. An unknown variable is ignored and reported in
+    /// [`warnings`](Self::warnings), unless it looks like a typo of a safety-relevant setting.
+    ///
+    /// # Errors
+    /// Fails if the file cannot be read, or a value in the file or the environment is invalid. The message names the setting.
+    pub fn read(file: Option<&Path>, flags: &impl Serialize) -> anyhow::Result<Self> {
+        let mut figment = Figment::from(Serialized::defaults(Self::default()));
+        if let Some(file) = file {
+            anyhow::ensure!(
+                file.is_file(),
+                "the configuration file {} does not exist",
+                file.display()
+            );
+            figment = figment.merge(Toml::file(file));
+        }
+        let variables = std::env::vars_os().map(|(name, _)| name.to_string_lossy().into_owned());
+        let unknown = names::unknown(variables)?;
+        let ignored = unknown.names;
+        let settings: Self = figment
+            .merge(
+                Env::prefixed(names::PREFIX)
+                    .filter(move |name| {
+                        let name = name.as_str().to_ascii_lowercase();
+                        names::is_for_settings(&name) && !ignored.contains(&name)
+                    })
+                    .split("__"),
+            )
+            .merge(Serialized::defaults(flags))
+            .extract()
+            .map_err(explained)?;
+        Ok(Self {
+            warnings: unknown.warnings,
+            ..settings
+        })
+    }
+
+    /// Returns the log filter.
+    pub fn log_filter(&self) -> &str {
+        match (&self.log, self.log_format) {
+            (Some(filter), _) => filter,
+            (None, LogFormat::Text) => "warn",
+            (None, LogFormat::Json) => "info",
+        }
+    }
+
+    /// Returns whether the host uses a cluster instead of the embedded API.
+    pub fn is_cluster(&self) -> bool {
+        self.in_cluster || self.kubeconfig.is_some()
+    }
+
+    /// Returns the time that runs have to finish when the host stops.
+    pub fn grace(&self) -> Duration {
+        Duration::from_secs(self.grace_seconds)
+    }
+
+    /// Returns the Command limits for each Configurator.
+    #[must_use]
+    pub fn command_limits(&self) -> CommandLimits {
+        CommandLimits {
+            max_pending: self.max_pending_commands,
+            ttl: Duration::from_secs(self.command_ttl_seconds),
+        }
+    }
+
+    /// Returns how long machine states are retained after their Configurator is deleted.
+    #[must_use]
+    pub fn state_retention(&self) -> Duration {
+        Duration::from_secs(self.state_retention_seconds)
+    }
+
+    /// Returns the longest `Retry-After` that the host honors.
+    #[must_use]
+    pub fn max_retry_after(&self) -> Duration {
+        Duration::from_secs(self.max_retry_after_seconds)
+    }
+}
+
+/// Rewrites a settings error to name the file key or the environment variable that the user wrote.
+fn explained(error: figment::Error) -> anyhow::Error {
+    let what = match &error.kind {
+        Kind::UnknownField(name, known) => {
+            let all = names::all();
+            let all = all.iter().map(String::as_str);
+            match names::near_miss(name, known.iter().copied().chain(all)) {
+                Some(meant) => format!("unknown setting; did you mean {meant}?"),
+                None => format!("unknown setting; there are {}", known.join(", ")),
+            }
+        }
+        Kind::UnknownVariant(found, known) => format!("{found:?} is none of {}", known.join(", ")),
+        Kind::InvalidType(found, expected) if expected == "a sequence" => {
+            format!("{found} is no list; write it in brackets")
+        }
+        kind => kind.to_string().trim_end().to_owned(),
+    };
+    let setting = error.path.join(".");
+    let source = error.metadata.and_then(|metadata| metadata.source);
+    match (source, setting.as_str()) {
+        (Some(Source::File(file)), "") => anyhow::anyhow!("{}: {what}", file.display()),
+        (Some(Source::File(file)), _) => anyhow::anyhow!("{}: {setting}: {what}", file.display()),
+        _ => anyhow::anyhow!(
+            "CONFIGURATOR_{}: {what}",
+            setting.replace('.', "__").to_uppercase()
+        ),
+    }
+}
+
+/// Deserializes paths like [`list`], but with colons as separators.
+pub fn folders<'de, D: serde::Deserializer<'de>>(
+    deserializer: D,
+) -> Result<Vec<PathBuf>, D::Error> {
+    #[derive(Deserialize)]
+    #[serde(untagged)]
+    enum Folders {
+        List(Vec<PathBuf>),
+        Text(String),
+    }
+    Ok(match Folders::deserialize(deserializer)? {
+        Folders::List(folders) => folders,
+        Folders::Text(text) => std::env::split_paths(&text).collect(),
+    })
+}
+
+/// Deserializes a list or a comma-separated string.
+pub fn list<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::Error> {
+    #[derive(Deserialize)]
+    #[serde(untagged)]
+    enum Entries {
+        List(Vec<String>),
+        Text(String),
+    }
+    Ok(match Entries::deserialize(deserializer)? {
+        Entries::List(entries) => entries,
+        Entries::Text(text) => text
+            .split(',')
+            .map(|entry| entry.trim().to_owned())
+            .filter(|entry| !entry.is_empty())
+            .collect(),
+    })
+}
+
+/// Deserializes, like [`list`], the hosts that may have non-public addresses.
+pub fn inner_hosts<'de, D: serde::Deserializer<'de>>(
+    deserializer: D,
+) -> Result<Vec<InnerHost>, D::Error> {
+    let hosts = list(deserializer)?.into_iter();
+    let hosts = hosts.map(InnerHost::try_from);
+    hosts.collect::<Result<_, _>>().map_err(D::Error::custom)
+}
+
+/// Returns a per-user folder, following the XDG conventions.
+pub fn user_folder(variable: &str, below_home: &str) -> Option<PathBuf> {
+    let from_variable = std::env::var_os(variable)
+        .map(PathBuf::from)
+        .filter(|path| path.is_absolute());
+    let from_home = || std::env::var_os("HOME").map(|home| PathBuf::from(home).join(below_home));
+    Some(from_variable.or_else(from_home)?.join("configurator"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[derive(Serialize)]
+    struct Flags {
+        #[serde(skip_serializing_if = "Option::is_none")]
+        listen: Option<SocketAddr>,
+    }
+
+    #[test]
+    fn flags_win_over_the_file_and_unknown_settings_are_named() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("configurator.toml");
+        std::fs::write(&file, "listen = \"127.0.0.1:1\"\ngrace_seconds = 5\n").unwrap();
+        let flags = Flags {
+            listen: Some("127.0.0.1:2".parse().unwrap()),
+        };
+        let settings = Settings::read(Some(&file), &flags).unwrap();
+        assert_eq!(settings.listen, flags.listen);
+        assert_eq!(settings.grace(), Duration::from_secs(5));
+        let settings = Settings::read(Some(&file), &Flags { listen: None }).unwrap();
+        assert_eq!(settings.listen, Some("127.0.0.1:1".parse().unwrap()));
+
+        std::fs::write(&file, "guest_memory = \"512Mi\"\nanswer_memory = 100\n").unwrap();
+        let settings = Settings::read(Some(&file), &flags).unwrap();
+        assert_eq!(settings.guest_memory, Some(ByteSize(512 << 20)));
+        assert_eq!(settings.answer_memory, Some(ByteSize(100)));
+        std::fs::write(&file, "guest_memory = \"much\"\n").unwrap();
+        let error = Settings::read(Some(&file), &flags).unwrap_err();
+        let error = format!("{error:#}");
+        assert!(
+            error.ends_with(r#"guest_memory: "much" is no number of bytes such as 64Mi"#),
+            "{error}"
+        );
+
+        std::fs::write(&file, "http_inner_hosts = [\"a = loopback\"]\n").unwrap();
+        let error = Settings::read(Some(&file), &flags).unwrap_err();
+        let error = format!("{error:#}");
+        assert!(
+            error.contains("http_inner_hosts: \"a = loopback\""),
+            "{error}"
+        );
+
+        std::fs::write(&file, "lissen = 1\n").unwrap();
+        let error = Settings::read(Some(&file), &flags).unwrap_err();
+        assert!(format!("{error:#}").contains("lissen"), "{error:#}");
+    }
+}

@@ -1,0 +1,261 @@
+//! Runs each test on its own embedded API and host.
+
+mod http;
+mod modules;
+mod observer;
+mod stage;
+mod template;
+
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use anyhow::{Context as _, ensure};
+use configurator_apiserver::ApiServerOptions;
+use configurator_core::document::Document;
+use configurator_core::time::Timestamp;
+use configurator_guest::memory::available_memory;
+use configurator_guest::options::GuestOptions;
+use configurator_guest::runtime::GuestRuntime;
+use serde_json::Value;
+use tokio::runtime::Handle;
+
+use self::http::InstantHttp;
+use self::modules::SharedModules;
+use self::stage::Stage;
+use self::template::Template;
+use super::case::{Case, Control};
+use super::mutation::Mutator;
+use super::options::{Options, Place};
+use super::suite::Suite;
+use crate::embedded;
+use crate::settings::user_folder;
+use configurator_host::answers::ANSWER_MEMORY;
+use configurator_host::clock::{Clock as _, SystemClock};
+use configurator_host::module_source::ModuleDirectory;
+use configurator_host::objects::text;
+use configurator_host::recording::{Backlog, DEFAULT_RECORDINGS, Index, Recorder};
+use configurator_host::sinks::http::{HttpOptions, HttpSink};
+use configurator_host::testplane::RequestClass;
+use configurator_host::workloads;
+use configurator_simulator::play::seeded;
+
+/// The start of virtual time: 2026-01-01.
+const START: Timestamp = Timestamp::from_millis(1_767_225_600_000);
+/// The seed for the uids in a template. A test that used the same seed would generate duplicate uids.
+const TEMPLATE_SEED: u64 = 0x7465_6d70_6c61_7465;
+
+/// The configuration and resources that all test sandboxes share.
+#[derive(Clone)]
+pub struct Sandbox {
+    is_virtual: bool,
+    allows_faults: bool,
+    /// The number of simulated Nodes, or `None` if workloads are not simulated.
+    nodes: Option<u16>,
+    guest: GuestRuntime,
+    answer_memory: u64,
+    modules: SharedModules,
+    http: InstantHttp,
+    secrets: Arc<[(String, Document)]>,
+    /// The template for each kind of test.
+    templates: BTreeMap<&'static str, Template>,
+    configurators: Arc<[String]>,
+}
+
+/// The settings of one run.
+pub struct Attempt {
+    pub seed: u64,
+    pub recordings: Recordings,
+    pub mutator: Option<Arc<Mutator>>,
+}
+
+/// The condition and the folder for recording a run. The new recording replaces those already in the folder.
+pub enum Recordings {
+    Never,
+    OnFailure(PathBuf),
+    Always(PathBuf),
+}
+
+/// The request counts of the Configurators under test.
+pub type Requests = BTreeMap<(String, RequestClass), u64>;
+
+/// The results of one run.
+pub struct TestRunResult {
+    /// The last status of the test.
+    pub status: anyhow::Result<Value>,
+    /// The requests since the test was created.
+    pub requests: Requests,
+    /// The folder of its recordings.
+    pub recording: Option<PathBuf>,
+}
+
+impl Attempt {
+    pub const fn with_seed(seed: u64) -> Self {
+        Self {
+            seed,
+            recordings: Recordings::Never,
+            mutator: None,
+        }
+    }
+}
+
+impl TestRunResult {
+    pub const fn of(status: anyhow::Result<Value>) -> Self {
+        Self {
+            status,
+            requests: Requests::new(),
+            recording: None,
+        }
+    }
+}
+
+impl Sandbox {
+    /// Starts the engine, compiles the modules, and applies the setup.
+    ///
+    /// # Errors
+    /// Fails if no folder has a required test plane module, a secret cannot be read, or the API rejects an object.
+    pub async fn new(
+        options: &Options,
+        suite: &Suite,
+        allows_faults: bool,
+    ) -> anyhow::Result<Self> {
+        let mut folders = options.modules.clone();
+        let configurators = Vec::from_iter(suite.setup.iter().filter(|one| one.is_configurator()));
+        folders.extend(
+            configurators
+                .iter()
+                .map(|manifest| manifest.file.with_file_name(".")),
+        );
+        folders.extend(embedded::built_modules());
+        let own = suite.cases.iter().map(|case| case.kind.module);
+        let own = own.chain((!options.no_workloads).then_some(workloads::MODULE));
+        let mut files = BTreeSet::from_iter(own.map(str::to_owned));
+        for module in &files {
+            ensure!(
+                folders.iter().any(|folder| folder.join(module).is_file()),
+                "no folder has the module {module}: build it with `cargo xtask guests integration-test load-test workloads`, or name its folder with --modules"
+            );
+        }
+        for configurator in configurators
+            .iter()
+            .filter_map(|one| one.configurator().ok())
+        {
+            files.extend(
+                configurator
+                    .spec
+                    .all_modules()
+                    .filter_map(|module| module.spec.file.clone()),
+            );
+        }
+        let cache = user_folder("XDG_CACHE_HOME", ".cache");
+        let guest = GuestRuntime::new(GuestOptions {
+            module_cache: cache.map(|cache| cache.join("modules")),
+            ..GuestOptions::default()
+        })?;
+        let secrets = options.secret.iter().map(|(name, file)| {
+            let text =
+                std::fs::read_to_string(file).with_context(|| format!("cannot read {file}"))?;
+            Ok((name.clone(), Document::of(&text.trim_end_matches('\n'))?))
+        });
+        let http = HttpOptions {
+            inner_hosts: options.inner_host.clone(),
+            ..HttpOptions::default()
+        };
+        let (is_virtual, nodes) = (
+            options.on == Place::Virtual,
+            (!options.no_workloads).then_some(options.nodes),
+        );
+        let mut templates = BTreeMap::new();
+        for Case { kind, .. } in &suite.cases {
+            if let Entry::Vacant(missing) = templates.entry(kind.kind) {
+                let api = match is_virtual {
+                    true => seeded(ApiServerOptions::new(|| timestamp(START)), TEMPLATE_SEED),
+                    false => ApiServerOptions::new(|| timestamp(SystemClock.now())),
+                };
+                missing.insert(template::open(*kind, nodes, suite, allows_faults, api).await?);
+            }
+        }
+        Ok(Self {
+            is_virtual,
+            allows_faults,
+            nodes,
+            templates,
+            secrets: secrets.collect::<anyhow::Result<_>>()?,
+            modules: SharedModules::load(ModuleDirectory::of(folders), files, &guest).await,
+            guest,
+            answer_memory: ANSWER_MEMORY.of(available_memory()),
+            http: InstantHttp {
+                sink: Arc::new(HttpSink::new(http)),
+                runtime: Handle::current(),
+            },
+            configurators: suite.configurators().into(),
+        })
+    }
+
+    fn template(&self, case: &Case) -> anyhow::Result<&Template> {
+        self.templates
+            .get(case.kind.kind)
+            .context("the test is not part of the suite")
+    }
+
+    /// Runs a test on its own thread.
+    pub async fn run(
+        &self,
+        case: &Case,
+        attempt: Attempt,
+        control: &Control,
+    ) -> anyhow::Result<TestRunResult> {
+        let (sandbox, case, control) = (self.clone(), case.clone(), control.clone());
+        let running = tokio::task::spawn_blocking(move || {
+            let runtime = |is_paused| {
+                tokio::runtime::Builder::new_current_thread()
+                    .enable_all()
+                    .start_paused(is_paused)
+                    .build()
+            };
+            if let Recordings::OnFailure(folder) | Recordings::Always(folder) = &attempt.recordings
+                && Index::is_in(folder)
+            {
+                std::fs::remove_dir_all(folder).with_context(|| {
+                    format!("cannot remove the earlier recording {}", folder.display())
+                })?;
+            }
+            let backlog = Arc::new(Backlog::default());
+            let recorder = || match &attempt.recordings {
+                Recordings::Never => Ok(None),
+                Recordings::OnFailure(folder) | Recordings::Always(folder) => Ok(Some(
+                    Recorder::new(folder, DEFAULT_RECORDINGS)?.deferred(&backlog),
+                )),
+            };
+            // The host stops when its runtime is dropped.
+            let mut played = runtime(sandbox.is_virtual)?.block_on(async {
+                Stage::open(&sandbox, &case, &attempt)
+                    .await?
+                    .play(&case, &control, recorder)
+                    .await
+            })?;
+            let has_passed =
+                (played.status.as_ref()).is_ok_and(|status| text(status, "/phase") == "Succeeded");
+            let folder = match attempt.recordings {
+                Recordings::OnFailure(folder) if !has_passed => folder,
+                Recordings::Always(folder) => folder,
+                Recordings::OnFailure(_) | Recordings::Never => return Ok(played),
+            };
+            let lost = runtime(false)?.block_on(backlog.write());
+            if lost > 0 {
+                anstream::eprintln!(
+                    "the recording in {} lacks its first {lost} runs",
+                    folder.display()
+                );
+            }
+            played.recording = folder.is_dir().then_some(folder);
+            Ok(played)
+        });
+        running.await?
+    }
+}
+
+fn timestamp(time: Timestamp) -> jiff::Timestamp {
+    jiff::Timestamp::from_millisecond(time.as_millis()).unwrap_or_default()
+}

@@ -1,0 +1,86 @@
+//! The API that the sandboxes of one kind of test are forked from.
+
+use configurator_apiserver::{ApiServer, ApiServerOptions};
+use configurator_core::request::ObjectRef;
+use configurator_store::Store;
+use k8s_openapi::api::core::v1::Node;
+use kube::api::{DeleteParams, Patch, PatchParams};
+use kube::{Api, Client};
+use serde_json::{Value, json};
+
+use crate::test::options::DEFAULT_NODES;
+use crate::test::suite::Suite;
+use crate::{embedded, manifests};
+use configurator_host::objects::{self, ObjectError};
+use configurator_host::resource::ClusterConfigurator;
+use configurator_host::testplane::TestKind;
+use configurator_host::{resource, workloads};
+
+/// An API on which no host runs.
+#[derive(Clone)]
+pub struct Template {
+    pub api: ApiServer,
+    /// The ClusterConfigurator that runs the tests.
+    pub controller: ObjectRef,
+}
+
+/// Opens an API and installs the controller for `kind`, the workloads if `nodes` is set, and the setup objects of the suite.
+pub async fn open(
+    kind: TestKind,
+    nodes: Option<u16>,
+    suite: &Suite,
+    may_restart: bool,
+    options: ApiServerOptions,
+) -> anyhow::Result<Template> {
+    let server = ApiServer::open(Store::memory(), options).await?;
+    let client = &embedded::client(&server);
+    for object in resource::definitions()
+        .into_iter()
+        .chain(suite.namespaces().into_iter().map(namespace))
+    {
+        apply(client, &object).await?;
+    }
+    let name = kind.install(client).await?;
+    // Only a restarted host reads the stored states of a test.
+    if !may_restart {
+        let patch = Patch::Merge(json!({"spec": {"machine": {"checkpointInterval": "1s"}}}));
+        Api::<ClusterConfigurator>::all(client.clone())
+            .patch(&name, &PatchParams::default(), &patch)
+            .await?;
+    }
+    if let Some(nodes) = nodes {
+        workloads::install(client).await?;
+        set_nodes(client, nodes).await?;
+    }
+    manifests::apply(client, suite.setup.clone()).await?;
+    let controller = ObjectRef {
+        namespace: String::new(),
+        name,
+    };
+    Ok(Template {
+        api: server,
+        controller,
+    })
+}
+
+async fn set_nodes(client: &Client, count: u16) -> anyhow::Result<()> {
+    let name = |number| format!("node-{number}");
+    for name in (count..DEFAULT_NODES).map(name) {
+        Api::<Node>::all(client.clone())
+            .delete(&name, &DeleteParams::default())
+            .await?;
+    }
+    for name in (DEFAULT_NODES..count).map(name) {
+        let labels = json!({"kubernetes.io/hostname": name, "kubernetes.io/os": "linux", "kubernetes.io/arch": "amd64"});
+        apply(client, &json!({"apiVersion": "v1", "kind": "Node", "metadata": {"name": name, "labels": labels}})).await?;
+    }
+    Ok(())
+}
+
+pub fn namespace(name: &str) -> Value {
+    json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}})
+}
+
+async fn apply(client: &Client, object: &Value) -> Result<(), ObjectError> {
+    objects::apply(client, object, &PatchParams::apply("testplane")).await
+}

@@ -1,0 +1,105 @@
+//! Checks a test as the API and its controller would.
+
+use std::collections::HashMap;
+use std::collections::hash_map::Entry;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use anyhow::Context as _;
+use configurator_core::document::Document;
+use configurator_core::handler::{
+    CallLimits, HandlerInput, ResourceObject, WatchEvent, WatchedObject,
+};
+use configurator_guest::log::no_log;
+use configurator_guest::module::Module;
+use configurator_guest::runtime::GuestRuntime;
+use configurator_schema::Schema;
+
+use super::schema_mistakes;
+use crate::manifests::{self, Manifest};
+use crate::{embedded, replay};
+use configurator_host::declaration::{self, FlowSet};
+use configurator_host::objects::text;
+use configurator_host::resource;
+use configurator_host::testplane::TestKind;
+
+/// A test checker that loads the controller for each kind of test on first use.
+pub struct Checker {
+    folders: Vec<PathBuf>,
+    controllers: HashMap<&'static str, Controller>,
+}
+
+struct Controller {
+    schema: Schema,
+    guest: GuestRuntime,
+    module: Arc<Module>,
+    limits: CallLimits,
+}
+
+impl Checker {
+    pub fn new(folders: &[PathBuf]) -> Self {
+        let folders = folders.iter().cloned().chain(embedded::built_modules());
+        Self {
+            folders: folders.collect(),
+            controllers: HashMap::new(),
+        }
+    }
+
+    /// Returns the errors in the fields of a test. If the fields are valid, returns the first error in its steps.
+    pub fn mistakes(&mut self, kind: TestKind, manifest: &Manifest) -> anyhow::Result<Vec<String>> {
+        let Controller {
+            schema,
+            guest,
+            module,
+            limits,
+        } = match self.controllers.entry(kind.kind) {
+            Entry::Occupied(loaded) => loaded.into_mut(),
+            Entry::Vacant(missing) => missing.insert(Controller::load(kind, &self.folders)?),
+        };
+        let mut test = manifest.object.clone();
+        let mistakes = schema_mistakes(schema, &mut test);
+        if !mistakes.is_empty() {
+            return Ok(mistakes);
+        }
+        let object = WatchedObject {
+            object: Document::of(&test)?,
+            event: WatchEvent::Added,
+        };
+        let input = HandlerInput::first("Pending", ResourceObject::One(object));
+        let output = guest
+            .call_blocking(module, "check", &input, limits, no_log())
+            .result?;
+        let statuses = output
+            .statuses
+            .iter()
+            .map(|update| update.status.to_value());
+        let invalid = statuses.filter(|status| text(status, "/reason") == "InvalidSpec");
+        Ok(invalid
+            .map(|status| text(&status, "/message").to_owned())
+            .collect())
+    }
+}
+
+impl Controller {
+    fn load(kind: TestKind, folders: &[PathBuf]) -> anyhow::Result<Self> {
+        let file = folders
+            .iter()
+            .map(|folder| folder.join(kind.module))
+            .find(|file| file.is_file());
+        let file = file.with_context(|| {
+            format!(
+                "no folder has the module {}, which checks tests: name its folder with --modules",
+                kind.module
+            )
+        })?;
+        let guest = replay::runtime()?;
+        let configurator =
+            declaration::check(&resource::read(kind.configurator()?)?, &FlowSet::default())?;
+        Ok(Self {
+            schema: manifests::schema_of(&kind.definition()?)?,
+            module: replay::load(&guest, &file)?,
+            guest,
+            limits: configurator.limits,
+        })
+    }
+}

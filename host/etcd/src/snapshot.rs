@@ -1,0 +1,192 @@
+//! The data that a transaction read, and the conditions under which that data is still current.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use configurator_core::layers::{Read, Write};
+use etcd_client::{
+    Compare, CompareOp, DeleteOptions, GetOptions, TxnOp, TxnOpResponse, TxnResponse,
+};
+
+use crate::commit::Committed;
+use crate::{Stored, text};
+
+/// The values of the keys that were read, at one revision.
+pub struct Snapshot {
+    /// Values by key, without the prefix.
+    pub stored: Stored,
+    /// The revision at which each key was last written.
+    revisions: BTreeMap<String, i64>,
+    reads: Vec<Read>,
+    revision: i64,
+}
+
+/// Returns the etcd operations for these reads.
+pub fn questions(prefix: &str, reads: &[Read]) -> Vec<TxnOp> {
+    let question = |read: &Read| match read {
+        Read::Key(key) => TxnOp::get(format!("{prefix}{key}"), None),
+        Read::First {
+            prefix: layer,
+            limit,
+        } => {
+            let limit = i64::try_from(*limit).unwrap_or(i64::MAX);
+            let options = GetOptions::new().with_prefix().with_limit(limit);
+            TxnOp::get(format!("{prefix}{layer}"), Some(options))
+        }
+    };
+    reads.iter().map(question).collect()
+}
+
+impl Snapshot {
+    /// Builds a snapshot from the response to the [`questions`] for these reads.
+    pub fn of(prefix: &str, reads: &[Read], answer: &TxnResponse) -> Self {
+        Self::among(prefix, reads, &answer.op_responses(), revision_of(answer))
+    }
+
+    /// Builds a snapshot from a failed commit, which returned these reads instead.
+    pub fn instead(prefix: &str, reads: &[Read], committed: &Committed) -> Self {
+        Self::among(prefix, reads, &committed.responses, committed.revision)
+    }
+
+    /// Builds one snapshot per caller from the response to a batched read.
+    pub fn each(prefix: &str, asked: &[Arc<[Read]>], answer: &TxnResponse) -> Vec<Self> {
+        let revision = revision_of(answer);
+        let responses = answer.op_responses();
+        let mut responses = responses.as_slice();
+        let mut snapshots = Vec::with_capacity(asked.len());
+        for reads in asked {
+            let (own, others) = responses.split_at(reads.len().min(responses.len()));
+            snapshots.push(Self::among(prefix, reads, own, revision));
+            responses = others;
+        }
+        snapshots
+    }
+
+    fn among(prefix: &str, reads: &[Read], responses: &[TxnOpResponse], revision: i64) -> Self {
+        let mut stored = BTreeMap::new();
+        let mut revisions = BTreeMap::new();
+        for response in responses {
+            let TxnOpResponse::Get(found) = response else {
+                continue;
+            };
+            for pair in found.kvs() {
+                let key = text(pair.key());
+                let key = key.strip_prefix(prefix).unwrap_or(&key).to_owned();
+                stored.insert(key.clone(), text(pair.value()));
+                revisions.insert(key, pair.mod_revision());
+            }
+        }
+        Self {
+            stored,
+            revisions,
+            reads: reads.to_vec(),
+            revision,
+        }
+    }
+
+    /// Returns the conditions that must still hold for these writes to be valid.
+    ///
+    /// For a layer, all that matters is whether any key remains in it. One key that exists and is not deleted serves as a witness, whatever
+    /// happens to the others. Without a witness, no key may have been added.
+    pub fn conditions(&self, prefix: &str, writes: &[Write]) -> Vec<Compare> {
+        self.reads
+            .iter()
+            .filter_map(|read| match read {
+                Read::Key(key) => {
+                    let revision = self.revisions.get(key).copied().unwrap_or_default();
+                    let key = format!("{prefix}{key}");
+                    Some(Compare::mod_revision(key, CompareOp::Equal, revision))
+                }
+                Read::First { prefix: layer, .. } => {
+                    if is_dropped(layer, writes) {
+                        return None;
+                    }
+                    let witness = self
+                        .stored
+                        .range(layer.clone()..)
+                        .map(|(key, _)| key)
+                        .take_while(|key| key.starts_with(layer))
+                        .find(|key| !is_deleted(key, writes));
+                    Some(match witness {
+                        Some(key) => {
+                            let key = format!("{prefix}{key}");
+                            Compare::create_revision(key, CompareOp::Greater, 0)
+                        }
+                        None => {
+                            let layer = format!("{prefix}{layer}");
+                            let since = self.revision.saturating_add(1);
+                            Compare::mod_revision(layer, CompareOp::Less, since).with_prefix()
+                        }
+                    })
+                }
+            })
+            .collect()
+    }
+}
+
+/// Returns the store's revision at the time of the response.
+pub fn revision_of(answer: &TxnResponse) -> i64 {
+    answer.header().map_or(0, |header| header.revision())
+}
+
+fn is_dropped(layer: &str, writes: &[Write]) -> bool {
+    writes
+        .iter()
+        .any(|write| matches!(write, Write::DeletePrefix(dropped) if dropped == layer))
+}
+
+fn is_deleted(key: &str, writes: &[Write]) -> bool {
+    writes
+        .iter()
+        .any(|write| matches!(write, Write::Delete(deleted) if deleted == key))
+}
+
+/// Returns operations that delete every key with this prefix, except these keys.
+pub fn gaps(prefix: &str, except: impl Iterator<Item = String>) -> Vec<TxnOp> {
+    let mut except: Vec<String> = except.collect();
+    except.sort();
+    let mut operations = Vec::with_capacity(except.len() + 1);
+    let mut start = prefix.as_bytes().to_vec();
+    let delete = |start: &[u8], end: Vec<u8>| {
+        (start < end.as_slice())
+            .then(|| TxnOp::delete(start, Some(DeleteOptions::new().with_range(end))))
+    };
+    for key in except {
+        operations.extend(delete(&start, key.clone().into_bytes()));
+        start = [key.as_bytes(), &[0]].concat();
+    }
+    operations.extend(delete(&start, prefix_end(prefix)));
+    operations
+}
+
+/// Returns the first key after all keys with this prefix.
+pub fn prefix_end(prefix: &str) -> Vec<u8> {
+    let mut end = prefix.as_bytes().to_vec();
+    while let Some(last) = end.pop() {
+        if let Some(next) = last.checked_add(1) {
+            end.push(next);
+            return end;
+        }
+    }
+    // To etcd, this means "to the end of the key space".
+    vec![0]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_end_of_a_prefix_is_the_next_key() {
+        assert_eq!(prefix_end("a/"), b"a0");
+        assert_eq!(prefix_end(""), [0]);
+    }
+
+    #[test]
+    fn a_range_is_deleted_around_the_keys_that_are_written() {
+        let keys = ["a/1".to_owned(), "a/0".to_owned()];
+        assert_eq!(gaps("a/", keys.into_iter()).len(), 3);
+        assert_eq!(gaps("a/", ["a/".to_owned()].into_iter()).len(), 1);
+        assert_eq!(gaps("a/", std::iter::empty()).len(), 1);
+    }
+}

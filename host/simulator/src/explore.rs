@@ -1,0 +1,764 @@
+//! Searches for faults that a module does not tolerate.
+//!
+//! The explorer first runs a scenario unchanged. It then reruns the scenario once for each fault on each request that reaches the sinks, and
+//! then with random pairs of faults. Each such rerun is called a world. After each world the host restarts, and the final state must match
+//! the state without faults.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use configurator_core::backoff::mix;
+use configurator_core::fault::FaultKind;
+use configurator_core::handler::{CallFault, CallLimits, HandlerInput};
+use configurator_core::module::RunModule;
+use configurator_core::request::SinkName;
+use configurator_guest::digest::Digest;
+use configurator_guest::log::no_log;
+use configurator_guest::module::Module;
+use configurator_guest::runtime::GuestRuntime;
+use serde_json::Value;
+
+use crate::SimulatorError;
+use crate::faults::{SeenRequest, TOUCHED};
+use crate::outcome::Outcome;
+use crate::play::{End, Played, Unsettled, play_with_faults};
+use crate::record::{RecordedCall, Recorder};
+use crate::scenario::{InjectedAnswer, InjectedFault, Scenario, Step, default_message};
+use configurator_host::recording::result_as_json;
+
+/// The call budget of a world with faults, as a multiple of the calls without faults. [`SPARE_CALLS`] is added to it.
+const MANY_CALLS: usize = 20;
+const SPARE_CALLS: usize = 200;
+/// The call budget of the run without injected faults.
+const FIRST_CALLS: usize = 10_000;
+/// The offset added to the clock when a call is repeated.
+const LATER: Duration = Duration::from_millis(40_271_803);
+/// The number of initial occurrences of a request at which faults are injected.
+const TIMES: u32 = 2;
+/// The maximum number of times that a call is repeated.
+const REPEATS: usize = 4;
+
+/// The settings of an exploration.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Exploration {
+    /// The seed for choosing pairs of faults. The same seed produces the same findings.
+    pub seed: u64,
+    /// The maximum number of handler calls, including repeated calls.
+    pub max_calls: usize,
+}
+
+impl Default for Exploration {
+    fn default() -> Self {
+        Self {
+            seed: 1,
+            max_calls: 2_000,
+        }
+    }
+}
+
+/// A kind of module misbehavior.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum FindingKind {
+    /// A handler traps or returns invalid output.
+    Traps,
+    /// A handler does not terminate, or is called endlessly.
+    Loops,
+    /// After a transient fault, the final state differs from the state without the fault.
+    NeverConverges,
+    /// All work is done, but restarting the host still changes something.
+    WritesAgain,
+    /// A handler returns different output for the same input.
+    Differs,
+}
+
+impl FindingKind {
+    /// Returns a short name.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Traps => "traps",
+            Self::Loops => "loops",
+            Self::NeverConverges => "never converges",
+            Self::WritesAgain => "writes again",
+            Self::Differs => "differs",
+        }
+    }
+}
+
+/// A problem, described for the first world in which it occurred.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Finding {
+    /// The kind of problem.
+    pub kind: FindingKind,
+    /// A description of the problem and the handler, request or object involved.
+    pub what: String,
+    /// The faults to add to the scenario to reproduce the problem.
+    pub faults: Vec<InjectedFault>,
+    /// The number of worlds in which the problem occurred.
+    pub worlds: usize,
+}
+
+impl fmt::Display for Finding {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}: {}", self.kind.name(), self.what)?;
+        if self.worlds > 1 {
+            write!(f, " (in {} worlds)", self.worlds)?;
+        }
+        if !self.faults.is_empty() {
+            let faults = BTreeMap::from([("faults", &self.faults)]);
+            let text = serde_saphyr::to_string(&faults).map_err(|_| fmt::Error)?;
+            write!(f, "\nto see it, add to the scenario:")?;
+            for line in text.trim_end().lines() {
+                write!(f, "\n  {line}")?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// A handler whose output depends on the clock or the random seed. If this has consequences, it is also reported as a [`Finding`].
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Entropy {
+    /// The handler.
+    pub handler: String,
+    /// True if a different time changes the output.
+    pub is_of_clock: bool,
+    /// True if a different seed changes the output.
+    pub is_of_seed: bool,
+    /// The path of the first difference in the output, such as `requests.resourceRequests[0].name`.
+    pub place: String,
+}
+
+impl fmt::Display for Entropy {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let on = match (self.is_of_clock, self.is_of_seed) {
+            (true, false) => "the clock",
+            (false, true) => "chance",
+            _ => "the clock and chance",
+        };
+        write!(
+            f,
+            "handler {} depends on {on}: {}",
+            self.handler, self.place
+        )
+    }
+}
+
+/// The number of explored worlds out of the total.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Coverage {
+    /// The number of worlds that ran to completion.
+    pub worlds: usize,
+    /// The total number of worlds.
+    pub of: usize,
+}
+
+/// The result of an exploration.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct ExplorationReport {
+    /// All findings, without duplicates.
+    pub findings: Vec<Finding>,
+    /// Handlers that depend on the clock or the random seed.
+    pub entropy: Vec<Entropy>,
+    /// Worlds with one fault.
+    pub singles: Coverage,
+    /// Worlds with two faults.
+    pub pairs: Coverage,
+    /// The number of handler calls, including repeated calls.
+    pub calls: usize,
+    /// The distinct reasons why worlds could not be run.
+    pub unplayable: BTreeSet<String>,
+}
+
+pub(super) fn explore(
+    guest: &GuestRuntime,
+    scenario: &Scenario,
+    exploration: &Exploration,
+) -> Result<ExplorationReport, SimulatorError> {
+    let mut explorer = Explorer {
+        guest,
+        scenario,
+        chance: exploration.seed,
+        max_calls: exploration.max_calls,
+        modules: BTreeMap::new(),
+        checked: BTreeSet::new(),
+        found: BTreeMap::new(),
+        entropy: BTreeMap::new(),
+        explored: ExplorationReport::default(),
+    };
+    explorer.explore()?;
+    let Explorer {
+        mut explored,
+        found,
+        entropy,
+        ..
+    } = explorer;
+    explored.findings = found.into_values().collect();
+    explored.entropy = entropy.into_values().collect();
+    Ok(explored)
+}
+
+struct Explorer<'a> {
+    guest: &'a GuestRuntime,
+    scenario: &'a Scenario,
+    chance: u64,
+    max_calls: usize,
+    /// The modules by digest, held here so that they stay compiled between worlds.
+    modules: BTreeMap<String, RunModule>,
+    /// Fingerprints of the calls that were already repeated. A fingerprint ignores time, seed and run id.
+    checked: BTreeSet<Digest>,
+    /// The findings, by kind and description.
+    found: BTreeMap<(FindingKind, String), Finding>,
+    entropy: BTreeMap<String, Entropy>,
+    explored: ExplorationReport,
+}
+
+/// The outcome of running a world with faults.
+enum World {
+    /// The world ran to completion and made these requests.
+    Played(Vec<SeenRequest>),
+    /// The world could not be set up.
+    Unplayable,
+    /// The call budget was exhausted before the world finished.
+    Cut,
+}
+
+/// The baseline without faults, against which worlds with faults are compared.
+struct Base {
+    max_calls: usize,
+    is_machine: bool,
+    /// True if the scenario deletes an object. A deletion that fails permanently is not retried.
+    deletes: bool,
+    end: End,
+}
+
+impl Explorer<'_> {
+    fn explore(&mut self) -> Result<(), SimulatorError> {
+        let Some((played, calls)) = self.play(&[], FIRST_CALLS)? else {
+            return Ok(());
+        };
+        let requests = played.requests;
+        let end = match played.end {
+            Ok(end) => end,
+            Err(unsettled) => {
+                self.find(FindingKind::Loops, unsettled.to_string(), &[]);
+                return Ok(());
+            }
+        };
+        self.judge_writes(&end, &requests, &[]);
+        let base = Base {
+            max_calls: calls * MANY_CALLS + SPARE_CALLS,
+            is_machine: played.is_machine,
+            deletes: deletes(&self.scenario.steps),
+            end,
+        };
+
+        let mut known = BTreeSet::new();
+        let mut waiting: VecDeque<InjectedFault> = self.faults_of(&requests, &mut known).into();
+        let (mut singles, mut unplayable) = (Vec::new(), 0);
+        while let Some(fault) = waiting.pop_front() {
+            match self.try_out(&base, std::slice::from_ref(&fault)) {
+                World::Played(requests) => {
+                    // Requests that a handler makes in response to a fault can fail as well.
+                    waiting.extend(self.faults_of(&requests, &mut known));
+                    singles.push(fault);
+                }
+                World::Unplayable => unplayable += 1,
+                World::Cut => {
+                    waiting.push_front(fault);
+                    break;
+                }
+            }
+        }
+        self.explored.singles = Coverage {
+            worlds: singles.len(),
+            of: singles.len() + unplayable + waiting.len(),
+        };
+        self.pairs(&base, &singles);
+        Ok(())
+    }
+
+    fn pairs(&mut self, base: &Base, singles: &[InjectedFault]) {
+        let all = singles.len() * singles.len().saturating_sub(1) / 2;
+        let (mut tried, mut worlds) = (BTreeSet::new(), 0);
+        while tried.len() < all {
+            let (one, other) = (self.below(singles.len()), self.below(singles.len()));
+            let pair = (one.min(other), one.max(other));
+            if one == other || !tried.insert(pair) {
+                continue;
+            }
+            let (Some(one), Some(other)) = (singles.get(pair.0), singles.get(pair.1)) else {
+                continue;
+            };
+            match self.try_out(base, &[one.clone(), other.clone()]) {
+                World::Played(_) => worlds += 1,
+                World::Unplayable => {}
+                World::Cut => break,
+            }
+        }
+        self.explored.pairs = Coverage { worlds, of: all };
+    }
+
+    const fn calls_left(&self) -> usize {
+        self.max_calls.saturating_sub(self.explored.calls)
+    }
+
+    fn below(&mut self, end: usize) -> usize {
+        self.chance = mix(self.chance);
+        usize::try_from(self.chance % end.max(1) as u64).unwrap_or_default()
+    }
+
+    /// Returns all new faults that can be injected into these requests. Faults for the first request of each name come first.
+    fn faults_of(
+        &self,
+        requests: &[SeenRequest],
+        known: &mut BTreeSet<(String, String, u32)>,
+    ) -> Vec<InjectedFault> {
+        let mut points = Vec::new();
+        for request in requests {
+            let same = points
+                .iter()
+                .filter(|(_, other, _): &&(usize, &SeenRequest, u32)| {
+                    other.request == request.request
+                })
+                .count();
+            for after in 0..request.times.min(TIMES) {
+                let point = (request.request.clone(), request.object.clone(), after);
+                if known.insert(point) {
+                    points.push((same, request, after));
+                }
+            }
+        }
+        points.sort_by_key(|(same, _, after)| (*same, *after));
+        points
+            .into_iter()
+            .flat_map(|(_, request, after)| faults(request, after))
+            .collect()
+    }
+
+    /// Runs the scenario with these faults and checks the result.
+    fn try_out(&mut self, base: &Base, faults: &[InjectedFault]) -> World {
+        let played = match self.play(faults, base.max_calls) {
+            Ok(Some((played, _))) => played,
+            Ok(None) => return World::Cut,
+            Err(error) => {
+                self.explored.unplayable.insert(error.to_string());
+                return World::Unplayable;
+            }
+        };
+        match &played.end {
+            Err(unsettled) => self.find(FindingKind::Loops, unsettled.to_string(), faults),
+            Ok(end) => {
+                if state(&end.outcome) == state(&base.end.outcome) {
+                    self.judge_writes(end, &played.requests, faults);
+                }
+                self.judge_end(base, end, faults);
+            }
+        }
+        World::Played(played.requests)
+    }
+
+    /// Checks that nothing changes after all work is done.
+    fn judge_writes(&mut self, end: &End, requests: &[SeenRequest], faults: &[InjectedFault]) {
+        if !end.outcome.failures.is_empty() {
+            return;
+        }
+        for request in requests.iter().filter(|request| request.has_changed) {
+            let what = format!(
+                "request {} changes something each time that the host starts, though nothing else has changed",
+                request.request
+            );
+            self.find(FindingKind::WritesAgain, what, faults);
+        }
+    }
+
+    /// Checks that a transient fault has no lasting effect.
+    fn judge_end(&mut self, base: &Base, end: &End, faults: &[InjectedFault]) {
+        let (Some(wanted), Some(found)) = (&base.end.again, &end.again) else {
+            return;
+        };
+        // A machine may legitimately end in a different phase.
+        let is_given_up = end.outcome.failures != base.end.outcome.failures;
+        if base.is_machine || (is_given_up && base.deletes) {
+            return;
+        }
+        if found.failures != wanted.failures {
+            let more = found.failures.keys();
+            let more = more.filter(|object| !wanted.failures.contains_key(*object));
+            // The scenario's own faults may still be active.
+            for object in more.filter(|_| self.scenario.faults.is_empty()) {
+                let what =
+                    format!("{object} is given up, and so it is after another start of the host");
+                self.find(FindingKind::NeverConverges, what, faults);
+            }
+            return;
+        }
+        if let Some(place) = difference(&state(wanted), &state(found)) {
+            let what = format!("the world ends otherwise, at {place}");
+            self.find(FindingKind::NeverConverges, what, faults);
+        }
+    }
+
+    /// Runs the scenario with these faults and checks its calls. Returns the result and the number of calls, or `None` if the call budget is
+    /// exhausted.
+    fn play(
+        &mut self,
+        faults: &[InjectedFault],
+        max_calls: usize,
+    ) -> Result<Option<(Played, usize)>, SimulatorError> {
+        let left = self.calls_left();
+        if left == 0 {
+            return Ok(None);
+        }
+        let recorder = Arc::new(Recorder::of_calls(max_calls.min(left)));
+        let played = play_with_faults(self.guest, self.scenario, faults, &recorder, true);
+        let calls = recorder.take_calls();
+        self.explored.calls += calls.len();
+        let played = played?;
+        for call in &calls {
+            self.modules
+                .insert(call.module.digest().to_owned(), call.module.clone());
+            self.judge_call(call, faults);
+        }
+        let is_cut = left < max_calls && matches!(played.end, Err(Unsettled::Calls(_)));
+        Ok((!is_cut).then_some((played, calls.len())))
+    }
+
+    fn judge_call(&mut self, call: &RecordedCall, faults: &[InjectedFault]) {
+        let handler = &call.handler;
+        if let Err(fault) = &call.result {
+            let kind = match fault {
+                CallFault::Handler(_) => None,
+                CallFault::Deadline { .. } => Some(FindingKind::Loops),
+                CallFault::Trap { .. }
+                | CallFault::Memory { .. }
+                | CallFault::Stack { .. }
+                | CallFault::OutputTooLarge { .. }
+                | CallFault::StatusTooLarge { .. }
+                | CallFault::InvalidOutput { .. }
+                | CallFault::UnknownHandler { .. } => Some(FindingKind::Traps),
+                // The handler was not called.
+                CallFault::InputTooLarge { .. } | CallFault::Host { .. } => return,
+            };
+            if let Some(kind) = kind {
+                let text = match fault {
+                    // Omit the elapsed time, which differs in every run.
+                    CallFault::Deadline { deadline, .. } => {
+                        format!("it passed its deadline of {deadline:?}")
+                    }
+                    fault => fault.to_string(),
+                };
+                let first = text.lines().next().unwrap_or_default();
+                self.find(kind, format!("handler {handler}: {first}"), faults);
+                return;
+            }
+        }
+        let Some(module) = call.module.get::<Module>() else {
+            return;
+        };
+        if self.calls_left() < REPEATS || !self.checked.insert(fingerprint(handler, &call.input)) {
+            return;
+        }
+        let limits = CallLimits {
+            instance_calls: 1,
+            ..call.limits
+        };
+        let guest = self.guest;
+        let mut calls = 0;
+        let mut differs = |change: &dyn Fn(&mut HandlerInput)| {
+            calls += 1;
+            let mut input = HandlerInput::clone(&call.input);
+            change(&mut input);
+            let report = guest.call_blocking(&module, handler, &input, &limits, no_log());
+            if matches!(report.result, Err(CallFault::Deadline { .. })) {
+                return None;
+            }
+            difference(
+                &result_as_json(&call.result),
+                &result_as_json(&report.result),
+            )
+        };
+        let later = |input: &mut HandlerInput| {
+            input.context.now = input.context.now.after(LATER);
+        };
+        // Derive the seed the same way as a host.
+        let reseeded = |input: &mut HandlerInput| {
+            input.context.seed = mix(input.context.seed) >> 11;
+        };
+        let same = differs(&|_| {});
+        let other = differs(&|input| {
+            later(input);
+            reseeded(input);
+        });
+        let entropy = match (&same, other) {
+            (None, Some(place)) => Some(Entropy {
+                handler: handler.clone(),
+                is_of_clock: differs(&later).is_some(),
+                is_of_seed: differs(&reseeded).is_some(),
+                place,
+            }),
+            _ => None,
+        };
+        self.explored.calls += calls;
+        if let Some(place) = same {
+            let what =
+                format!("handler {handler} gives something else for the same input: {place}");
+            self.find(FindingKind::Differs, what, faults);
+        }
+        if let Some(entropy) = entropy {
+            let known = self
+                .entropy
+                .entry(handler.clone())
+                .or_insert_with(|| entropy.clone());
+            known.is_of_clock |= entropy.is_of_clock;
+            known.is_of_seed |= entropy.is_of_seed;
+        }
+    }
+
+    fn find(&mut self, kind: FindingKind, what: String, faults: &[InjectedFault]) {
+        let found = self.found.entry((kind, what.clone()));
+        let finding = found.or_insert_with(|| Finding {
+            kind,
+            what,
+            faults: faults.to_vec(),
+            worlds: 0,
+        });
+        finding.worlds += 1;
+    }
+}
+
+/// Returns every fault that can be injected into a request after it has occurred `after` times.
+fn faults(request: &SeenRequest, after: u32) -> Vec<InjectedFault> {
+    let fault = InjectedFault {
+        request: request.request.clone(),
+        object: request.object.clone(),
+        attempts: Vec::new(),
+        after,
+        times: Some(1),
+        kind: None,
+        answer: None,
+        message: default_message(),
+        status: None,
+        retry_after: None,
+    };
+    let fits = |kind: &FaultKind| kind.sink().is_none_or(|sink| sink == request.sink);
+    let kinds = FaultKind::ALL
+        .into_iter()
+        .filter(fits)
+        .map(|kind| InjectedFault {
+            kind: Some(kind),
+            status: status(kind, request.sink),
+            ..fault.clone()
+        });
+    let answers = [
+        (request.is_list, InjectedAnswer::Empty),
+        (request.is_contended, InjectedAnswer::Conflicting),
+    ];
+    let answers = answers
+        .into_iter()
+        .filter_map(|(is_possible, answer)| is_possible.then_some(answer))
+        .map(|answer| InjectedFault {
+            answer: Some(answer),
+            ..fault.clone()
+        });
+    kinds.chain(answers).collect()
+}
+
+/// Returns the status code that an HTTP server would report for this fault.
+fn status(kind: FaultKind, sink: SinkName) -> Option<u16> {
+    if sink == SinkName::Configstore {
+        return None;
+    }
+    match kind {
+        FaultKind::ResourceNotFound => Some(404),
+        FaultKind::ResourceConflict => Some(409),
+        FaultKind::ResourceMutation => Some(422),
+        FaultKind::ResourcePermission => Some(403),
+        FaultKind::ApiServerUnavailable
+        | FaultKind::SecretstoreUnavailable
+        | FaultKind::HttpUnavailable
+        | FaultKind::ExtensionUnavailable => Some(503),
+        _ => None,
+    }
+}
+
+fn deletes(steps: &[Step]) -> bool {
+    steps.iter().any(|step| match step {
+        Step::Delete(_) => true,
+        Step::Restart { meanwhile } => deletes(meanwhile),
+        Step::Apply(_) | Step::Status(_) | Step::Config(_) | Step::Secrets(_) | Step::Wait(_) => {
+            false
+        }
+    })
+}
+
+/// Returns the final state, without the annotation that a simulated concurrent writer leaves.
+fn state(outcome: &Outcome) -> Value {
+    let mut objects = serde_json::Map::new();
+    for object in &outcome.objects {
+        let mut object = object.clone();
+        if let Some(metadata) = object.get_mut("metadata").and_then(Value::as_object_mut)
+            && let Some(annotations) = metadata
+                .get_mut("annotations")
+                .and_then(Value::as_object_mut)
+        {
+            annotations.remove(TOUCHED);
+            if annotations.is_empty() {
+                metadata.remove("annotations");
+            }
+        }
+        let part = |pointer: &str| configurator_host::objects::text(&object, pointer);
+        let name = format!(
+            "{} {}/{}",
+            part("/kind"),
+            part("/metadata/namespace"),
+            part("/metadata/name")
+        );
+        objects.insert(name, object);
+    }
+    serde_json::json!({"objects": objects, "config": outcome.config, "secrets": outcome.secrets})
+}
+
+/// Returns a digest of the call that ignores the values that differ in each run.
+fn fingerprint(handler: &str, input: &HandlerInput) -> Digest {
+    let mut input = input.clone();
+    input.context.now = configurator_core::time::Timestamp::default();
+    input.context.seed = 0;
+    input.context.run_id = String::new();
+    let text = serde_json::to_vec(&(handler, input)).unwrap_or_default();
+    Digest::of(&text)
+}
+
+/// Returns the path of the first difference between two values. Omits the values, because they may be secret.
+fn difference(one: &Value, other: &Value) -> Option<String> {
+    let place = |own: &str, rest: String| match rest.as_str() {
+        "" => own.to_owned(),
+        rest if rest.starts_with('[') => format!("{own}{rest}"),
+        rest => format!("{own}.{rest}"),
+    };
+    match (one, other) {
+        (Value::Object(one), Value::Object(other)) => {
+            let names: BTreeSet<&String> = one.keys().chain(other.keys()).collect();
+            names.into_iter().find_map(|name| {
+                let rest = match (one.get(name), other.get(name)) {
+                    (Some(one), Some(other)) => difference(one, other)?,
+                    _ => String::new(),
+                };
+                Some(place(name, rest))
+            })
+        }
+        (Value::Array(one), Value::Array(other)) if one.len() == other.len() => {
+            let mut items = one.iter().zip(other).enumerate();
+            items.find_map(|(index, (one, other))| {
+                Some(place(&format!("[{index}]"), difference(one, other)?))
+            })
+        }
+        (one, other) => (one != other).then(String::new),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use expect_test::{Expect, expect};
+
+    use super::*;
+
+    #[expect(clippy::needless_pass_by_value, reason = "as expect! gives it")]
+    fn check(sink: SinkName, is_list: bool, is_contended: bool, expected: Expect) {
+        let request = SeenRequest {
+            request: "one".into(),
+            object: "default/web".into(),
+            sink,
+            is_list,
+            is_contended,
+            times: 1,
+            has_changed: false,
+        };
+        let met = faults(&request, 1).into_iter().map(|fault| {
+            assert_eq!((fault.after, fault.times), (1, Some(1)));
+            let kind = fault.kind.map(|kind| kind.name().to_owned());
+            let answer = fault.answer.map(|answer| format!("{answer:?}"));
+            let status = fault.status.map(|status| format!(" {status}"));
+            kind.or(answer).unwrap_or_default() + &status.unwrap_or_default() + "\n"
+        });
+        expected.assert_eq(&met.collect::<String>());
+    }
+
+    #[test]
+    fn a_request_meets_every_kind_of_fault_that_its_sink_has() {
+        check(
+            SinkName::Kubernetes,
+            true,
+            false,
+            expect![[r#"
+            RetryExceedLimit
+            ResourceGeneric
+            ResourceNotFound 404
+            ResourceConflict 409
+            ResourceMutation 422
+            ResourcePermission 403
+            UnsupportedResourceOperation
+            ApiServerUnavailable 503
+            OutcomeUnknown
+            NotSent
+            Empty
+        "#]],
+        );
+        check(
+            SinkName::Configstore,
+            false,
+            true,
+            expect![[r#"
+            RetryExceedLimit
+            ResourceGeneric
+            ResourceNotFound
+            ResourceConflict
+            ResourceMutation
+            ResourcePermission
+            UnsupportedResourceOperation
+            ConfigstoreUnavailable
+            OutcomeUnknown
+            NotSent
+            Conflicting
+        "#]],
+        );
+        check(
+            SinkName::Secretstore,
+            false,
+            false,
+            expect![[r#"
+            RetryExceedLimit
+            ResourceGeneric
+            ResourceNotFound 404
+            ResourceConflict 409
+            ResourceMutation 422
+            ResourcePermission 403
+            UnsupportedResourceOperation
+            SecretstoreUnavailable 503
+            OutcomeUnknown
+            NotSent
+        "#]],
+        );
+        check(
+            SinkName::Http,
+            true,
+            true,
+            expect![[r#"
+            RetryExceedLimit
+            ResourceGeneric
+            ResourceNotFound 404
+            ResourceConflict 409
+            ResourceMutation 422
+            ResourcePermission 403
+            UnsupportedResourceOperation
+            HttpUnavailable 503
+            OutcomeUnknown
+            NotSent
+            Empty
+            Conflicting
+        "#]],
+        );
+    }
+}

@@ -1,0 +1,122 @@
+//! A host with scripted servers and a virtual clock, which tests a module in milliseconds.
+//!
+//! A [`Scenario`] describes the initial state, the requests that fail, and the steps that follow. The production host runs it with the same
+//! queue, runs, executor and sinks, on an in-memory embedded API and stores. The only differences are that faults are injected in front of
+//! the sinks and that time is virtual, so a one-minute backoff takes no real time.
+//!
+//! ```no_run
+//! use configurator_simulator::{Simulator, scenario::Scenario};
+//!
+//! # fn main() -> Result<(), Box<dyn std::error::Error>> {
+//! let simulator = Simulator::new()?;
+//! let scenario = Scenario::read("scenarios/a-pod-appears.yaml".as_ref())?;
+//! let outcome = simulator.play(&scenario)?;
+//! assert_eq!(outcome.mistakes(&scenario)?, Vec::<String>::new());
+//! # Ok(())
+//! # }
+//! ```
+
+mod answers;
+pub mod explore;
+mod extensions;
+mod faults;
+pub mod loops;
+mod modules;
+mod observer;
+pub mod outcome;
+pub mod play;
+mod record;
+pub mod scenario;
+pub mod ties;
+mod view;
+
+use configurator_guest::options::GuestOptions;
+use configurator_guest::runtime::{GuestError, GuestRuntime};
+
+use explore::{Exploration, ExplorationReport};
+use outcome::Outcome;
+use scenario::Scenario;
+
+/// A scenario runner. Modules are compiled once and shared.
+pub struct Simulator {
+    guest: GuestRuntime,
+}
+
+/// The reason why a scenario could not be run.
+#[derive(Debug, thiserror::Error)]
+pub enum SimulatorError {
+    /// The engine for modules could not be started.
+    #[error(transparent)]
+    Guest(#[from] GuestError),
+    /// A file could not be read or written.
+    #[error("{path}: {source}")]
+    File {
+        /// The file.
+        path: String,
+        /// The underlying I/O error.
+        source: std::io::Error,
+    },
+    /// A file has invalid content.
+    #[error("{path}: {message}")]
+    Malformed {
+        /// The file.
+        path: String,
+        /// A description of the problem.
+        message: String,
+    },
+    /// The environment of the scenario could not be set up.
+    #[error("{scenario}: {message}")]
+    Setup {
+        /// The scenario.
+        scenario: String,
+        /// A description of what failed and why.
+        message: String,
+    },
+}
+
+impl Simulator {
+    /// Creates a simulator with its own engine, which compiles modules without a cache.
+    ///
+    /// # Errors
+    /// When the engine cannot be started.
+    pub fn new() -> Result<Self, SimulatorError> {
+        Self::with_options(GuestOptions {
+            parallel_calls: 1,
+            // The result must not depend on the memory of the machine.
+            memory: u64::MAX,
+            ..GuestOptions::default()
+        })
+    }
+
+    /// Creates a simulator with these engine options.
+    ///
+    /// # Errors
+    /// When the engine cannot be started.
+    pub fn with_options(options: GuestOptions) -> Result<Self, SimulatorError> {
+        Ok(Self {
+            guest: GuestRuntime::new(options)?,
+        })
+    }
+
+    /// Runs a scenario to completion. Must not be called on an async runtime thread.
+    ///
+    /// # Errors
+    /// Fails if the scenario's files cannot be read or its environment cannot be set up. Handler failures are reported in the outcome
+    /// instead.
+    pub fn play(&self, scenario: &Scenario) -> Result<Outcome, SimulatorError> {
+        play::play(&self.guest, scenario)
+    }
+
+    /// Runs a scenario many times with different faults, to find faults that the module does not tolerate. Must not be called on an async
+    /// runtime thread.
+    ///
+    /// # Errors
+    /// Fails in the same cases as [`play`](Self::play).
+    pub fn explore(
+        &self,
+        scenario: &Scenario,
+        exploration: &Exploration,
+    ) -> Result<ExplorationReport, SimulatorError> {
+        explore::explore(&self.guest, scenario, exploration)
+    }
+}

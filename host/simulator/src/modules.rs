@@ -1,0 +1,80 @@
+//! The modules of a scenario.
+
+use std::collections::HashMap;
+use std::path::Path;
+use std::sync::Arc;
+
+use async_trait::async_trait;
+
+use crate::scenario::Scenario;
+use configurator_host::module_source::{
+    Fetched, ModuleDirectory, ModulePolicies, ModuleSource, SourceError,
+};
+use configurator_host::resource::{ConfiguratorSpec, ModuleSpec};
+use configurator_host::workloads;
+
+/// The modules of a scenario by file name, read before virtual time starts.
+#[derive(Clone)]
+pub(super) struct PreparedModules(Arc<HashMap<String, Result<Fetched, String>>>);
+
+impl PreparedModules {
+    pub(super) async fn fetch(
+        scenario: &Scenario,
+        configurator: &ConfiguratorSpec,
+        file: &Path,
+    ) -> Result<Self, String> {
+        let folders = scenario
+            .modules
+            .iter()
+            .map(|folder| scenario.beside(folder));
+        let directory = ModuleDirectory::of(Vec::from_iter(
+            folders.chain(file.parent().map(Path::to_path_buf)),
+        ));
+        let policies = ModulePolicies::default();
+        let mut modules = HashMap::new();
+        for declared in configurator.all_modules() {
+            if declared.spec.oci.is_some() || declared.spec.config_map.is_some() {
+                return Err(format!(
+                    "{}: a scenario plays a module that is a file. Name it in the manifest beside the sources, `module: {{file: …}}`; where hosts have it from is for their manifest",
+                    declared.path()
+                ));
+            }
+            let fetched = directory.fetch(declared.spec, &policies).await;
+            modules.insert(
+                declared.spec.place(),
+                fetched.map_err(|error| error.to_string()),
+            );
+        }
+        if scenario.workloads {
+            for file in [workloads::MODULE, workloads::STAGES_MODULE] {
+                let spec = ModuleSpec {
+                    file: Some(file.to_owned()),
+                    ..ModuleSpec::default()
+                };
+                let fetched = directory.fetch(&spec, &policies).await;
+                let fetched = fetched.map_err(|error| {
+                    format!("workloads: {error}; name its folder with --modules")
+                })?;
+                modules.insert(spec.place(), Ok(fetched));
+            }
+        }
+        Ok(Self(Arc::new(modules)))
+    }
+}
+
+#[async_trait]
+impl ModuleSource for PreparedModules {
+    async fn fetch(&self, spec: &ModuleSpec, _: &ModulePolicies) -> Result<Fetched, SourceError> {
+        let file = spec.place();
+        let missing = || {
+            Err(format!(
+                "{file} is unavailable: a scenario has only the modules that its Configurator names at the start"
+            ))
+        };
+        self.0
+            .get(&file)
+            .cloned()
+            .unwrap_or_else(missing)
+            .map_err(SourceError::Refused)
+    }
+}

@@ -1,0 +1,56 @@
+//! Observes the host of a scenario: records the runs under test, and stops loops in which virtual time cannot advance.
+
+use std::sync::Arc;
+
+use configurator_core::handler::{CallFault, HandlerOutput};
+use configurator_core::request::ObjectRef;
+use configurator_core::run::{Call, Run};
+
+use crate::loops::LoopDetector;
+use crate::record::Recorder;
+use configurator_host::observer::{Notice, RunEnd, RunObserver};
+use configurator_host::workloads;
+
+/// The observer of a scenario's host.
+pub(super) struct ScenarioObserver {
+    recorder: Arc<Recorder>,
+    pub(super) loops: LoopDetector,
+}
+
+impl ScenarioObserver {
+    pub(super) fn new(recorder: Arc<Recorder>, max_calls_per_instant: usize) -> Self {
+        Self {
+            recorder,
+            loops: LoopDetector::new(max_calls_per_instant),
+        }
+    }
+}
+
+fn is_under_test(run: &Run) -> bool {
+    !workloads::is_controller(&run.configurator().key)
+}
+
+impl RunObserver for ScenarioObserver {
+    fn may_call(&self, run: &Run) -> bool {
+        !self.loops.has_found() && (!is_under_test(run) || self.recorder.may_call(run))
+    }
+
+    fn called(&self, run: &Run, call: &Call, result: &Result<HandlerOutput, CallFault>) {
+        self.loops.count(run, call);
+        if is_under_test(run) {
+            self.recorder.called(run, call, result);
+        }
+    }
+
+    fn ended(&self, run: &Run, end: &RunEnd) {
+        if is_under_test(run) {
+            self.recorder.ended(run, end);
+        }
+    }
+
+    fn noticed(&self, configurator: &ObjectRef, notice: &Notice) {
+        if !workloads::is_controller(configurator) || matches!(notice, Notice::Refused { .. }) {
+            self.recorder.noticed(configurator, notice);
+        }
+    }
+}

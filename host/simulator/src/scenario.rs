@@ -1,0 +1,434 @@
+//! The scenario file format.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use configurator_core::fault::FaultKind;
+use kube::core::Duration;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::SimulatorError;
+use configurator_host::objects::text;
+
+/// One test of a module, as written in YAML.
+#[derive(Debug, Clone, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct Scenario {
+    /// The file that the scenario was read from.
+    #[serde(skip)]
+    pub file: PathBuf,
+    /// A one-sentence description of what the scenario tests.
+    #[serde(default)]
+    pub description: String,
+    /// The Configurator.
+    #[serde(default)]
+    pub configurator: ConfiguratorSource,
+    /// Module folders, relative to the scenario's folder. They are searched before the simulator's own folders.
+    #[serde(default)]
+    pub modules: Vec<PathBuf>,
+    /// True to simulate Nodes and [workloads](configurator_host::workloads). Their runs are not recorded and are exempt from faults.
+    #[serde(default)]
+    pub workloads: bool,
+    /// The maximum number of handler calls for one object at one instant of virtual time. Exceeding it fails the scenario with `NoProgress`.
+    #[serde(default = "default_calls_per_instant")]
+    pub max_calls_per_instant: usize,
+    /// The seed for uids, generated names, jitter, the assignment of Pods to Nodes, and the choice among Stages.
+    #[serde(default = "default_seed")]
+    pub seed: u64,
+    /// The initial time of the virtual clock.
+    #[serde(default = "default_start")]
+    pub start: String,
+    /// The maximum duration of the scenario, in virtual time.
+    #[serde(default = "default_limit")]
+    pub limit: Duration,
+    /// Files with initial objects, relative to the scenario's folder. These objects are created before `objects`.
+    #[serde(default)]
+    pub manifests: Vec<PathBuf>,
+    /// The initial objects. `uid-of(Kind namespace/name)` is replaced with the uid of an object created earlier.
+    #[serde(default)]
+    pub objects: Vec<Value>,
+    /// The initial contents of the config store, by full stored key.
+    #[serde(default)]
+    pub config: BTreeMap<String, String>,
+    /// The initial secrets.
+    #[serde(default)]
+    pub secrets: BTreeMap<String, Value>,
+    /// The responses of HTTP endpoints. A request gets the first matching response that has uses left.
+    #[serde(default)]
+    pub http: Vec<HttpAnswer>,
+    /// The responses of extensions. A request gets the first matching response that has uses left. The scenario's host has the extensions
+    /// that are named here.
+    #[serde(default)]
+    pub extensions: Vec<ExtensionAnswer>,
+    /// Requests that fail.
+    #[serde(default)]
+    pub faults: Vec<InjectedFault>,
+    /// The steps to execute in order, each after everything has settled.
+    #[serde(default)]
+    pub steps: Vec<Step>,
+    /// The expectations for the final state, in addition to the golden file.
+    #[serde(default)]
+    pub expect: Expectation,
+}
+
+/// The Configurator of a scenario.
+#[derive(Debug, Clone, Deserialize)]
+#[serde(untagged)]
+pub enum ConfiguratorSource {
+    /// The manifest file, relative to the scenario's folder. Default: `../configurator.yaml`.
+    File(PathBuf),
+    /// An inline manifest.
+    Manifest(Value),
+}
+
+impl Default for ConfiguratorSource {
+    fn default() -> Self {
+        Self::File("../configurator.yaml".into())
+    }
+}
+
+/// A scripted response of an HTTP endpoint.
+#[derive(Debug, Clone, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct HttpAnswer {
+    /// The method. `*` matches any number of characters.
+    #[serde(default = "any")]
+    pub method: String,
+    /// The URL. `*` matches any number of characters.
+    pub url: String,
+    /// The status.
+    #[serde(default = "ok")]
+    pub status: u16,
+    /// The headers.
+    #[serde(default)]
+    pub headers: BTreeMap<String, String>,
+    /// The body.
+    #[serde(default)]
+    pub body: String,
+    /// The number of times that the response is used. Unlimited if absent.
+    #[serde(default)]
+    pub times: Option<u32>,
+}
+
+/// A scripted response of an extension.
+#[derive(Debug, Clone, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct ExtensionAnswer {
+    /// The name of the extension.
+    pub extension: String,
+    /// The verb. `*` matches any number of characters.
+    #[serde(default = "any")]
+    pub verb: String,
+    /// The target. `*` matches any number of characters.
+    #[serde(default = "any")]
+    pub target: String,
+    /// The objects in the response.
+    #[serde(default)]
+    pub objects: Vec<Value>,
+    /// The number of times that the response is used. Unlimited if absent.
+    #[serde(default)]
+    pub times: Option<u32>,
+}
+
+/// A fault that makes a request fail instead of being sent, or that alters its response.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct InjectedFault {
+    /// The name of the request. `*` matches any number of characters.
+    pub request: String,
+    /// The object that the request is sent for, as `namespace/name`. `*` matches any number of characters.
+    #[serde(default = "any", skip_serializing_if = "is_any")]
+    pub object: String,
+    /// The attempts that fail. Empty means all attempts.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub attempts: Vec<u32>,
+    /// The number of matching requests that pass before the first failure.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub after: u32,
+    /// The total number of failures. Unlimited if absent.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub times: Option<u32>,
+    /// The kind of fault, as listed in `docs/errors`. Set either this or `answer`.
+    #[serde(
+        default,
+        deserialize_with = "fault_kind",
+        serialize_with = "fault_name",
+        skip_serializing_if = "Option::is_none"
+    )]
+    pub kind: Option<FaultKind>,
+    /// The altered response. Set either this or `kind`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub answer: Option<InjectedAnswer>,
+    /// The server's error message.
+    #[serde(
+        default = "default_message",
+        skip_serializing_if = "is_default_message"
+    )]
+    pub message: String,
+    /// The server's status code.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub status: Option<u16>,
+    /// The retry delay that the server requests.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub retry_after: Option<Duration>,
+}
+
+/// A valid server response that a handler may not expect.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum InjectedAnswer {
+    /// An empty result for a `list`, or an empty body for HTTP.
+    Empty,
+    /// A concurrent writer interferes. After a `get` or before a write, it changes an otherwise unused annotation of the object, if the
+    /// object exists. In the stores, it executes the same request just before. HTTP requests get a 409 response.
+    Conflicting,
+}
+
+/// A step of a scenario.
+#[derive(Debug, Clone, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub enum Step {
+    /// Creates or changes the object with server-side apply.
+    Apply(Value),
+    /// Changes the status of an existing object with a merge patch, as its controller would.
+    Status(Value),
+    /// Deletes the object.
+    Delete(ObjectName),
+    /// Writes config store keys as an external writer. Keys without a value are deleted.
+    Config(BTreeMap<String, Option<String>>),
+    /// Writes secrets as an external writer. Secrets with the value `null` are deleted.
+    Secrets(BTreeMap<String, Value>),
+    /// Advances virtual time.
+    Wait(Duration),
+    /// Stops the host, executes the `meanwhile` steps, and starts a new host on the same stores.
+    Restart {
+        /// The steps to execute while no host is running.
+        #[serde(default)]
+        meanwhile: Vec<Step>,
+    },
+}
+
+/// A reference to an object.
+#[derive(Debug, Clone, Deserialize, Serialize, PartialEq, Eq)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct ObjectName {
+    /// The API version, such as `apps/v1`.
+    pub api_version: String,
+    /// The kind.
+    pub kind: String,
+    /// The namespace. Empty for a cluster-scoped object.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub namespace: String,
+    /// The name.
+    pub name: String,
+}
+
+impl ObjectName {
+    /// Returns the reference to this object.
+    #[must_use]
+    pub fn of(object: &Value) -> Self {
+        Self {
+            api_version: text(object, "/apiVersion").to_owned(),
+            kind: text(object, "/kind").to_owned(),
+            namespace: text(object, "/metadata/namespace").to_owned(),
+            name: text(object, "/metadata/name").to_owned(),
+        }
+    }
+}
+
+/// The expectations for the final state.
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct Expectation {
+    /// Objects that must exist, with at least these fields.
+    #[serde(default)]
+    pub objects: Vec<Value>,
+    /// Objects that must not exist.
+    #[serde(default)]
+    pub absent: Vec<ObjectName>,
+    /// Config store keys with their expected values. `null` means that the key must not exist.
+    #[serde(default)]
+    pub config: BTreeMap<String, Option<String>>,
+    /// Names of secrets that must exist.
+    #[serde(default)]
+    pub secrets: Vec<String>,
+    /// Reasons of Events that must have been published.
+    #[serde(default)]
+    pub events: Vec<String>,
+    /// Objects that must have failed permanently, as `namespace/name`. If absent, no object may fail.
+    #[serde(default)]
+    pub failures: Vec<String>,
+}
+
+impl Scenario {
+    /// Reads a scenario.
+    ///
+    /// # Errors
+    /// Fails if the file cannot be read or is not a valid scenario.
+    pub fn read(file: &Path) -> Result<Self, SimulatorError> {
+        let path = file.display().to_string();
+        let text = std::fs::read_to_string(file).map_err(|source| SimulatorError::File {
+            path: path.clone(),
+            source,
+        })?;
+        let mut scenario: Self =
+            serde_saphyr::from_str(&text).map_err(|error| SimulatorError::Malformed {
+                path,
+                message: error.to_string(),
+            })?;
+        scenario.file = file.to_owned();
+        for fault in &scenario.faults {
+            if fault.kind.is_some() == fault.answer.is_some() {
+                return Err(SimulatorError::Malformed {
+                    path: scenario.file.display().to_string(),
+                    message: format!(
+                        "faults: that of request {:?} needs either `kind` or `answer`",
+                        fault.request
+                    ),
+                });
+            }
+        }
+        Ok(scenario)
+    }
+
+    /// Returns the scenario's name, which is its file name without the extension.
+    #[must_use]
+    pub fn name(&self) -> String {
+        Self::name_of(&self.file)
+    }
+
+    /// Returns the name of the scenario in a file, without reading the file.
+    #[must_use]
+    pub fn name_of(file: &Path) -> String {
+        file.file_stem()
+            .map(|stem| stem.to_string_lossy().into_owned())
+            .unwrap_or_default()
+    }
+
+    /// Resolves a path relative to the scenario's folder.
+    #[must_use]
+    pub fn beside(&self, path: &Path) -> PathBuf {
+        self.file
+            .parent()
+            .map(|folder| folder.join(path))
+            .unwrap_or_else(|| path.to_owned())
+    }
+
+    /// Returns the path of the golden file, which holds the last accepted outcome.
+    #[must_use]
+    pub fn golden_file(&self) -> PathBuf {
+        self.file.with_extension("golden.yaml")
+    }
+
+    /// Returns all scenario files under a folder, sorted by path, without reading them. These are the `*.yaml` files in folders named
+    /// `scenarios`, or else in the folder itself.
+    ///
+    /// # Errors
+    /// When a folder cannot be read.
+    pub fn files(folder: &Path) -> Result<Vec<PathBuf>, SimulatorError> {
+        let mut files = Vec::new();
+        collect(folder, folder.ends_with("scenarios"), 0, &mut files)?;
+        if files.is_empty() && !folder.ends_with("scenarios") {
+            collect(folder, true, 0, &mut files)?;
+            files.retain(|file| !file.ends_with("configurator.yaml"));
+        }
+        files.sort();
+        Ok(files)
+    }
+}
+
+/// The maximum folder depth to search.
+const MAX_DEPTH: usize = 6;
+
+fn collect(
+    folder: &Path,
+    counts: bool,
+    depth: usize,
+    files: &mut Vec<PathBuf>,
+) -> Result<(), SimulatorError> {
+    let io = |source| SimulatorError::File {
+        path: folder.display().to_string(),
+        source,
+    };
+    for entry in std::fs::read_dir(folder).map_err(io)? {
+        let path = entry.map_err(io)?.path();
+        let name = path
+            .file_name()
+            .map(|name| name.to_string_lossy().into_owned())
+            .unwrap_or_default();
+        if path.is_dir() {
+            if depth < MAX_DEPTH
+                && !name.starts_with('.')
+                && name != "target"
+                && name != "node_modules"
+            {
+                collect(&path, name == "scenarios", depth + 1, files)?;
+            }
+        } else if counts && name.ends_with(".yaml") && !name.ends_with(".golden.yaml") {
+            files.push(path);
+        }
+    }
+    Ok(())
+}
+
+fn fault_kind<'de, D: serde::Deserializer<'de>>(
+    deserializer: D,
+) -> Result<Option<FaultKind>, D::Error> {
+    let name = String::deserialize(deserializer)?;
+    FaultKind::from_name(&name).map(Some).ok_or_else(|| {
+        let known: Vec<&str> = FaultKind::ALL.iter().map(|kind| kind.name()).collect();
+        serde::de::Error::custom(format!(
+            "{name:?} is no kind of fault; there are: {}",
+            known.join(", ")
+        ))
+    })
+}
+
+#[expect(
+    clippy::trivially_copy_pass_by_ref,
+    clippy::ref_option,
+    reason = "serde passes it so"
+)]
+fn fault_name<S: serde::Serializer>(
+    kind: &Option<FaultKind>,
+    serializer: S,
+) -> Result<S::Ok, S::Error> {
+    kind.map(FaultKind::name).serialize(serializer)
+}
+
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes it so")]
+const fn is_zero(number: &u32) -> bool {
+    *number == 0
+}
+
+fn is_any(pattern: &str) -> bool {
+    pattern == any()
+}
+
+fn is_default_message(message: &str) -> bool {
+    message == default_message()
+}
+
+fn default_calls_per_instant() -> usize {
+    10_000
+}
+
+fn default_seed() -> u64 {
+    0x005c_e9a2
+}
+
+fn default_start() -> String {
+    "2026-01-31T08:00:00.000Z".into()
+}
+fn default_limit() -> Duration {
+    std::time::Duration::from_secs(24 * 60 * 60).into()
+}
+pub(super) fn default_message() -> String {
+    "the scenario says so".into()
+}
+fn any() -> String {
+    "*".into()
+}
+fn ok() -> u16 {
+    200
+}

@@ -1,8 +1,0 @@
-//! The `configurator` binary. All of its logic is in the library.
-
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
-
-fn main() -> std::process::ExitCode {
-    configurator_host::cli::main()
-}

@@ -1,0 +1,117 @@
+//! Comments and pages follow the rules of `CONTRIBUTING.md`, as far as a program can check them.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
+
+use configurator_tests::guests::workspace;
+use expect_test::expect;
+use regex::Regex;
+
+/// Words and phrases that have a standard replacement.
+const WORDS: &str = concat!(
+    r"(?i)\b((is|are) (no|none)( longer)?|nobody|somebody|anybody|everybody|whoever|anew|for ever|trials?|keepers?",
+    r"|(gives?|gave|given|giving) up|(is|are|was|were|be|been) away|had (its|their) turn)\b",
+);
+/// A doc comment starts with a verb or a noun, not with one of these.
+const OPENERS: [&str; 7] = ["What", "Who", "Whose", "That", "Those", "Of", "Whether"];
+/// The paths that the lint skips.
+const ALLOWED: [&str; 2] = [
+    // A frozen copy of an earlier version.
+    "tests/compat",
+    // Generated from the names of test cases.
+    "docs/conformance.md",
+];
+
+/// Returns the Rust files and the pages below a folder, without hidden folders and build outputs.
+fn files(folder: &Path) -> Vec<PathBuf> {
+    let paths = fs::read_dir(folder)
+        .unwrap()
+        .map(|entry| entry.unwrap().path());
+    let below = |path: PathBuf| {
+        let name = path.file_name().unwrap().to_string_lossy();
+        let is_skipped = name.starts_with('.')
+            || matches!(&*name, "target" | "node_modules")
+            || ALLOWED.iter().any(|allowed| path.ends_with(allowed));
+        match path.extension().and_then(|extension| extension.to_str()) {
+            _ if is_skipped => Vec::new(),
+            _ if path.is_dir() => files(&path),
+            Some("rs" | "md") => vec![path],
+            _ => Vec::new(),
+        }
+    };
+    paths.flat_map(below).collect()
+}
+
+/// Returns the comment marker and the prose of each line. The prose is empty for code.
+fn prose(text: &str, is_page: bool) -> Vec<(&str, &str)> {
+    let mut is_example = false;
+    let lines = text.lines().map(str::trim).map(|line| {
+        let mut markers = ["///", "//!", "//"].into_iter();
+        let (marker, prose) = match markers.find(|marker| line.starts_with(marker)) {
+            _ if is_page => ("", line),
+            Some(marker) => (marker, line[marker.len()..].trim()),
+            None => ("", ""),
+        };
+        let is_fence = prose.starts_with("```");
+        is_example ^= is_fence;
+        (marker, if is_fence || is_example { "" } else { prose })
+    });
+    lines.collect()
+}
+
+/// Returns the line of each paragraph that breaks a rule, with the offending words.
+fn violations(text: &str, is_page: bool) -> Vec<(usize, String)> {
+    static PATTERNS: LazyLock<[Regex; 2]> =
+        LazyLock::new(|| [WORDS, "`[^`]*`"].map(|pattern| Regex::new(pattern).unwrap()));
+    let [words, code] = &*PATTERNS;
+    let (mut found, mut line) = (Vec::new(), 1);
+    for lines in
+        prose(text, is_page).chunk_by(|a, b| a.0 == b.0 && a.1.is_empty() == b.1.is_empty())
+    {
+        let paragraph = Vec::from_iter(lines.iter().map(|(_, prose)| *prose)).join(" ");
+        let plain = code.replace_all(&paragraph, "``");
+        let banned = words.find_iter(&plain).map(|found| found.as_str());
+        let is_doc = matches!(lines[0].0, "///" | "//!");
+        let opener = plain
+            .split(' ')
+            .next()
+            .filter(|word| is_doc && OPENERS.contains(word));
+        let offending = opener
+            .into_iter()
+            .chain(banned.filter(|words| !words.ends_with("longer")));
+        found.extend(offending.map(|words| (line, words.to_owned())));
+        line += lines.len();
+    }
+    found
+}
+
+#[test]
+fn comments_and_pages_use_plain_words() {
+    let mut report = String::new();
+    for file in files(&workspace()) {
+        let is_page = file.extension().is_some_and(|extension| extension == "md");
+        for (line, words) in violations(&fs::read_to_string(&file).unwrap(), is_page) {
+            report += &format!("{}:{line}: {words}\n", file.display());
+        }
+    }
+    assert!(
+        report.is_empty(),
+        "rewrite these as CONTRIBUTING.md describes:\n{report}"
+    );
+}
+
+#[test]
+fn the_lint_finds_words_across_lines_and_spares_code() {
+    let source = [
+        "/// Whether the run was given",
+        "/// up. It is no longer `anew`.",
+        "/// ```",
+        "/// nobody();",
+        "/// ```",
+        "const A: &str = \"nobody\";",
+        "// What nobody reads.",
+    ];
+    expect![[r#"[(1, "Whether"), (1, "given up"), (7, "nobody")]"#]]
+        .assert_eq(&format!("{:?}", violations(&source.join("\n"), false)));
+}
