@@ -40,7 +40,7 @@ pub fn lower_priority(part: Part) {
 
 /// Permanently restricts this thread to idle processors, as far as the system allows. Every other thread preempts it immediately. If all
 /// processors are busy, it makes almost no progress, so its work must be able to continue elsewhere. On systems other than Linux, this calls
-/// [`give_way`] with a tenth.
+/// [`lower_priority`] with a tenth.
 pub fn run_when_idle() {
     #[cfg(target_os = "linux")]
     linux::set_policy(linux::Policy::Idle, 0, Duration::ZERO);
