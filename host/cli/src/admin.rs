@@ -10,6 +10,8 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow, ensure};
 use bytes::Bytes;
+use configurator_host::module_source::MAX_MODULE;
+use configurator_host::preview::{Preview, PreviewRequest, Previewer};
 use futures::{SinkExt as _, StreamExt as _};
 use serde::{Deserialize, Serialize};
 use tokio::net::{UnixListener, UnixStream};
@@ -18,8 +20,6 @@ use tokio_util::task::AbortOnDropHandle;
 
 use crate::escape::Escaped;
 use crate::settings::Settings;
-use configurator_host::module_source::MAX_MODULE;
-use configurator_host::preview::{Preview, PreviewRequest, Previewer};
 
 /// The time that a client allows for the transfer, in addition to the deadline of its preview.
 const TRANSFER: Duration = Duration::from_secs(10);

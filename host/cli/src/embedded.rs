@@ -6,14 +6,14 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use configurator_apiserver::{ApiServer, ApiServerOptions};
 use configurator_background::work::Background;
-use configurator_store::{Store, StoreOptions};
-use kube::Client;
-
-use crate::settings::{Settings, user_folder};
 use configurator_host::clock::{Clock as _, SystemClock};
 use configurator_host::sinks::configstore::EmbeddedConfigStore;
 use configurator_host::sinks::secretstore::{EmbeddedSecretStore, SealingKey};
 use configurator_host::workloads;
+use configurator_store::{Store, StoreOptions};
+use kube::Client;
+
+use crate::settings::{Settings, user_folder};
 
 /// Opens the embedded config store in the data folder, or in memory if no data folder is set.
 ///

@@ -10,11 +10,11 @@ use configurator_core::handler::{CallFault, CallLimits, HandlerOutput, Outcome};
 use configurator_core::request::{ExecuteStrategy, Operation, Request};
 use configurator_guest::log::no_log;
 use configurator_guest::report::CallReport;
+use configurator_host::recording::{Recording, kept, module_path, result_as_json};
 use serde::Serialize;
 
 use crate::table::table;
 use crate::{key_of, replay};
-use configurator_host::recording::{Recording, kept, module_path, result_as_json};
 
 const PERCENTILES: [(&str, usize); 5] = [
     ("p50", 50),

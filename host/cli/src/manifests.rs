@@ -7,15 +7,14 @@ use std::process::ExitCode;
 use std::thread;
 
 use anyhow::{Context as _, bail};
-use configurator_schema::Schema;
-use kube::Client;
-use kube::api::{PatchParams, ValidationDirective};
-use serde_json::Value;
-
 use configurator_host::declaration::FlowSet;
 use configurator_host::objects::{self, ObjectError};
 use configurator_host::resource;
 use configurator_host::resource::flow;
+use configurator_schema::Schema;
+use kube::Client;
+use kube::api::{PatchParams, ValidationDirective};
+use serde_json::Value;
 
 /// The field manager for objects that are applied from files.
 const MANAGER: &str = "configurator-run";
@@ -313,10 +312,10 @@ pub fn print_crds() -> anyhow::Result<ExitCode> {
 
 #[cfg(test)]
 mod tests {
+    use configurator_host::resource::definitions;
     use serde_json::{Value, json};
 
     use super::holds;
-    use configurator_host::resource::definitions;
 
     #[test]
     fn a_live_definition_may_say_more_and_nothing_else() {

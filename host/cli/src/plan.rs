@@ -7,12 +7,12 @@ use std::process::ExitCode;
 use anyhow::{Context as _, Result, bail, ensure};
 use clap::{Args, ValueEnum};
 use configurator_core::request::ObjectRef;
+use configurator_host::preview::{DEFAULT_LIMIT, DEFAULT_TIMEOUT_SECONDS, PreviewRequest, Subject};
 use serde::Serialize;
 
 use crate::plan_text::PlanText;
 use crate::settings::Settings;
 use crate::{admin, key_of, manifests, validate};
-use configurator_host::preview::{DEFAULT_LIMIT, DEFAULT_TIMEOUT_SECONDS, PreviewRequest, Subject};
 
 /// The exit code of a plan with changes.
 const CHANGES: u8 = 2;

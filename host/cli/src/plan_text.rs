@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use anstyle::Style;
+use configurator_host::preview::{Change, ChangeAction, OwnerPreview, Preview};
 use serde_json::Value;
 
 use crate::escape::Escaped;
 use crate::terminal::{BAD, FAINT, GOOD, NAME, WAITING};
-use configurator_host::preview::{Change, ChangeAction, OwnerPreview, Preview};
 
 /// A preview as text with ANSI colors. Owners with nothing to show are left out.
 pub struct PlanText<'a> {

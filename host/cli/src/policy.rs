@@ -4,11 +4,11 @@ use std::path::Path;
 
 use anyhow::Context as _;
 use configurator_core::capability::Capabilities;
+use configurator_host::declaration;
+use configurator_host::module_source::ModulePolicy;
 use serde_json::{Value, json};
 
 use crate::manifests;
-use configurator_host::declaration;
-use configurator_host::module_source::ModulePolicy;
 
 /// The limits that the operator sets for all Configurators.
 #[derive(Debug, Default)]

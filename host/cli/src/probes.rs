@@ -7,11 +7,10 @@ use axum::Router;
 use axum::http::{StatusCode, header};
 use axum::response::IntoResponse;
 use axum::routing::get;
-use tokio::sync::watch;
-use tokio_util::sync::CancellationToken;
-
 use configurator_host::controller::report::HostReport;
 use configurator_host::metrics::Metrics;
+use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
 
 /// Serves the endpoints at this address until `stop` is canceled. The `trouble` channel holds the reason why the host has not started.
 /// Returns the bound address, including the actual port.

@@ -7,6 +7,8 @@ use std::process::ExitCode;
 use anyhow::ensure;
 use clap::Args;
 use configurator_apiserver::{ServeOptions, serve_proxy};
+use configurator_host::cluster;
+use configurator_host::testplane::with_faults;
 use http::{Request, Response, header};
 use http_body_util::{BodyExt as _, Limited};
 use hyper::body::Incoming;
@@ -17,8 +19,6 @@ use tower::BoxError;
 use crate::signals::StopSignals;
 use crate::terminal::{GOOD, NAME};
 use crate::{embedded, servers};
-use configurator_host::cluster;
-use configurator_host::testplane::with_faults;
 
 /// The maximum size of a request body, in bytes. The API server accepts 3 MiB.
 const MAX_BODY: usize = 4 << 20;

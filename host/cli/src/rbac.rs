@@ -13,6 +13,8 @@ use configurator_background::work::Background;
 use configurator_core::configurator::Watch;
 use configurator_core::request::api_version;
 use configurator_core::service_account::ServiceAccount;
+use configurator_host::rights::{self, Rights, RuleTarget, Scope, WatchedResource};
+use configurator_host::{declaration, objects};
 use kube::Client;
 use kube::core::GroupVersionKind;
 use kube::discovery;
@@ -21,8 +23,6 @@ use serde::Serialize;
 use crate::manifests::{self, Manifest};
 use crate::settings::Settings;
 use crate::{embedded, servers};
-use configurator_host::rights::{self, Rights, RuleTarget, Scope, WatchedResource};
-use configurator_host::{declaration, objects};
 
 /// The maximum length of a comment line.
 const WIDTH: usize = 110;

@@ -6,10 +6,10 @@ use std::process::ExitCode;
 
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
+use configurator_host::recording::{Index, Recording};
 
 use crate::table::table;
 use crate::terminal::{FAINT, NAME};
-use configurator_host::recording::{Index, Recording};
 
 /// Work with recordings.
 #[derive(Args)]

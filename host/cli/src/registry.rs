@@ -11,14 +11,14 @@ use configurator_build::metadata;
 use configurator_guest::digest::Digest;
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
-use jiff::Timestamp;
-
-use crate::terminal::{FAINT, NAME};
 use configurator_host::module_source::oci::{
     About, Artifact, Authority, Login, LoginError, Reference, Registry, RegistryError,
     RegistryOptions, Signer, SigningKey, is_signed,
 };
 use configurator_host::network::Reach;
+use jiff::Timestamp;
+
+use crate::terminal::{FAINT, NAME};
 
 /// Connection and login options for a registry.
 #[derive(Args)]

@@ -11,12 +11,12 @@ use clap::Args;
 use configurator_guest::module::Module;
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
+use configurator_host::recording::{Difference, Exactness, Recording, Replayed, module_path};
+use configurator_host::resource::segment_of;
 use similar::TextDiff;
 
 use crate::settings::user_folder;
 use crate::terminal::{BAD, FAINT, GOOD, WAITING};
-use configurator_host::recording::{Difference, Exactness, Recording, Replayed, module_path};
-use configurator_host::resource::segment_of;
 
 /// Replay recorded runs.
 #[derive(Args)]

@@ -5,6 +5,10 @@ use std::process::ExitCode;
 
 use anyhow::{Context as _, bail};
 use clap::Args;
+use configurator_host::cluster;
+use configurator_host::controller::canary::ROLLBACK_ANNOTATION;
+use configurator_host::objects;
+use configurator_host::resource;
 use kube::ResourceExt as _;
 use kube::api::{Patch, PatchParams};
 use serde_json::json;
@@ -12,10 +16,6 @@ use serde_json::json;
 use crate::key_of;
 use crate::servers;
 use crate::terminal::{FAINT, NAME};
-use configurator_host::cluster;
-use configurator_host::controller::canary::ROLLBACK_ANNOTATION;
-use configurator_host::objects;
-use configurator_host::resource;
 
 /// Pin a Configurator to its previous module.
 #[derive(Args)]

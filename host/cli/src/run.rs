@@ -13,16 +13,6 @@ use configurator_guest::code_size::CodeLimits;
 use configurator_guest::compiler::{Compiler, CompilerLimits, CompilerProcess};
 use configurator_guest::functions::CompiledFunctions;
 use configurator_guest::options::GuestOptions;
-use kube::Client;
-use serde::Serialize;
-use tokio::sync::watch;
-use tokio_util::sync::CancellationToken;
-
-use crate::servers::RegistrySettings;
-use crate::settings::{LogFormat, Settings, user_folder};
-use crate::signals::StopSignals;
-use crate::terminal::{BAD, FAINT, GOOD, NAME, Terminal};
-use crate::{admin, embedded, manifests, policy, probes, servers, telemetry};
 use configurator_host::clock::SystemClock;
 use configurator_host::cluster::{self, Cluster};
 use configurator_host::host::{Host, HostBuilder, Unselected};
@@ -38,6 +28,16 @@ use configurator_host::sinks::secretstore::SecretStore;
 use configurator_host::testplane::{FaultMode, TestSupport};
 use configurator_host::{objects, workloads};
 use configurator_vault::{VaultOptions, VaultSecretStore};
+use kube::Client;
+use serde::Serialize;
+use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
+
+use crate::servers::RegistrySettings;
+use crate::settings::{LogFormat, Settings, user_folder};
+use crate::signals::StopSignals;
+use crate::terminal::{BAD, FAINT, GOOD, NAME, Terminal};
+use crate::{admin, embedded, manifests, policy, probes, servers, telemetry};
 
 /// The initial backoff before retrying an unusable cluster. It doubles after each attempt.
 const FIRST_WAIT: Duration = Duration::from_millis(250);

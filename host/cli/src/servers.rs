@@ -4,6 +4,11 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::Context as _;
+use configurator_etcd::{EtcdConfigStore, EtcdOptions};
+use configurator_host::cluster;
+use configurator_host::network::InnerHost;
+use configurator_host::scope::HostScope;
+use configurator_host::shards::Sharding;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use kube::Client;
 use kube::config::{KubeConfigOptions, Kubeconfig};
@@ -11,11 +16,6 @@ use kube::core::Selector;
 use serde::{Deserialize, Serialize};
 
 use crate::settings::Settings;
-use configurator_etcd::{EtcdConfigStore, EtcdOptions};
-use configurator_host::cluster;
-use configurator_host::network::InnerHost;
-use configurator_host::scope::HostScope;
-use configurator_host::shards::Sharding;
 
 /// The etcd settings: the table `[etcd]` in the file, or `CONFIGURATOR_ETCD__…` in the environment.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]

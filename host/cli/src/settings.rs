@@ -11,13 +11,6 @@ use configurator_core::backoff::DEFAULT_MAX_RETRY_AFTER;
 use configurator_core::handler::DEFAULT_MAX_STATUS_SIZE;
 use configurator_guest::code_size::CodeLimits;
 use configurator_guest::options::GuestOptions;
-use figment::error::Kind;
-use figment::providers::{Env, Format as _, Serialized, Toml};
-use figment::{Figment, Source};
-use serde::de::Error as _;
-use serde::{Deserialize, Serialize};
-
-use crate::servers::{EtcdSettings, RegistrySettings, ShardingSettings};
 use configurator_host::controller::pending::CommandLimits;
 use configurator_host::declaration::{format_bytes, parse_bytes};
 use configurator_host::host::DEFAULT_STATE_RETENTION;
@@ -26,6 +19,13 @@ use configurator_host::network::{
 };
 use configurator_host::recording::{DEFAULT_RECORDING_AGE, DEFAULT_RECORDINGS};
 use configurator_vault::VaultOptions;
+use figment::error::Kind;
+use figment::providers::{Env, Format as _, Serialized, Toml};
+use figment::{Figment, Source};
+use serde::de::Error as _;
+use serde::{Deserialize, Serialize};
+
+use crate::servers::{EtcdSettings, RegistrySettings, ShardingSettings};
 
 /// All settings of the host. A setting such as `data_dir = "…"` in the file is `CONFIGURATOR_DATA_DIR` in the environment. A setting in a
 /// table, such as `prefix` in `[etcd]`, is `CONFIGURATOR_ETCD__PREFIX`.

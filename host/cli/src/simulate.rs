@@ -8,13 +8,13 @@ use anyhow::Context as _;
 use clap::Args;
 use configurator_guest::functions::CompiledFunctions;
 use configurator_guest::options::GuestOptions;
+use configurator_simulator::explore::{Exploration, ExplorationReport};
+use configurator_simulator::scenario::Scenario;
+use configurator_simulator::{Simulator, SimulatorError};
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 
 use crate::settings::user_folder;
 use crate::terminal::{BAD, FAINT, GOOD, WAITING};
-use configurator_simulator::explore::{Exploration, ExplorationReport};
-use configurator_simulator::scenario::Scenario;
-use configurator_simulator::{Simulator, SimulatorError};
 
 /// Run scenarios.
 #[derive(Args)]

@@ -10,9 +10,9 @@ use configurator_core::plan::Plan;
 use configurator_core::request::ObjectRef;
 use configurator_core::result::RequestResult;
 use configurator_core::run::{Call, Finish, Pause, Run};
+use configurator_host::observer::{Notice, RunEnd, RunObserver};
 
 use crate::escape::Escaped;
-use configurator_host::observer::{Notice, RunEnd, RunObserver};
 
 /// The style for success.
 pub const GOOD: Style = AnsiColor::Green.on_default();

@@ -8,17 +8,17 @@ use std::process::ExitCode;
 use clap::Args;
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
+use configurator_host::controller::reconciler::{check_memory, check_module};
+use configurator_host::declaration::{self, FlowSet};
+use configurator_host::module_source::{ModuleDirectory, ModulePolicies, ModuleSource as _};
+use configurator_host::resource;
+use configurator_host::testplane::TestKind;
 use configurator_schema::Schema;
 
 use crate::manifests::{self, Manifest};
 use crate::servers;
 use crate::settings::{ByteSize, Settings};
 use crate::terminal::{BAD, FAINT, GOOD};
-use configurator_host::controller::reconciler::{check_memory, check_module};
-use configurator_host::declaration::{self, FlowSet};
-use configurator_host::module_source::{ModuleDirectory, ModulePolicies, ModuleSource as _};
-use configurator_host::resource;
-use configurator_host::testplane::TestKind;
 
 /// Check Configurators, tests and settings without running anything.
 #[derive(Args)]

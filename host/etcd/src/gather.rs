@@ -2,9 +2,8 @@
 
 use std::sync::{Arc, Mutex};
 
-use tokio::sync::oneshot;
-
 use configurator_host::mutex::lock;
+use tokio::sync::oneshot;
 
 /// A query that can share a request with other queries.
 pub trait Batchable: Clone {

@@ -27,11 +27,12 @@ use self::commit::{Commit, Committed, Failed, MAX_TXN_OPS, Recovery};
 use self::connection::Connection;
 use self::errors::RequestError;
 pub use self::options::EtcdOptions;
-use self::snapshot::Snapshot;
-use crate::gather::{Batchable, Batcher};
 use configurator_host::sinks::configstore::{
     Condition, ConfigStore, ConfigTransaction, Fence, Transacted,
 };
+
+use self::snapshot::Snapshot;
+use crate::gather::{Batchable, Batcher};
 
 /// The maximum number of attempts for a transaction that conflicts with other writers.
 const MAX_CONFLICTS: u32 = 16;

@@ -2,8 +2,9 @@
 
 use std::sync::{Arc, Mutex};
 
-use crate::scenario::{ExtensionAnswer, HttpAnswer};
 use configurator_host::mutex::lock;
+
+use crate::scenario::{ExtensionAnswer, HttpAnswer};
 
 /// A response that can be used a limited or unlimited number of times.
 pub(super) trait Limited: Clone {

@@ -18,6 +18,7 @@ use configurator_guest::digest::Digest;
 use configurator_guest::log::no_log;
 use configurator_guest::module::Module;
 use configurator_guest::runtime::GuestRuntime;
+use configurator_host::recording::result_as_json;
 use serde_json::Value;
 
 use crate::SimulatorError;
@@ -26,7 +27,6 @@ use crate::outcome::Outcome;
 use crate::play::{End, Played, Unsettled, play_with_faults};
 use crate::record::{RecordedCall, Recorder};
 use crate::scenario::{InjectedAnswer, InjectedFault, Scenario, Step, default_message};
-use configurator_host::recording::result_as_json;
 
 /// The call budget of a world with faults, as a multiple of the calls without faults. [`SPARE_CALLS`] is added to it.
 const MANY_CALLS: usize = 20;

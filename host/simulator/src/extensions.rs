@@ -7,10 +7,10 @@ use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::glob;
 use configurator_core::request::{Operation, SinkName};
 use configurator_core::result::Answer;
+use configurator_host::sinks::{Scope, Sink, misrouted};
 
 use crate::answers::Answers;
 use crate::scenario::ExtensionAnswer;
-use configurator_host::sinks::{Scope, Sink, misrouted};
 
 /// The extensions of a scenario.
 #[derive(Clone)]

@@ -11,15 +11,15 @@ use configurator_core::request::{
     KubernetesRequest, KubernetesVerb, Operation, SinkName, api_version,
 };
 use configurator_core::result::{Answer, HttpResponse};
+use configurator_host::mutex::lock;
+use configurator_host::objects;
+use configurator_host::sinks::{Scope, Sink, Sinks, is_safe};
 use kube::api::{Api, ApiResource, DynamicObject, Patch, PatchParams};
 use kube::{Client, ResourceExt as _};
 use serde_json::json;
 
 use crate::answers::Answers;
 use crate::scenario::{HttpAnswer, InjectedAnswer, InjectedFault};
-use configurator_host::mutex::lock;
-use configurator_host::objects;
-use configurator_host::sinks::{Scope, Sink, Sinks, is_safe};
 
 /// The annotation that a simulated concurrent writer changes.
 pub(super) const TOUCHED: &str = "simulator.configurator.dev/touched";

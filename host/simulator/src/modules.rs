@@ -5,13 +5,13 @@ use std::path::Path;
 use std::sync::Arc;
 
 use async_trait::async_trait;
-
-use crate::scenario::Scenario;
 use configurator_host::module_source::{
     Fetched, ModuleDirectory, ModulePolicies, ModuleSource, SourceError,
 };
 use configurator_host::resource::{ConfiguratorSpec, ModuleSpec};
 use configurator_host::workloads;
+
+use crate::scenario::Scenario;
 
 /// The modules of a scenario by file name, read before virtual time starts.
 #[derive(Clone)]

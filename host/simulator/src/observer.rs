@@ -5,11 +5,11 @@ use std::sync::Arc;
 use configurator_core::handler::{CallFault, HandlerOutput};
 use configurator_core::request::ObjectRef;
 use configurator_core::run::{Call, Run};
+use configurator_host::observer::{Notice, RunEnd, RunObserver};
+use configurator_host::workloads;
 
 use crate::loops::LoopDetector;
 use crate::record::Recorder;
-use configurator_host::observer::{Notice, RunEnd, RunObserver};
-use configurator_host::workloads;
 
 /// The observer of a scenario's host.
 pub(super) struct ScenarioObserver {

@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use configurator_host::observer::Notice;
 use serde_json::{Map, Value, json};
 use similar::TextDiff;
 
 use crate::SimulatorError;
 use crate::scenario::Scenario;
-use configurator_host::observer::Notice;
 
 /// The outcome of a scenario.
 #[derive(Debug, Clone)]

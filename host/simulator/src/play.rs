@@ -15,6 +15,19 @@ use configurator_core::request::{ObjectRef, api_version};
 use configurator_core::run::LONGEST_WAIT;
 use configurator_core::time::Timestamp;
 use configurator_guest::runtime::GuestRuntime;
+use configurator_host::clock::{Clock as _, VirtualClock};
+use configurator_host::controller::call_mode::CallMode;
+use configurator_host::host::{Host, Unselected};
+use configurator_host::objects::{self, ObjectError, text};
+use configurator_host::resource::flow::resource_of;
+use configurator_host::resource::object_set::{MemberSpec, ObjectSet, StoreSpec};
+use configurator_host::resource::{self, definitions};
+use configurator_host::seal::StateKey;
+use configurator_host::sinks::configstore::{ConfigStore as _, EmbeddedConfigStore, is_host_key};
+use configurator_host::sinks::secretstore::{
+    EmbeddedSecretStore, SealingKey, SecretGenerator, SecretStore as _, is_host_secret,
+};
+use configurator_host::workloads;
 use configurator_store::Store;
 use k8s_openapi::api::events::v1::Event;
 use kube::api::{
@@ -34,19 +47,6 @@ use crate::outcome::Outcome;
 use crate::record::Recorder;
 use crate::scenario::{ConfiguratorSource, InjectedFault, ObjectName, Scenario, Step};
 use crate::ties::break_ties;
-use configurator_host::clock::{Clock as _, VirtualClock};
-use configurator_host::controller::call_mode::CallMode;
-use configurator_host::host::{Host, Unselected};
-use configurator_host::objects::{self, ObjectError, text};
-use configurator_host::resource::flow::resource_of;
-use configurator_host::resource::object_set::{MemberSpec, ObjectSet, StoreSpec};
-use configurator_host::resource::{self, definitions};
-use configurator_host::seal::StateKey;
-use configurator_host::sinks::configstore::{ConfigStore as _, EmbeddedConfigStore, is_host_key};
-use configurator_host::sinks::secretstore::{
-    EmbeddedSecretStore, SealingKey, SecretGenerator, SecretStore as _, is_host_secret,
-};
-use configurator_host::workloads;
 
 /// The field manager for the objects that a scenario applies.
 const MANAGER: &str = "scenario";

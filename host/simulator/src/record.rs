@@ -7,12 +7,12 @@ use configurator_core::handler::{CallFault, CallLimits, HandlerInput, HandlerOut
 use configurator_core::module::RunModule;
 use configurator_core::request::{ObjectKey, ObjectRef, Operation};
 use configurator_core::run::{Call, Chain, Finish, Pause, Run};
+use configurator_host::observer::{Notice, RunEnd, RunObserver};
+use configurator_host::redaction::Redactor;
 use serde_json::{Map, Value, json};
 use tokio_util::sync::CancellationToken;
 
 use crate::view;
-use configurator_host::observer::{Notice, RunEnd, RunObserver};
-use configurator_host::redaction::Redactor;
 
 /// The prefix of the result text of an attempt that waits for objects to change.
 const WAITS: &str = "waits for ";

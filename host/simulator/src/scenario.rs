@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use configurator_core::fault::FaultKind;
+use configurator_host::objects::text;
 use kube::core::Duration;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::SimulatorError;
-use configurator_host::objects::text;
 
 /// One test of a module, as written in YAML.
 #[derive(Debug, Clone, Deserialize)]

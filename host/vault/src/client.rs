@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use configurator_host::sinks::throttle::Throttle;
 use percent_encoding::percent_decode_str;
 use reqwest::header::{HeaderValue, LOCATION, RETRY_AFTER};
 use reqwest::{Certificate, Method, Url};
@@ -13,7 +14,6 @@ use serde::Deserialize;
 
 use crate::failure::{Cause, ErrorHint, VaultFailure};
 use crate::options::VaultOptions;
-use configurator_host::sinks::throttle::Throttle;
 
 /// The maximum response size, in bytes. This is eight times the largest value, because Vault escapes some characters as six.
 const MAX_ANSWER: usize = 8 << 20;

@@ -25,9 +25,10 @@ use self::client::{Client, Reply, Request};
 use self::failure::{ErrorHint, Step, VaultFailure};
 use self::name::{is_path, path_of, plain};
 pub use self::options::{SecretText, VaultAuth, VaultOptions};
-use self::session::Sessions;
 use configurator_host::clock::{Clock, SystemClock};
 use configurator_host::sinks::secretstore::{Secret, SecretStore, other_version, random};
+
+use self::session::Sessions;
 
 /// The maximum number of attempts for a secret that others write concurrently.
 const MAX_CONFLICTS: u32 = 8;

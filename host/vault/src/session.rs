@@ -7,6 +7,8 @@ use std::time::Duration;
 use configurator_core::backoff::{mix, spread};
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::time::Timestamp;
+use configurator_host::clock::{SharedClock, until};
+use configurator_host::tasks::{TaskKind, Tasks};
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, Shared, WeakShared};
 use reqwest::Method;
@@ -19,8 +21,6 @@ use crate::client::{Client, Reply, Request};
 use crate::failure::{ErrorHint, Step, VaultFailure};
 use crate::name;
 use crate::options::{SecretText, VaultAuth};
-use configurator_host::clock::{SharedClock, until};
-use configurator_host::tasks::{TaskKind, Tasks};
 
 /// The endpoint at which a token looks itself up. The policy `default` allows this.
 const LOOK_UP: &str = "auth/token/lookup-self";

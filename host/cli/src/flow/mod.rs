@@ -12,6 +12,10 @@ use clap::{Args, Subcommand, ValueEnum};
 use configurator_core::machine::phase::PhaseKind;
 use configurator_core::machine::state::{NodeState, State, Turn};
 use configurator_core::time::Timestamp;
+use configurator_host::clock::{Clock as _, SystemClock};
+use configurator_host::controller::namespace_beside;
+use configurator_host::resource::command::{Command, CommandPhase, CommandSpec};
+use configurator_host::resource::kind_of;
 use futures::StreamExt;
 use k8s_openapi::api::authentication::v1::SelfSubjectReview;
 use kube::api::{Api, ApiResource, DynamicObject, PostParams};
@@ -24,10 +28,6 @@ use self::target::Target;
 use super::servers;
 use super::table::table;
 use super::terminal::{BAD, GOOD, NAME};
-use configurator_host::clock::{Clock as _, SystemClock};
-use configurator_host::controller::namespace_beside;
-use configurator_host::resource::command::{Command, CommandPhase, CommandSpec};
-use configurator_host::resource::kind_of;
 
 /// The time to wait for the host to respond to a Command.
 const ANSWERED_WITHIN: Duration = Duration::from_secs(30);

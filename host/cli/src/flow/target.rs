@@ -6,6 +6,10 @@ use anyhow::{Context as _, bail, ensure};
 use configurator_core::configurator::{Configurator, MachineMode, StatePlace};
 use configurator_core::machine::state::State;
 use configurator_core::request::{ObjectRef, api_version};
+use configurator_host::controller::{config_map_name, namespace_beside, read_unverified};
+use configurator_host::declaration::{self, FlowSet};
+use configurator_host::resource;
+use configurator_host::resource::flow::{ClusterFlow, Flow};
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::{Api, ApiResource, DynamicObject, ListParams};
 use kube::core::GroupVersionKind;
@@ -14,10 +18,6 @@ use kube::{Client, Resource, ResourceExt};
 use serde::de::DeserializeOwned;
 
 use crate::key_of;
-use configurator_host::controller::{config_map_name, namespace_beside, read_unverified};
-use configurator_host::declaration::{self, FlowSet};
-use configurator_host::resource;
-use configurator_host::resource::flow::{ClusterFlow, Flow};
 
 /// A Configurator that has a machine, with the API resource of its objects.
 pub(super) struct Target {

@@ -5,12 +5,12 @@ use std::fmt::Write as _;
 
 use anstyle::Style;
 use anyhow::bail;
-
-use crate::escape::Escaped;
-use crate::terminal::{BAD, FAINT, GOOD, NAME, WAITING};
 use configurator_host::resource::object_set::{
     MAX_LISTED_MEMBERS, MemberSpec, MemberStatus, ObjectSet, ObjectSetStatus,
 };
+
+use crate::escape::Escaped;
+use crate::terminal::{BAD, FAINT, GOOD, NAME, WAITING};
 
 /// Renders the members in creation order, one line each, with their states.
 pub(super) fn tree(set: &ObjectSet) -> String {

@@ -8,13 +8,13 @@ use std::process::ExitCode;
 
 use anyhow::{Context as _, bail};
 use clap::{Args, Subcommand};
+use configurator_host::resource::object_set::{MemberSpec, ObjectSet, ObjectSetSpec};
 use kube::api::{Api, ListParams};
 use kube::{Client, ResourceExt as _};
 
 use super::escape::Escaped;
 use super::servers;
 use super::table::table;
-use configurator_host::resource::object_set::{MemberSpec, ObjectSet, ObjectSetSpec};
 
 /// Inspect desired sets.
 #[derive(Args)]

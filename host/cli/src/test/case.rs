@@ -3,6 +3,8 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, bail, ensure};
+use configurator_host::objects::{self, ObjectError, items, text};
+use configurator_host::testplane::{API_VERSION, TestKind};
 use futures::StreamExt as _;
 use futures::stream::BoxStream;
 use indicatif::ProgressBar;
@@ -15,8 +17,6 @@ use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
 use crate::manifests::Manifest;
-use configurator_host::objects::{self, ObjectError, items, text};
-use configurator_host::testplane::{API_VERSION, TestKind};
 
 /// The time to wait for a host to start a new test.
 const START_PATIENCE: Duration = Duration::from_secs(60);

@@ -12,6 +12,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, ensure};
 use clap::Args;
+use configurator_host::objects::text;
 use serde_json::Value;
 
 use self::chainsaw::Settings;
@@ -22,7 +23,6 @@ use super::runner::Runner;
 use super::suite::Suite;
 use crate::explained;
 use crate::terminal::FAINT;
-use configurator_host::objects::text;
 
 /// The maximum folder depth to search. The limit also breaks symlink cycles.
 const MAX_DEPTH: usize = 16;

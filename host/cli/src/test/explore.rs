@@ -8,6 +8,8 @@ use std::fmt;
 use anyhow::Context as _;
 use configurator_core::backoff::mix;
 use configurator_core::request::SinkName;
+use configurator_host::objects::items;
+use configurator_host::testplane::{INTEGRATION_TEST, RequestClass};
 use futures::{StreamExt as _, future, stream};
 use serde_json::{Value, json};
 
@@ -18,8 +20,6 @@ use super::runner::Runner;
 use super::sandbox::{Attempt, Requests};
 use super::suite::Suite;
 use crate::terminal::{BAD, GOOD, WAITING};
-use configurator_host::objects::items;
-use configurator_host::testplane::{INTEGRATION_TEST, RequestClass};
 
 /// The number of runs that must fail before faults are reported.
 const REPLAYS: usize = 3;

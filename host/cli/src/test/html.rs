@@ -1,11 +1,11 @@
 //! Renders test outcomes as one HTML file, without scripts or links to other files.
 
+use configurator_host::objects::{items, text};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use plotters::prelude::*;
 use serde_json::Value;
 
 use super::report::{Outcome, Verdict, summary};
-use configurator_host::objects::{items, text};
 
 const STYLE: &str = include_str!("html.css");
 /// The plots: the field of a point, the title, and the unit of the field.

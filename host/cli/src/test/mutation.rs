@@ -9,12 +9,11 @@ use configurator_core::backoff::mix;
 use configurator_core::desired::DesiredEntry;
 use configurator_core::handler::HandlerOutput;
 use configurator_core::request::Request;
+use configurator_host::mutex::lock;
+use configurator_host::objects::text;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
-
-use configurator_host::mutex::lock;
-use configurator_host::objects::text;
 
 /// The loop detection factor. A mutated run counts as looping if its calls at one instant exceed this multiple of all calls in the unmutated
 /// run.

@@ -5,7 +5,6 @@ use std::path::PathBuf;
 
 use anyhow::ensure;
 use clap::{Args, ValueEnum};
-
 use configurator_host::network::InnerHost;
 
 /// The default number of simulated Nodes.

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::Context as _;
+use configurator_host::objects::text;
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -15,7 +16,6 @@ use super::options::Options;
 use super::sandbox::{Requests, TestRunResult};
 use crate::explained;
 use crate::terminal::{BAD, FAINT, GOOD, WAITING};
-use configurator_host::objects::text;
 
 /// The verdict of a test, in order of increasing severity. The most severe verdict determines the exit code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

@@ -18,6 +18,15 @@ use configurator_core::time::Timestamp;
 use configurator_guest::memory::available_memory;
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
+use configurator_host::answers::ANSWER_MEMORY;
+use configurator_host::clock::{Clock as _, SystemClock};
+use configurator_host::module_source::ModuleDirectory;
+use configurator_host::objects::text;
+use configurator_host::recording::{Backlog, DEFAULT_RECORDINGS, Index, Recorder};
+use configurator_host::sinks::http::{HttpOptions, HttpSink};
+use configurator_host::testplane::RequestClass;
+use configurator_host::workloads;
+use configurator_simulator::play::seeded;
 use serde_json::Value;
 use tokio::runtime::Handle;
 
@@ -31,15 +40,6 @@ use super::options::{Options, Place};
 use super::suite::Suite;
 use crate::embedded;
 use crate::settings::user_folder;
-use configurator_host::answers::ANSWER_MEMORY;
-use configurator_host::clock::{Clock as _, SystemClock};
-use configurator_host::module_source::ModuleDirectory;
-use configurator_host::objects::text;
-use configurator_host::recording::{Backlog, DEFAULT_RECORDINGS, Index, Recorder};
-use configurator_host::sinks::http::{HttpOptions, HttpSink};
-use configurator_host::testplane::RequestClass;
-use configurator_host::workloads;
-use configurator_simulator::play::seeded;
 
 /// The start of virtual time: 2026-01-01.
 const START: Timestamp = Timestamp::from_millis(1_767_225_600_000);

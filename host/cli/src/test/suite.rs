@@ -4,13 +4,13 @@ use std::collections::{BTreeSet, HashMap};
 use std::path::PathBuf;
 
 use anyhow::ensure;
+use configurator_host::objects::text;
+use configurator_host::testplane::TestKind;
 use serde_json::Value;
 
 use super::case::Case;
 use super::options::Options;
 use crate::manifests::{self, Manifest};
-use configurator_host::objects::text;
-use configurator_host::testplane::TestKind;
 
 pub struct Suite {
     /// The tests that the options select.

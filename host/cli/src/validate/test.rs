@@ -13,15 +13,15 @@ use configurator_core::handler::{
 use configurator_guest::log::no_log;
 use configurator_guest::module::Module;
 use configurator_guest::runtime::GuestRuntime;
+use configurator_host::declaration::{self, FlowSet};
+use configurator_host::objects::text;
+use configurator_host::resource;
+use configurator_host::testplane::TestKind;
 use configurator_schema::Schema;
 
 use super::schema_mistakes;
 use crate::manifests::{self, Manifest};
 use crate::{embedded, replay};
-use configurator_host::declaration::{self, FlowSet};
-use configurator_host::objects::text;
-use configurator_host::resource;
-use configurator_host::testplane::TestKind;
 
 /// A test checker that loads the controller for each kind of test on first use.
 pub struct Checker {

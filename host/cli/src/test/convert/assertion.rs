@@ -1,11 +1,11 @@
 //! Converts a chainsaw assertion tree to an expectation.
 
 use anyhow::{Context as _, bail};
+use configurator_host::objects::text;
 use serde_json::{Map, Value, json};
 
 use super::jmespath;
 use super::scope::Scope;
-use configurator_host::objects::text;
 
 /// Returns the expectation that some object matches the tree or, with `is_negated`, that none does.
 pub fn expectation(tree: &Value, scope: &Scope, is_negated: bool) -> anyhow::Result<Value> {

@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use anyhow::{Context as _, bail};
+use configurator_host::objects::{items, text};
+use configurator_host::testplane::{API_VERSION, INTEGRATION_TEST};
 use serde_json::{Value, json};
 
 use super::documents;
 use super::operation::Operations;
 use super::scope::Scope;
-use configurator_host::objects::{items, text};
-use configurator_host::testplane::{API_VERSION, INTEGRATION_TEST};
 
 /// The operation lists of a step.
 const LISTS: [&str; 4] = ["/try", "/catch", "/finally", "/cleanup"];

@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use anyhow::bail;
+use configurator_host::objects::{items, text};
 use serde_json::{Value, json};
 
 use super::documents;
-use configurator_host::objects::{items, text};
 
 /// The files that share a step number, each with its operation.
 type Files<'p> = Vec<(&'static str, &'p PathBuf)>;

@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use anyhow::{Context as _, bail, ensure};
+use configurator_host::objects::{items, text};
 use jiff::SignedDuration;
 use serde_json::{Map, Value, json};
 
 use super::scope::{Scope, evaluate};
 use super::{assertion, documents};
-use configurator_host::objects::{items, text};
 
 /// The operations that only print. The artifacts of a failed test replace them.
 const COLLECTORS: [&str; 4] = ["describe", "events", "get", "podLogs"];

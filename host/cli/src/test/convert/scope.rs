@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use anyhow::{Context as _, anyhow, bail};
 use cel::{Context, Env, extensions};
+use configurator_host::objects::{items, text};
 use serde_json::Value;
 
 use super::jmespath;
-use configurator_host::objects::{items, text};
 
 #[derive(Clone, Default)]
 pub struct Scope {

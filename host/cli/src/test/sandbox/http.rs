@@ -6,10 +6,9 @@ use async_trait::async_trait;
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::result::Answer;
-use tokio::runtime::Handle;
-
 use configurator_host::sinks::http::HttpSink;
 use configurator_host::sinks::{Scope, Sink};
+use tokio::runtime::Handle;
 
 /// A sink that sends requests in real time. Virtual time is paused meanwhile, so each response appears to be instant.
 #[derive(Clone)]

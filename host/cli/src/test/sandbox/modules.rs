@@ -7,7 +7,6 @@ use std::time::Duration;
 use async_trait::async_trait;
 use configurator_guest::module::Module;
 use configurator_guest::runtime::GuestRuntime;
-
 use configurator_host::module_source::{
     Fetched, ModuleDirectory, ModulePolicies, ModuleSource, SourceError,
 };

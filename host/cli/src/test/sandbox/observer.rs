@@ -7,11 +7,11 @@ use anyhow::bail;
 use configurator_core::handler::{CallFault, HandlerOutput};
 use configurator_core::request::ObjectRef;
 use configurator_core::run::{Call, Run};
-
-use crate::test::mutation::Mutator;
 use configurator_host::mutex::lock;
 use configurator_host::observer::{Notice, RunObserver};
 use configurator_simulator::loops::LoopDetector;
+
+use crate::test::mutation::Mutator;
 
 /// The number of calls for one object at one instant of virtual time above which a run counts as a loop. A test with the maximum number of
 /// steps stays below this limit.

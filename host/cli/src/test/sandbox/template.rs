@@ -2,6 +2,10 @@
 
 use configurator_apiserver::{ApiServer, ApiServerOptions};
 use configurator_core::request::ObjectRef;
+use configurator_host::objects::{self, ObjectError};
+use configurator_host::resource::ClusterConfigurator;
+use configurator_host::testplane::TestKind;
+use configurator_host::{resource, workloads};
 use configurator_store::Store;
 use k8s_openapi::api::core::v1::Node;
 use kube::api::{DeleteParams, Patch, PatchParams};
@@ -11,10 +15,6 @@ use serde_json::{Value, json};
 use crate::test::options::DEFAULT_NODES;
 use crate::test::suite::Suite;
 use crate::{embedded, manifests};
-use configurator_host::objects::{self, ObjectError};
-use configurator_host::resource::ClusterConfigurator;
-use configurator_host::testplane::TestKind;
-use configurator_host::{resource, workloads};
 
 /// An API on which no host runs.
 #[derive(Clone)]
