@@ -1,17 +1,21 @@
 //! Retries the checks of a running test that lacks a permission.
 
 use serde::{Deserialize, Serialize};
-use testplane::{Clock, Millis, Stall, backoff};
+use testplane::{Clock, Context, Millis, Stall, backoff};
 
 /// The time for the permission to be granted.
 const PATIENCE: Millis = 300_000;
 
-/// The current series of consecutive refusals.
+/// The refused checks of a test.
 #[derive(Default, Serialize, Deserialize)]
 pub struct Refusals {
+    /// The number of refusals in a row.
     count: u32,
-    deadline: Millis,
+    /// The instant of the first of them.
+    since: Millis,
     next_attempt: Millis,
+    /// The total time without checks. It does not count toward the duration of the test.
+    pub unobserved: Millis,
 }
 
 impl Refusals {
@@ -20,21 +24,31 @@ impl Refusals {
         clock.has_reached(self.next_attempt)
     }
 
-    /// Records the outcome of an attempt. A refusal becomes [`Stall::Pending`], unless the refusals have lasted for five minutes.
-    pub fn record(&mut self, outcome: Result<(), Stall>, clock: &mut Clock) -> Result<(), Stall> {
-        let now = clock.now();
-        match outcome {
-            Ok(()) => *self = Self::default(),
-            Err(Stall::Refused(_)) if self.count == 0 || now < self.deadline => {
-                if self.count == 0 {
-                    self.deadline = now + PATIENCE;
-                }
-                self.next_attempt = self.deadline.min(now + backoff(self.count));
+    /// Counts the outcome of an attempt. A refusal becomes [`Stall::Pending`], unless refusals have lasted for five minutes.
+    pub fn record(
+        &mut self,
+        outcome: Result<(), Stall>,
+        context: &mut Context<'_>,
+    ) -> Result<(), Stall> {
+        let now = context.clock().now();
+        if self.count == 0 {
+            self.since = now;
+        }
+        let deadline = self.since + PATIENCE;
+        match &outcome {
+            Ok(()) if self.count > 0 => {
+                self.count = 0;
+                self.unobserved += now - self.since;
+                context.set_condition("Progressing", true, "Running", "");
+            }
+            Err(Stall::Refused(why)) if now < deadline => {
+                self.next_attempt = deadline.min(now + backoff(self.count));
                 self.count += 1;
-                clock.has_reached(self.next_attempt);
+                context.clock().has_reached(self.next_attempt);
+                context.set_condition("Progressing", false, "Forbidden", why);
                 return Err(Stall::Pending);
             }
-            Err(_) => {}
+            Ok(()) | Err(_) => {}
         }
         outcome
     }

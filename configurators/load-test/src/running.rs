@@ -73,7 +73,7 @@ impl Running {
             true => self.check(spec, context),
             false => Err(Stall::Pending),
         };
-        let is_checking = match self.refusals.record(checked, context.clock()) {
+        let is_checking = match self.refusals.record(checked, context) {
             Ok(()) => false,
             Err(Stall::Pending) => true,
             Err(stall) => return stall,
@@ -96,7 +96,7 @@ impl Running {
         if is_checking
             || !context
                 .clock()
-                .has_reached(since + seconds(spec.duration_seconds))
+                .has_reached(since + seconds(spec.duration_seconds) + self.refusals.unobserved)
         {
             return Stall::Pending;
         }

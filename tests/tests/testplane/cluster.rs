@@ -17,7 +17,7 @@ use expect_test::expect;
 use kube::Client;
 use kube::config::Kubeconfig;
 
-use crate::faults::{answered, spec};
+use crate::faults::{answered, spec, stale_read};
 use crate::program::{Folder, SUBJECT, check};
 use crate::scene::parse;
 
@@ -191,6 +191,10 @@ async fn the_same_files_pass_in_all_three_places_and_the_proxy_injects_faults() 
         "#]],
     );
     cluster.check_recordings_of("shop/restart-")?;
+    let folder = folder.with_tests("IntegrationTest", &format!("stale: {}", stale_read()));
+    cluster
+        .runs(folder.test("suite.yaml --allow-faults"))
+        .succeeds()?;
 
     let folder = Folder::new().with_tests(
         "IntegrationTest",

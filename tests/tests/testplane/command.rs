@@ -310,3 +310,21 @@ c: {steps: [{name: wait, waitSeconds: 500}]}
     }
     Ok(())
 }
+
+#[test]
+fn a_virtual_test_sees_the_events_of_the_same_instant() {
+    let specs = r#"
+same-instant:
+  steps:
+    - {name: first, resource: {manifest: {$Map, metadata: {name: a}}}}
+    - name: second
+      resource: {selector: {apiVersion: infra.testplane.io/v1alpha1, kind: IntegrationTest, name: same-instant}}
+      expectations: {never: [{function: EventSeen, params: {reason: StepStarted, message: first}}]}
+"#;
+    let folder = Folder::new().with_tests("IntegrationTest", specs);
+    let program = folder.test("suite.yaml --no-workloads --json report.json");
+    program.fails().unwrap();
+    let status = &folder.json("report.json")[0]["status"];
+    assert_eq!(status["verdict"], "Failed", "{status:#}");
+    assert!(status["artifacts"].to_string().contains("StepStarted"));
+}

@@ -119,24 +119,28 @@ fn each_effect_hits_each_server_and_the_configurator_recovers() {
     }
 }
 
-#[test]
-fn a_stale_read_repeats_the_answer_before() {
+/// Returns the spec of a test in which the subject reads a deleted ConfigMap: first from a stale answer, then from the server.
+pub fn stale_read() -> String {
     let touch = |n: u32| format!("{{$Widget, metadata: {{name: w}}, spec: {{n: {n}}}}}");
     let read = |status| {
         format!(
             "{{allOf: [{{function: RequestsMade, params: {{configurator: subject, verb: get, status: {status}, value: 1}}}}]}}"
         )
     };
-    let spec = format!(
+    format!(
         "{{steps: [
           {{name: present, resource: {{manifest: {}}}, expectations: {}}},
           {{name: source, resource: {{action: Delete, manifest: {{$Map, metadata: {{name: source}}}}}}}},
           {{name: stale, fault: {{configurators: [subject], do: stale-read}}, resource: {{manifest: {}}}, expectations: {}}},
           {{name: fresh, resource: {{manifest: {}}}, expectations: {}}}]}}",
         touch(1), read(200), touch(2), read(200), touch(3), read(404)
-    );
+    )
+}
+
+#[test]
+fn a_stale_read_repeats_the_answer_before() {
     check_all(
-        &[("stale".into(), spec)],
+        &[("stale".into(), stale_read())],
         "--allow-faults",
         expect![[r#"
         ✓ stale TIME
@@ -478,4 +482,25 @@ copies:
         exit status: 1
     "#]],
     );
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_fault_ends_by_its_lease_when_its_test_stops_without_a_teardown() {
+    let spec = "steps: [{name: inject, fault: {configurators: [subject], match: {verb: apply}, do: conflict, times: 0}, waitSeconds: 500}]";
+    let scene = scene(FaultMode::Embedded).await.start(spec).await;
+    scene.at(10).await;
+    // The controller of the test stops like a crashed one, and the subject keeps running.
+    scene
+        .patch("{apiVersion: configurator.dev/v1alpha1, kind: ClusterConfigurator, metadata: {name: integration-test}, spec: {suspend: true}}")
+        .await;
+    for (second, name, is_copied) in [(12, "during", false), (80, "after", true)] {
+        scene.at(second).await;
+        scene
+            .apply(&format!("{{$Widget, metadata: {{name: {name}}}}}"))
+            .await;
+        scene.at(second + 1).await;
+        let maps = scene.list("{$Map}").await;
+        let mut names = maps.iter().map(|map| text(map, "/metadata/name"));
+        assert_eq!(names.any(|copy| copy == name), is_copied, "{name}");
+    }
 }

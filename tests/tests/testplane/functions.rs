@@ -299,3 +299,14 @@ async fn unchanged_starts_over_at_each_change_of_its_field() {
         "{seconds:?}"
     );
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_probe_fails_above_its_latency_limit() {
+    // An answer takes no virtual time, so only a negative limit is exceeded.
+    let functions = r#"
+[{function: HttpProbe, params: {url: "https://web/", maxLatencyMillis: 0}},
+ {function: HttpProbe, params: {url: "https://web/", maxLatencyMillis: -1}}]
+"#;
+    let scene = Scene::integration().await.with_answers(&[(200, "ok")]);
+    check(scene, "{$Map, metadata: {name: a}}", functions, expect![""]).await;
+}

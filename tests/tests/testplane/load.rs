@@ -324,6 +324,7 @@ async fn a_check_without_a_permission_is_retried_with_backoff_and_not_counted() 
         scene.at(30).await;
         // At 10, 11, 13, 17 and 25 seconds.
         assert_eq!(scene.traffic().fault.unwrap().1, 5);
+        assert!(conditions(&scene.status().await).contains("Progressing=False"));
         scene.at(granted_at).await;
         scene.traffic().fault = None;
         scene.check(expected).await;

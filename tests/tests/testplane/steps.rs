@@ -624,3 +624,22 @@ steps: [{name: a, expectations: {allOf: [{function: ResourceExists, resource: {$
         .assert_eq(&conditions(&status));
     assert_eq!(status["observedGeneration"], 1);
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_failure_has_its_event_and_a_message_of_bounded_length() {
+    let spec = r#"
+steps:
+  - name: a
+    resource: {manifest: {$Map, metadata: {name: a}, data: {text: LONG}}}
+    readyCondition: {allOf: [{function: ResourceExists}]}
+    expectations: {never: [{function: FieldEquals, params: {path: data.text, value: LONG}}]}
+"#;
+    let spec = spec.replace("LONG", &"x".repeat(1_000));
+    let scene = Scene::integration().await.start(&spec).await;
+    let status = scene.end().await;
+    let length = text(&status, "/message").chars().count();
+    assert!((250..=256).contains(&length), "{}", status["message"]);
+    let ready = &status["steps"][0]["readyConditionStatus"]["results"][0];
+    assert_eq!(ready["passed"], true);
+    assert!(scene.events().await.ends_with("IntegrationTestFailed"));
+}

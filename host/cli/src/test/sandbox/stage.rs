@@ -4,17 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::anyhow;
-use configurator_apiserver::ApiServerOptions;
+use configurator_apiserver::{ApiServer, ApiServerOptions};
 use configurator_core::request::ObjectRef;
-use k8s_openapi::api::core::v1::Namespace;
-use kube::api::{Patch, PatchParams};
-use kube::{Api, Client};
-use tokio::sync::Notify;
-
-use super::observer::SandboxObserver;
-use super::{Attempt, Requests, START, Sandbox, TestRunResult, template, timestamp};
-use crate::embedded;
-use crate::test::case::{Case, Control};
 use configurator_host::clock::{Clock as _, SharedClock, SystemClock, VirtualClock};
 use configurator_host::controller::call_mode::CallMode;
 use configurator_host::host::{Host, Unselected};
@@ -26,9 +17,18 @@ use configurator_host::sinks::secretstore::{EmbeddedSecretStore, SealingKey, Sec
 use configurator_host::testplane::{FaultMode, TestSupport};
 use configurator_simulator::play::{NamedSecrets, api_options};
 use configurator_simulator::ties::break_ties;
+use k8s_openapi::api::core::v1::Namespace;
+use kube::api::{Patch, PatchParams};
+use kube::client::Body;
+use kube::{Api, Client};
+use tokio::sync::Notify;
+use tower::ServiceExt as _;
 
-/// The delay before Events are written. In virtual time, it elapses only when all tasks are waiting, so a test that never waits skips these
-/// writes.
+use super::observer::SandboxObserver;
+use super::{Attempt, Requests, START, Sandbox, TestRunResult, template, timestamp};
+use crate::test::case::{Case, Control};
+
+/// In virtual time, the host holds Events back until all tasks wait. A test that neither waits nor reads Events saves their writes.
 const EVENT_DELAY: Duration = Duration::from_millis(1);
 
 pub struct Stage<'a> {
@@ -62,7 +62,7 @@ impl<'a> Stage<'a> {
         };
         options.namespace_defaults = sandbox.nodes.is_some();
         let template = sandbox.template(case)?;
-        let client = embedded::client(&template.api.fork(options).await?);
+        let client = client(template.api.fork(options).await?, event_delay(sandbox));
         let restart = Arc::new(Notify::new());
         let faults = match sandbox.allows_faults {
             true => FaultMode::Restartable(restart.clone()),
@@ -168,7 +168,7 @@ impl<'a> Stage<'a> {
                 .configure(Host::builder(), move |sinks| break_ties(sinks, seed)))
             .clock(clock)
             .call_mode(CallMode::Inline)
-            .event_delay(EVENT_DELAY)
+            .event_delay(event_delay(sandbox))
             .state_key(StateKey::new([0; 32]))
             .secret_generator(NamedSecrets)
             .seed(seed),
@@ -190,4 +190,29 @@ impl<'a> Stage<'a> {
         self.support.observe(&host);
         Ok(host)
     }
+}
+
+/// Returns no delay where faults are allowed, because a restart of the host would lose the waiting Events.
+const fn event_delay(sandbox: &Sandbox) -> Duration {
+    match sandbox.is_virtual && !sandbox.allows_faults {
+        true => EVENT_DELAY,
+        false => Duration::ZERO,
+    }
+}
+
+/// Returns a client whose reads of Events wait until the delayed ones are written.
+fn client(api: ApiServer, event_delay: Duration) -> Client {
+    let send = tower::service_fn(move |request: http::Request<Body>| {
+        let waits = !event_delay.is_zero()
+            && request.method() == http::Method::GET
+            && request.uri().path().split('/').any(|part| part == "events");
+        let api = api.clone();
+        async move {
+            if waits {
+                tokio::time::sleep(event_delay * 2).await;
+            }
+            api.oneshot(request).await
+        }
+    });
+    Client::new(send, "default")
 }
