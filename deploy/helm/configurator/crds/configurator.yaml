@@ -56,9 +56,9 @@ spec:
             properties:
               capabilities:
                 default: {}
-                description: >-
-                  Rules that grant what requests may do, up to the policy of the host. Requests
-                  that no rule grants are refused.
+                description: |-
+                  Rules that grant permissions to the requests of handlers, within the limits of the host's policy. Requests that no rule grants are
+                  refused.
                 properties:
                   configstore:
                     description: Rules for requests to the config store.
@@ -67,18 +67,18 @@ spec:
                       properties:
                         namespaces:
                           description: |-
-                            Namespaces whose partitions the rule is for, by their full names. Only in a ClusterConfigurator. Defaults to the Configurator's own
-                            partition. In a policy, `*` stands for any number of characters.
+                            The full names of the namespaces whose partitions the rule applies to. Only valid in a ClusterConfigurator. Defaults to the
+                            Configurator's own partition. In a policy, `*` matches any number of characters.
                           items:
                             type: string
                           type: array
                         prefixes:
-                          description: Prefixes of keys, such as `resources/pod/`.
+                          description: Key prefixes, such as `resources/pod/`.
                           items:
                             type: string
                           type: array
                         verbs:
-                          description: Verbs. A `put` needs `update`.
+                          description: The allowed verbs. A `put` requires `update`.
                           items:
                             description: A verb on keys of the config store.
                             enum:
@@ -96,9 +96,9 @@ spec:
                   extension:
                     description: Rules for requests to extensions of the host.
                     items:
-                      description: >-
-                        Grants verbs on targets of extensions, which the embedder of the host adds. In
-                        each list, `*` stands for any number of characters.
+                      description: |-
+                        Grants verbs on the targets of extensions. Extensions are added by the program that embeds the host. In each list, `*` matches any number
+                        of characters.
                       properties:
                         extensions:
                           description: Names of extensions.
@@ -128,8 +128,8 @@ spec:
                       properties:
                         hosts:
                           description: >-
-                            Host names, with `:port` unless it is the default port of the scheme. `*`
-                            stands for any number of characters.
+                            Host names, with `:port` unless the port is the default for the scheme. `*`
+                            matches any number of characters.
                           items:
                             type: string
                           type: array
@@ -147,9 +147,9 @@ spec:
                     description: Rules for requests to the Kubernetes API.
                     items:
                       description: |-
-                        Grants verbs on Kubernetes resources. In each list, `*` stands for any number of characters, and an empty list matches nothing. Patterns do not
-                        match the API groups of RBAC, admission, certificates, the definitions of kinds and configurator.dev, nor subresources such as
-                        `pods/exec` and `serviceaccounts/token`: name them in full.
+                        Grants verbs on Kubernetes resources. In each list, `*` matches any number of characters, and an empty list matches nothing. Wildcards do
+                        not match the API groups for RBAC, admission, certificates, CustomResourceDefinitions and configurator.dev, or subresources such as
+                        `pods/exec` and `serviceaccounts/token`. Name these explicitly.
                       properties:
                         apiGroups:
                           description: API groups. "" is the core group.
@@ -162,7 +162,7 @@ spec:
                             type: string
                           type: array
                         namespaces:
-                          description: Namespaces. `*` grants all namespaces, and cluster-scoped resources.
+                          description: Namespaces. `*` grants access to all namespaces and to cluster-scoped resources.
                           items:
                             type: string
                           type: array
@@ -173,15 +173,15 @@ spec:
                           type: array
                         subresources:
                           description: >-
-                            Subresources, such as `status`. If there are any, the rule does not grant the
+                            Subresources, such as `status`. If set, the rule does not grant access to the
                             resource itself.
                           items:
                             type: string
                           type: array
                         verbs:
                           description: >-
-                            Verbs. With the verb `watch`, a handler of a machine may wait for changes of
-                            objects.
+                            The allowed verbs. The verb `watch` lets the handlers of a machine wait for
+                            changes to objects.
                           items:
                             description: A verb on Kubernetes resources.
                             enum:
@@ -207,19 +207,19 @@ spec:
                       description: Grants verbs on secrets of the secret store.
                       properties:
                         names:
-                          description: Names of secrets. `*` stands for any number of characters.
+                          description: Names of secrets. `*` matches any number of characters.
                           items:
                             type: string
                           type: array
                         namespaces:
                           description: |-
-                            Namespaces whose partitions the rule is for, by their full names. Only in a ClusterConfigurator. Defaults to the Configurator's own
-                            partition. In a policy, `*` stands for any number of characters.
+                            The full names of the namespaces whose partitions the rule applies to. Only valid in a ClusterConfigurator. Defaults to the
+                            Configurator's own partition. In a policy, `*` matches any number of characters.
                           items:
                             type: string
                           type: array
                         verbs:
-                          description: Verbs.
+                          description: The allowed verbs.
                           items:
                             description: A verb on secrets of the secret store.
                             enum:
@@ -236,27 +236,27 @@ spec:
                     type: array
                 type: object
               chain:
-                description: Phases that each run passes, one after another. Set either this or `machine`.
+                description: A sequence of phases that each run passes through. Set either this or `machine`.
                 nullable: true
                 properties:
                   batch:
-                    description: "Handlers receive a batch: a list of objects. Without this field they receive one object."
+                    description: If set, handlers receive a batch (a list of objects) instead of a single object.
                     nullable: true
                     properties:
                       maxDelay:
                         default: 200ms
-                        description: The longest time that an object waits for others to join its batch.
+                        description: The maximum time that an object waits for other objects to join its batch.
                         type: string
                       maxSize:
                         default: 100
-                        description: The largest number of objects in a batch.
+                        description: The maximum number of objects in a batch.
                         format: int64
                         maximum: 10000.0
                         minimum: 1.0
                         type: integer
                     type: object
                   phases:
-                    description: The phases, in their order. The first one is the root phase.
+                    description: The phases, in order. The first phase is the root phase.
                     items:
                       description: A phase of a chain.
                       properties:
@@ -265,14 +265,14 @@ spec:
                           nullable: true
                           type: string
                         name:
-                          description: The name of the phase. Each phase of the chain needs a different name.
+                          description: The name of the phase. Must be unique in the chain.
                           maxLength: 253
                           minLength: 1
                           type: string
                         pipeline:
                           description: >-
-                            Handlers that edit one plan in turn, in place of `handler`. The host executes
-                            the plan after the last step.
+                            A sequence of handlers that edit one shared plan, as an alternative to
+                            `handler`. The host executes the plan after the last step.
                           items:
                             description: A step of a pipeline.
                             properties:
@@ -315,7 +315,9 @@ spec:
                   rule: self.phases.all(p, self.phases.exists_one(q, q.name == p.name))
               concurrency:
                 default: 4
-                description: The largest number of runs at a time, and of requests of one run at a time.
+                description: >-
+                  The maximum number of concurrent runs, and of concurrent requests within one
+                  run.
                 format: int64
                 maximum: 1024.0
                 minimum: 1.0
@@ -330,14 +332,16 @@ spec:
                 properties:
                   by:
                     default: Ledger
-                    description: How the host learns of deletions.
+                    description: How the host detects deletions.
                     enum:
                     - Ledger
                     - Finalizer
                     type: string
                   phases:
                     default: []
-                    description: "The chain that a deleted object passes. Empty: deletions are not handled."
+                    description: >-
+                      The chain of phases to run for a deleted object. If empty, deletions are not
+                      handled.
                     items:
                       description: A phase of a chain.
                       properties:
@@ -346,14 +350,14 @@ spec:
                           nullable: true
                           type: string
                         name:
-                          description: The name of the phase. Each phase of the chain needs a different name.
+                          description: The name of the phase. Must be unique in the chain.
                           maxLength: 253
                           minLength: 1
                           type: string
                         pipeline:
                           description: >-
-                            Handlers that edit one plan in turn, in place of `handler`. The host executes
-                            the plan after the last step.
+                            A sequence of handlers that edit one shared plan, as an alternative to
+                            `handler`. The host executes the plan after the last step.
                           items:
                             description: A step of a pipeline.
                             properties:
@@ -388,7 +392,7 @@ spec:
                     type: array
                   sets:
                     default: Block
-                    description: What happens with the sets when the Configurator itself is deleted.
+                    description: How the sets are handled when the Configurator itself is deleted.
                     enum:
                     - Block
                     - Delete
@@ -396,12 +400,12 @@ spec:
                     type: string
                   timeout:
                     default: 600s
-                    description: The longest time that a finalizer holds an object.
+                    description: The maximum time that a finalizer delays the deletion of an object.
                     type: string
                 type: object
               instancePolicy:
                 default: Fresh
-                description: "How long an instance of the module is used: for one call (`Fresh`), or for `limits.instanceCalls` of them (`Reuse`)."
+                description: "How long a module instance is used: for one call (`Fresh`), or for `limits.instanceCalls` calls (`Reuse`)."
                 enum:
                 - Fresh
                 - Reuse
@@ -414,15 +418,17 @@ spec:
                   memory: 64Mi
                   outputSize: 1Mi
                   requests: 1000
-                description: Limits of each call of a handler.
+                description: Limits for each handler call.
                 properties:
                   deadline:
                     default: 1s
-                    description: CPU time of a call. A call may take ten times as long in wall time.
+                    description: >-
+                      The maximum CPU time of a call. A call may take ten times as long in wall-clock
+                      time.
                     type: string
                   inputSize:
                     default: 4Mi
-                    description: Size of the input of a call.
+                    description: The maximum size of the input of a call.
                     pattern: ^[0-9]+(Ki|Mi|Gi)?$
                     type: string
                   instanceCalls:
@@ -434,30 +440,32 @@ spec:
                     type: integer
                   memory:
                     default: 64Mi
-                    description: Linear memory of an instance, such as `64Mi`.
+                    description: The maximum linear memory of an instance, such as `64Mi`.
                     pattern: ^[0-9]+(Ki|Mi|Gi)?$
                     type: string
                   outputSize:
                     default: 1Mi
-                    description: Size of the output of a call.
+                    description: The maximum size of the output of a call.
                     pattern: ^[0-9]+(Ki|Mi|Gi)?$
                     type: string
                   requests:
                     default: 1000
-                    description: The largest number of requests in the output of a call.
+                    description: The maximum number of requests in the output of a call.
                     format: int64
                     maximum: 100000.0
                     minimum: 1.0
                     type: integer
                 type: object
               machine:
-                description: "A state machine: each object is in one of its phases, and its progress is persisted. Set either this or `chain`."
+                description: >-
+                  A state machine. Each object is in one of its phases, and the object's progress
+                  is persisted. Set either this or `chain`.
                 nullable: true
                 properties:
                   checkpointInterval:
-                    description: >-
-                      The longest time for which the state is not stored while entries follow one
-                      another. A crash repeats these entries. Defaults to 0s.
+                    description: |-
+                      The maximum time that the state may remain unsaved while entries run back to back. After a crash, the unsaved entries are repeated.
+                      Defaults to 0s.
                     nullable: true
                     type: string
                   errorCodes:
@@ -465,13 +473,13 @@ spec:
                       description: How errors with a code are handled.
                       properties:
                         action:
-                          description: Who acts. Defaults to Manual.
+                          description: How the error is resolved. Defaults to Manual.
                           enum:
                           - Manual
                           - Remediate
                           type: string
                         attempts:
-                          description: "With Remediate: how often the handler may run for one leaf. After that a person must act."
+                          description: "For Remediate: the maximum number of times that the handler runs for one leaf. After that, a person must intervene."
                           format: int64
                           maximum: 1000.0
                           minimum: 1.0
@@ -479,15 +487,15 @@ spec:
                           type: integer
                         guidance:
                           description: >-
-                            Guidance for a person, in Markdown. It is shown in the status, in Events and by
-                            the program.
+                            Guidance for the operator, in Markdown. It is shown in the status, in Events
+                            and by the `configurator` CLI.
                           type: string
                         handler:
-                          description: "With Remediate: the handler that runs before the failed one is entered again."
+                          description: "For Remediate: the handler that runs before the failed handler is retried."
                           nullable: true
                           type: string
                       type: object
-                    description: How errors of handlers are handled, by code.
+                    description: How handler errors are handled, by error code.
                     type: object
                   flows:
                     additionalProperties:
@@ -513,10 +521,10 @@ spec:
                         serial:
                           description: The steps. Set either this or `steps`.
                           items:
-                            description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Deeper nodes have the same fields."
+                            description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Nested nodes have the same fields."
                             properties:
                               description:
-                                description: A description for people.
+                                description: A human-readable description.
                                 type: string
                               flow:
                                 description: The name of a flow in `spec.machine.flows`, or of a Flow resource.
@@ -533,10 +541,12 @@ spec:
                                 nullable: true
                                 type: string
                               once:
-                                description: "With a handler or a pipeline: its requests are never sent twice. If their outcome is unknown, a person decides."
+                                description: |-
+                                  If true, the requests of the handler or pipeline are never sent twice. If their outcome is unknown, a person must decide how to
+                                  continue.
                                 type: boolean
                               parallel:
-                                description: Nodes that run side by side.
+                                description: Nodes that run concurrently.
                                 items:
                                   type: object
                                   x-kubernetes-preserve-unknown-fields: true
@@ -548,8 +558,8 @@ spec:
                                 x-kubernetes-preserve-unknown-fields: true
                               pipeline:
                                 description: >-
-                                  Handlers that edit one plan in turn, in place of `handler`. The host executes
-                                  the plan after the last step.
+                                  A sequence of handlers that edit one shared plan, as an alternative to
+                                  `handler`. The host executes the plan after the last step.
                                 items:
                                   description: A step of a pipeline.
                                   properties:
@@ -578,18 +588,18 @@ spec:
                                 nullable: true
                                 type: array
                               retry:
-                                description: How failures of the handlers are retried.
+                                description: How handler failures are retried.
                                 properties:
                                   delay:
                                     description: >-
-                                      The wait before the next attempt. Defaults to the value of the parent node, and
-                                      then to `spec.machine.requeueAfter`.
+                                      The delay before the next attempt. Defaults to the value of the parent node,
+                                      and then to `spec.machine.requeueAfter`.
                                     nullable: true
                                     type: string
                                   threshold:
-                                    description: >-
-                                      After this number of consecutive failures, the failure is fatal. Defaults to
-                                      the value of the parent node. Without one, no number is fatal.
+                                    description: |-
+                                      After this number of consecutive failures, the failure is fatal. Defaults to the value of the parent node. If no node sets a
+                                      threshold, retries are unlimited.
                                     format: int64
                                     minimum: 1.0
                                     nullable: true
@@ -603,7 +613,7 @@ spec:
                                 nullable: true
                                 type: array
                               timeout:
-                                description: The longest time for the node, including waits and retries.
+                                description: The maximum duration of the node, including waits and retries.
                                 nullable: true
                                 type: string
                               view:
@@ -618,17 +628,17 @@ spec:
                           type: array
                         steps:
                           description: >-
-                            The steps, each with `stepName` and the handler `className`, which defaults to
+                            The steps. Each has a `stepName` and a handler `className`, which defaults to
                             `stepName`.
                           items:
-                            description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Deeper nodes have the same fields."
+                            description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Nested nodes have the same fields."
                             properties:
                               className:
                                 description: The same as `handler`. Defaults to `stepName`.
                                 nullable: true
                                 type: string
                               description:
-                                description: A description for people.
+                                description: A human-readable description.
                                 type: string
                               flow:
                                 description: The name of a flow in `spec.machine.flows`, or of a Flow resource.
@@ -645,10 +655,12 @@ spec:
                                 nullable: true
                                 type: string
                               once:
-                                description: "With a handler or a pipeline: its requests are never sent twice. If their outcome is unknown, a person decides."
+                                description: |-
+                                  If true, the requests of the handler or pipeline are never sent twice. If their outcome is unknown, a person must decide how to
+                                  continue.
                                 type: boolean
                               parallel:
-                                description: Nodes that run side by side.
+                                description: Nodes that run concurrently.
                                 items:
                                   type: object
                                   x-kubernetes-preserve-unknown-fields: true
@@ -660,8 +672,8 @@ spec:
                                 x-kubernetes-preserve-unknown-fields: true
                               pipeline:
                                 description: >-
-                                  Handlers that edit one plan in turn, in place of `handler`. The host executes
-                                  the plan after the last step.
+                                  A sequence of handlers that edit one shared plan, as an alternative to
+                                  `handler`. The host executes the plan after the last step.
                                 items:
                                   description: A step of a pipeline.
                                   properties:
@@ -690,18 +702,18 @@ spec:
                                 nullable: true
                                 type: array
                               retry:
-                                description: How failures of the handlers are retried.
+                                description: How handler failures are retried.
                                 properties:
                                   delay:
                                     description: >-
-                                      The wait before the next attempt. Defaults to the value of the parent node, and
-                                      then to `spec.machine.requeueAfter`.
+                                      The delay before the next attempt. Defaults to the value of the parent node,
+                                      and then to `spec.machine.requeueAfter`.
                                     nullable: true
                                     type: string
                                   threshold:
-                                    description: >-
-                                      After this number of consecutive failures, the failure is fatal. Defaults to
-                                      the value of the parent node. Without one, no number is fatal.
+                                    description: |-
+                                      After this number of consecutive failures, the failure is fatal. Defaults to the value of the parent node. If no node sets a
+                                      threshold, retries are unlimited.
                                     format: int64
                                     minimum: 1.0
                                     nullable: true
@@ -719,7 +731,7 @@ spec:
                                 nullable: true
                                 type: string
                               timeout:
-                                description: The longest time for the node, including waits and retries.
+                                description: The maximum duration of the node, including waits and retries.
                                 nullable: true
                                 type: string
                               view:
@@ -734,8 +746,8 @@ spec:
                           type: array
                         whenUnfinished:
                           description: >-
-                            What happens when the flow is to start while another one is unfinished.
-                            Defaults to Finish.
+                            The action to take when the flow is about to start while another flow is
+                            unfinished. Defaults to Finish.
                           enum:
                           - Finish
                           - Cancel
@@ -749,7 +761,7 @@ spec:
                     nullable: true
                     type: string
                   moduleUpgrade:
-                    description: The module that continues a phase under way when a new module takes over.
+                    description: The module that continues a phase in progress when a new module is rolled out.
                     enum:
                     - NextEntry
                     - Pinned
@@ -761,15 +773,15 @@ spec:
                       description: A phase of a machine. It has a tree of handlers, or is stable or terminal.
                       properties:
                         description:
-                          description: A description for people.
+                          description: A human-readable description.
                           type: string
                         events:
-                          description: "Of a stable phase: the events that end it. The first that occurs decides."
+                          description: "For a stable phase: the events that end the phase. The first event that occurs determines the next phase."
                           items:
-                            description: "An event that ends a stable phase: either `when` or `handler`."
+                            description: An event that ends a stable phase. Set either `when` or `handler`.
                             properties:
                               handler:
-                                description: A handler. The event occurs when it returns `done`.
+                                description: A handler. The event occurs when the handler returns `done`.
                                 nullable: true
                                 type: string
                               to:
@@ -777,7 +789,7 @@ spec:
                                 minLength: 1
                                 type: string
                               when:
-                                description: A CEL expression over `object`. The event occurs when it is true.
+                                description: A CEL expression over `object`. The event occurs when the expression is true.
                                 nullable: true
                                 type: string
                             required:
@@ -793,37 +805,39 @@ spec:
                           nullable: true
                           type: string
                         name:
-                          description: The name of the phase. Each phase needs a different name.
+                          description: The name of the phase. Must be unique in the machine.
                           maxLength: 253
                           minLength: 1
                           type: string
                         next:
                           description: >-
-                            Phases that handlers of this phase may choose as `next`. A phase that nothing
-                            else leads to must be listed here.
+                            Phases that the handlers of this phase may choose as `next`. A phase that is
+                            not reachable in any other way must be listed here.
                           items:
                             type: string
                           type: array
                         onDone:
-                          description: The next phase when the work is done. Without it the object stays in this phase.
+                          description: The next phase when the work is done. If unset, the object stays in this phase.
                           nullable: true
                           type: string
                         onError:
                           description: >-
-                            The next phase when the work has failed permanently or was cancelled. Without
-                            it the object stays in this phase.
+                            The next phase when the work fails permanently or is canceled. If unset, the
+                            object stays in this phase.
                           nullable: true
                           type: string
                         once:
-                          description: "With a handler or a pipeline: its requests are never sent twice. If their outcome is unknown, a person decides."
+                          description: |-
+                            If true, the requests of the handler or pipeline are never sent twice. If their outcome is unknown, a person must decide how to
+                            continue.
                           type: boolean
                         parallel:
-                          description: Nodes that run side by side.
+                          description: Nodes that run concurrently.
                           items:
-                            description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Deeper nodes have the same fields."
+                            description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Nested nodes have the same fields."
                             properties:
                               description:
-                                description: A description for people.
+                                description: A human-readable description.
                                 type: string
                               flow:
                                 description: The name of a flow in `spec.machine.flows`, or of a Flow resource.
@@ -840,10 +854,12 @@ spec:
                                 nullable: true
                                 type: string
                               once:
-                                description: "With a handler or a pipeline: its requests are never sent twice. If their outcome is unknown, a person decides."
+                                description: |-
+                                  If true, the requests of the handler or pipeline are never sent twice. If their outcome is unknown, a person must decide how to
+                                  continue.
                                 type: boolean
                               parallel:
-                                description: Nodes that run side by side.
+                                description: Nodes that run concurrently.
                                 items:
                                   type: object
                                   x-kubernetes-preserve-unknown-fields: true
@@ -855,8 +871,8 @@ spec:
                                 x-kubernetes-preserve-unknown-fields: true
                               pipeline:
                                 description: >-
-                                  Handlers that edit one plan in turn, in place of `handler`. The host executes
-                                  the plan after the last step.
+                                  A sequence of handlers that edit one shared plan, as an alternative to
+                                  `handler`. The host executes the plan after the last step.
                                 items:
                                   description: A step of a pipeline.
                                   properties:
@@ -885,18 +901,18 @@ spec:
                                 nullable: true
                                 type: array
                               retry:
-                                description: How failures of the handlers are retried.
+                                description: How handler failures are retried.
                                 properties:
                                   delay:
                                     description: >-
-                                      The wait before the next attempt. Defaults to the value of the parent node, and
-                                      then to `spec.machine.requeueAfter`.
+                                      The delay before the next attempt. Defaults to the value of the parent node,
+                                      and then to `spec.machine.requeueAfter`.
                                     nullable: true
                                     type: string
                                   threshold:
-                                    description: >-
-                                      After this number of consecutive failures, the failure is fatal. Defaults to
-                                      the value of the parent node. Without one, no number is fatal.
+                                    description: |-
+                                      After this number of consecutive failures, the failure is fatal. Defaults to the value of the parent node. If no node sets a
+                                      threshold, retries are unlimited.
                                     format: int64
                                     minimum: 1.0
                                     nullable: true
@@ -910,7 +926,7 @@ spec:
                                 nullable: true
                                 type: array
                               timeout:
-                                description: The longest time for the node, including waits and retries.
+                                description: The maximum duration of the node, including waits and retries.
                                 nullable: true
                                 type: string
                               view:
@@ -929,8 +945,8 @@ spec:
                           x-kubernetes-preserve-unknown-fields: true
                         pipeline:
                           description: >-
-                            Handlers that edit one plan in turn, in place of `handler`. The host executes
-                            the plan after the last step.
+                            A sequence of handlers that edit one shared plan, as an alternative to
+                            `handler`. The host executes the plan after the last step.
                           items:
                             description: A step of a pipeline.
                             properties:
@@ -959,18 +975,18 @@ spec:
                           nullable: true
                           type: array
                         retry:
-                          description: How failures of the handlers are retried.
+                          description: How handler failures are retried.
                           properties:
                             delay:
                               description: >-
-                                The wait before the next attempt. Defaults to the value of the parent node, and
-                                then to `spec.machine.requeueAfter`.
+                                The delay before the next attempt. Defaults to the value of the parent node,
+                                and then to `spec.machine.requeueAfter`.
                               nullable: true
                               type: string
                             threshold:
-                              description: >-
-                                After this number of consecutive failures, the failure is fatal. Defaults to
-                                the value of the parent node. Without one, no number is fatal.
+                              description: |-
+                                After this number of consecutive failures, the failure is fatal. Defaults to the value of the parent node. If no node sets a
+                                threshold, retries are unlimited.
                               format: int64
                               minimum: 1.0
                               nullable: true
@@ -979,10 +995,10 @@ spec:
                         serial:
                           description: Nodes that run one after another.
                           items:
-                            description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Deeper nodes have the same fields."
+                            description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Nested nodes have the same fields."
                             properties:
                               description:
-                                description: A description for people.
+                                description: A human-readable description.
                                 type: string
                               flow:
                                 description: The name of a flow in `spec.machine.flows`, or of a Flow resource.
@@ -999,10 +1015,12 @@ spec:
                                 nullable: true
                                 type: string
                               once:
-                                description: "With a handler or a pipeline: its requests are never sent twice. If their outcome is unknown, a person decides."
+                                description: |-
+                                  If true, the requests of the handler or pipeline are never sent twice. If their outcome is unknown, a person must decide how to
+                                  continue.
                                 type: boolean
                               parallel:
-                                description: Nodes that run side by side.
+                                description: Nodes that run concurrently.
                                 items:
                                   type: object
                                   x-kubernetes-preserve-unknown-fields: true
@@ -1014,8 +1032,8 @@ spec:
                                 x-kubernetes-preserve-unknown-fields: true
                               pipeline:
                                 description: >-
-                                  Handlers that edit one plan in turn, in place of `handler`. The host executes
-                                  the plan after the last step.
+                                  A sequence of handlers that edit one shared plan, as an alternative to
+                                  `handler`. The host executes the plan after the last step.
                                 items:
                                   description: A step of a pipeline.
                                   properties:
@@ -1044,18 +1062,18 @@ spec:
                                 nullable: true
                                 type: array
                               retry:
-                                description: How failures of the handlers are retried.
+                                description: How handler failures are retried.
                                 properties:
                                   delay:
                                     description: >-
-                                      The wait before the next attempt. Defaults to the value of the parent node, and
-                                      then to `spec.machine.requeueAfter`.
+                                      The delay before the next attempt. Defaults to the value of the parent node,
+                                      and then to `spec.machine.requeueAfter`.
                                     nullable: true
                                     type: string
                                   threshold:
-                                    description: >-
-                                      After this number of consecutive failures, the failure is fatal. Defaults to
-                                      the value of the parent node. Without one, no number is fatal.
+                                    description: |-
+                                      After this number of consecutive failures, the failure is fatal. Defaults to the value of the parent node. If no node sets a
+                                      threshold, retries are unlimited.
                                     format: int64
                                     minimum: 1.0
                                     nullable: true
@@ -1069,7 +1087,7 @@ spec:
                                 nullable: true
                                 type: array
                               timeout:
-                                description: The longest time for the node, including waits and retries.
+                                description: The maximum duration of the node, including waits and retries.
                                 nullable: true
                                 type: string
                               view:
@@ -1083,23 +1101,23 @@ spec:
                           nullable: true
                           type: array
                         stable:
-                          description: The object rests in this phase until one of the events occurs.
+                          description: If true, the object waits in this phase until one of the `events` occurs.
                           type: boolean
                         terminal:
-                          description: The object does not leave this phase.
+                          description: If true, the object never leaves this phase.
                           type: boolean
                         timeout:
-                          description: The longest time for the phase, including waits and retries.
+                          description: The maximum duration of the phase, including waits and retries.
                           nullable: true
                           type: string
                         upkeep:
                           description: |-
-                            Of a stable or terminal phase: the handler that returns the desired set of the object, which keeps its members as they are to be.
-                            Without it, changes by others are reported and not corrected. Needs `spec.sets`.
+                            For a stable or terminal phase: the handler that returns the object's desired set, which keeps the members in their desired state. If
+                            unset, changes by others are reported but not corrected. Requires `spec.sets`.
                           nullable: true
                           type: string
                         upkeepPipeline:
-                          description: A pipeline in place of `upkeep`.
+                          description: A pipeline to use instead of `upkeep`.
                           items:
                             description: A step of a pipeline.
                             properties:
@@ -1141,7 +1159,7 @@ spec:
                     minItems: 1
                     type: array
                   requeueAfter:
-                    description: The wait before a failure that is not fatal is retried. Defaults to 1m.
+                    description: The delay before a non-fatal failure is retried. Defaults to 1m.
                     nullable: true
                     type: string
                   state:
@@ -1150,9 +1168,9 @@ spec:
                     properties:
                       in:
                         default: Status
-                        description: >-
-                          The place of the state. `Status` needs a kind of your own whose schema has the
-                          fields below.
+                        description: |-
+                          The storage location of the state. `Status` requires a kind of your own whose schema has the fields named by `phasePath`, `statePath`
+                          and `mementoPath`.
                         enum:
                         - Status
                         - ConfigMap
@@ -1160,15 +1178,15 @@ spec:
                         type: string
                       mementoPath:
                         default: .status.memento
-                        description: "With `in: Status`, the field with the sealed state that only the host reads."
+                        description: "With `in: Status`, the field that holds the sealed state, which only the host reads."
                         type: string
                       phasePath:
                         default: .status.phase
-                        description: "With `in: Status`, the field with the name of the phase."
+                        description: "With `in: Status`, the field that holds the name of the phase."
                         type: string
                       statePath:
                         default: .status.state
-                        description: "With `in: Status`, the field with the progress of the nodes."
+                        description: "With `in: Status`, the field that holds the progress of the nodes."
                         type: string
                     type: object
                 required:
@@ -1196,14 +1214,14 @@ spec:
                         type: string
                       namespace:
                         description: >-
-                          The namespace. Defaults to that of the Configurator. A ClusterConfigurator must
-                          state it.
+                          The namespace. Defaults to the Configurator's namespace. Required in a
+                          ClusterConfigurator.
                         type: string
                     required:
                     - name
                     type: object
                   digest:
-                    description: "The digest that the module must have: `sha256:` and 64 hexadecimal digits."
+                    description: "The digest that the module must have: `sha256:` followed by 64 hexadecimal digits."
                     nullable: true
                     pattern: ^sha256:[0-9a-f]{64}$
                     type: string
@@ -1218,8 +1236,8 @@ spec:
                       interval:
                         default: 300s
                         description: >-
-                          The time between two checks whether the tag has moved; at least 1s. A pinned
-                          reference is not checked.
+                          The interval at which the host checks whether the tag has moved. At least 1s. A
+                          pinned reference is not checked.
                         type: string
                       pullSecret:
                         description: >-
@@ -1233,8 +1251,8 @@ spec:
                             type: string
                           namespace:
                             description: >-
-                              The namespace. Defaults to that of the Configurator. A ClusterConfigurator must
-                              state it.
+                              The namespace. Defaults to the Configurator's namespace. Required in a
+                              ClusterConfigurator.
                             type: string
                         required:
                         - name
@@ -1249,36 +1267,38 @@ spec:
                     - reference
                     type: object
                   rollout:
-                    description: How a new module takes over.
+                    description: How a new module is rolled out.
                     properties:
                       canary:
-                        description: The new module handles some of the objects first.
+                        description: If set, the new module first handles only some of the objects.
                         nullable: true
                         properties:
                           duration:
                             default: 600s
-                            description: The shortest time before a promotion.
+                            description: The minimum time before the canary is promoted.
                             type: string
                           maxFaults:
                             default: 5
                             description: >-
-                              The highest percentage of faulty runs. The canary is rolled back when it
-                              exceeds this.
+                              The maximum percentage of faulty runs. The canary is rolled back if it exceeds
+                              this value.
                             format: int64
                             maximum: 100.0
                             minimum: 0.0
                             type: integer
                           minRuns:
                             default: 20
-                            description: >-
-                              The least number of finished runs before a promotion; in a machine, of entries
-                              of handlers. If it handles fewer objects, one run of each is enough.
+                            description: |-
+                              The minimum number of finished runs before the canary is promoted. In a machine, handler entries are counted instead. If the canary
+                              handles fewer objects than this, one run per object is enough.
                             format: int64
                             minimum: 0.0
                             type: integer
                           percent:
                             default: 10
-                            description: The percentage of objects that it handles. A hash of their uids chooses them.
+                            description: >-
+                              The percentage of objects that the canary handles. Objects are selected by a
+                              hash of their uids.
                             format: int64
                             maximum: 99.0
                             minimum: 1.0
@@ -1293,7 +1313,7 @@ spec:
                   rule: "!has(self.configMap) || has(self.digest)"
               modules:
                 additionalProperties:
-                  description: "The source of the module: one of `file`, `configMap` and `oci`."
+                  description: The source of the module. Set exactly one of `file`, `configMap` and `oci`.
                   properties:
                     configMap:
                       description: A key of a ConfigMap.
@@ -1310,14 +1330,14 @@ spec:
                           type: string
                         namespace:
                           description: >-
-                            The namespace. Defaults to that of the Configurator. A ClusterConfigurator must
-                            state it.
+                            The namespace. Defaults to the Configurator's namespace. Required in a
+                            ClusterConfigurator.
                           type: string
                       required:
                       - name
                       type: object
                     digest:
-                      description: "The digest that the module must have: `sha256:` and 64 hexadecimal digits."
+                      description: "The digest that the module must have: `sha256:` followed by 64 hexadecimal digits."
                       nullable: true
                       pattern: ^sha256:[0-9a-f]{64}$
                       type: string
@@ -1332,8 +1352,8 @@ spec:
                         interval:
                           default: 300s
                           description: >-
-                            The time between two checks whether the tag has moved; at least 1s. A pinned
-                            reference is not checked.
+                            The interval at which the host checks whether the tag has moved. At least 1s. A
+                            pinned reference is not checked.
                           type: string
                         pullSecret:
                           description: >-
@@ -1347,8 +1367,8 @@ spec:
                               type: string
                             namespace:
                               description: >-
-                                The namespace. Defaults to that of the Configurator. A ClusterConfigurator must
-                                state it.
+                                The namespace. Defaults to the Configurator's namespace. Required in a
+                                ClusterConfigurator.
                               type: string
                           required:
                           - name
@@ -1363,36 +1383,38 @@ spec:
                       - reference
                       type: object
                     rollout:
-                      description: How a new module takes over.
+                      description: How a new module is rolled out.
                       properties:
                         canary:
-                          description: The new module handles some of the objects first.
+                          description: If set, the new module first handles only some of the objects.
                           nullable: true
                           properties:
                             duration:
                               default: 600s
-                              description: The shortest time before a promotion.
+                              description: The minimum time before the canary is promoted.
                               type: string
                             maxFaults:
                               default: 5
                               description: >-
-                                The highest percentage of faulty runs. The canary is rolled back when it
-                                exceeds this.
+                                The maximum percentage of faulty runs. The canary is rolled back if it exceeds
+                                this value.
                               format: int64
                               maximum: 100.0
                               minimum: 0.0
                               type: integer
                             minRuns:
                               default: 20
-                              description: >-
-                                The least number of finished runs before a promotion; in a machine, of entries
-                                of handlers. If it handles fewer objects, one run of each is enough.
+                              description: |-
+                                The minimum number of finished runs before the canary is promoted. In a machine, handler entries are counted instead. If the canary
+                                handles fewer objects than this, one run per object is enough.
                               format: int64
                               minimum: 0.0
                               type: integer
                             percent:
                               default: 10
-                              description: The percentage of objects that it handles. A hash of their uids chooses them.
+                              description: >-
+                                The percentage of objects that the canary handles. Objects are selected by a
+                                hash of their uids.
                               format: int64
                               maximum: 99.0
                               minimum: 1.0
@@ -1405,29 +1427,29 @@ spec:
                     rule: "[has(self.file), has(self.configMap), has(self.oci)].exists_one(named, named)"
                   - message: a module in a ConfigMap needs a digest
                     rule: "!has(self.configMap) || has(self.digest)"
-                description: >-
-                  Further modules by name, for steps of pipelines. At most 16. They share the
-                  capabilities and limits, and have no canary.
+                description: |-
+                  Additional modules for pipeline steps, by name. At most 16. They share the Configurator's capabilities and limits, and cannot have a
+                  canary.
                 maxProperties: 16
                 type: object
               parameters:
                 default: {}
-                description: Parameters that each call receives.
+                description: Parameters that are passed to each handler call.
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
               parametersFrom:
                 description: >-
-                  ConfigMaps and Secrets with more parameters. A later source overrides an
+                  ConfigMaps and Secrets with additional parameters. A later source overrides an
                   earlier one, and `parameters` overrides them all.
                 items:
-                  description: "A ConfigMap or a Secret with parameters: one of `configMap` and `secret`."
+                  description: A ConfigMap or a Secret with parameters. Set either `configMap` or `secret`.
                   properties:
                     configMap:
                       description: A ConfigMap.
                       nullable: true
                       properties:
                         key:
-                          description: A key whose value is a parameter. Defaults to all keys.
+                          description: The key to use as a parameter. Defaults to all keys.
                           minLength: 1
                           nullable: true
                           type: string
@@ -1437,14 +1459,14 @@ spec:
                           type: string
                         namespace:
                           description: >-
-                            The namespace. Defaults to that of the Configurator. A ClusterConfigurator must
-                            state it.
+                            The namespace. Defaults to the Configurator's namespace. Required in a
+                            ClusterConfigurator.
                           type: string
                         optional:
-                          description: Whether the Configurator runs without the object, or the key.
+                          description: If true, the Configurator runs even if the object or the key is missing.
                           type: boolean
                         parameter:
-                          description: The name of the parameter that has the value of `key`. Defaults to the key.
+                          description: The name of the parameter that receives the value of `key`. Defaults to the key.
                           minLength: 1
                           nullable: true
                           type: string
@@ -1456,7 +1478,7 @@ spec:
                       nullable: true
                       properties:
                         key:
-                          description: A key whose value is a parameter. Defaults to all keys.
+                          description: The key to use as a parameter. Defaults to all keys.
                           minLength: 1
                           nullable: true
                           type: string
@@ -1466,14 +1488,14 @@ spec:
                           type: string
                         namespace:
                           description: >-
-                            The namespace. Defaults to that of the Configurator. A ClusterConfigurator must
-                            state it.
+                            The namespace. Defaults to the Configurator's namespace. Required in a
+                            ClusterConfigurator.
                           type: string
                         optional:
-                          description: Whether the Configurator runs without the object, or the key.
+                          description: If true, the Configurator runs even if the object or the key is missing.
                           type: boolean
                         parameter:
-                          description: The name of the parameter that has the value of `key`. Defaults to the key.
+                          description: The name of the parameter that receives the value of `key`. Defaults to the key.
                           minLength: 1
                           nullable: true
                           type: string
@@ -1487,7 +1509,7 @@ spec:
                 maxItems: 16
                 type: array
               record:
-                description: Whether runs are recorded for replay. Defaults to the setting of the host.
+                description: If true, runs are recorded for replay. Defaults to the host's setting.
                 nullable: true
                 type: boolean
               retry:
@@ -1499,32 +1521,32 @@ spec:
                 properties:
                   initialDelay:
                     default: 1s
-                    description: The wait after the first failure. It doubles with each further one.
+                    description: The delay after the first failure. It doubles after each further failure.
                     type: string
                   maxAttempts:
                     default: 10
-                    description: The largest number of attempts of a run, the first one included.
+                    description: The maximum number of attempts for a run, including the first.
                     format: int64
                     maximum: 1000.0
                     minimum: 1.0
                     type: integer
                   maxDelay:
                     default: 60s
-                    description: The longest wait between two attempts.
+                    description: The maximum delay between two attempts.
                     type: string
                 type: object
               serviceAccountName:
                 description: |-
-                  The ServiceAccount of the namespace as which the Configurator reads and writes objects. Defaults to `default`. A ClusterConfigurator has
-                  none: it acts as the host.
+                  The ServiceAccount, in the Configurator's namespace, that is used to read and write objects. Defaults to `default`. Not valid in a
+                  ClusterConfigurator, which acts as the host.
                 maxLength: 253
                 minLength: 1
                 nullable: true
                 type: string
               sets:
                 description: |-
-                  Lets handlers return desired sets: the objects that the handled object is to have. Not valid with batches. Needs a watched kind that
-                  may carry a finalizer.
+                  Lets handlers return a desired set: the objects that should exist for the watched object. Not valid with batches. Requires a watched
+                  kind that may carry a finalizer.
                 nullable: true
                 properties:
                   adoptedManagers:
@@ -1537,9 +1559,9 @@ spec:
                     - cfgr/*/released
                     - ccfgr/*/released
                     description: |-
-                      The field managers that give up their fields when an object becomes a member by `on-existing: adopt`, with `*` for any number of
-                      characters. The host removes the fields that they have set and the entry does not mention. Other managers keep their fields. The default
-                      names those of kubectl and Helm, and those of sets that have released the object.
+                      The field managers whose fields are taken over when an object becomes a member through `on-existing: adopt`. `*` matches any number
+                      of characters. The host removes fields that these managers have set and that the entry does not mention. Other managers keep their
+                      fields. Defaults to the managers of kubectl, Helm, and sets that have released the object.
                     items:
                       type: string
                     maxItems: 64
@@ -1547,12 +1569,12 @@ spec:
                   idleAfter:
                     default: 60s
                     description: |-
-                      The time without events after which the host keeps only a summary of a complete set in memory. A later change of a member costs one more
-                      read of the inventory. At least `1s`.
+                      The time without events after which the host keeps only a summary of a complete set in memory. A later change to a member costs one
+                      extra read of the inventory. At least `1s`.
                     type: string
                   maxEntries:
                     default: 1000
-                    description: The most entries of a set. A larger set is refused as a whole.
+                    description: The maximum number of entries in a set. A larger set is refused entirely.
                     format: int64
                     maximum: 20000.0
                     minimum: 1.0
@@ -1560,8 +1582,8 @@ spec:
                   maxPrunePercent:
                     default: 50
                     description: >-
-                      The largest share of the members, in percent, that one change of a set may
-                      delete. A larger change is refused as a whole.
+                      The maximum percentage of members that one change to a set may delete. A change
+                      that deletes more is refused entirely.
                     format: int64
                     maximum: 100.0
                     minimum: 0.0
@@ -1569,29 +1591,31 @@ spec:
                   maxWatches:
                     default: 500
                     description: |-
-                      The most watches of members. A watch covers one kind in one namespace. A ClusterConfigurator with members of a kind in 8 namespaces or
-                      more has one watch for all namespaces, if RBAC allows it. The host lists everything else every `pollInterval`: kinds and namespaces
-                      beyond this number, and those that RBAC does not let it watch.
+                      The maximum number of watches for members. A watch covers one kind in one namespace. A ClusterConfigurator with members of a kind in
+                      8 or more namespaces uses one watch for all namespaces, if RBAC allows it. Every `pollInterval`, the host lists the kinds and
+                      namespaces that exceed this limit or that RBAC does not let it watch.
                     format: int64
                     minimum: 1.0
                     type: integer
                   pollInterval:
                     default: 60s
                     description: |-
-                      The time between two reads of members whose changes no watch reports: those in the config store and the secret store, and objects that
-                      the host does not watch. Those in the stores that are not ready are read every 5 seconds. At least `1s`.
+                      The poll interval for members that no watch covers: members in the config store or the secret store, and objects that the host does
+                      not watch. Store members that are not ready are polled every 5 seconds. At least `1s`.
                     type: string
                   pruneFrom:
                     default: 5
-                    description: Fewer members than this may be deleted whatever share they are.
+                    description: |-
+                      The number of deleted members from which `maxPrunePercent` applies. A change that deletes fewer members is allowed regardless of the
+                      percentage.
                     format: int64
                     minimum: 0.0
                     type: integer
                   rerunOnMemberChange:
                     default: false
                     description: |-
-                      Runs the chain again whenever a member object or its status changes, at most once a second. Set this if a handler derives the status
-                      of the owner from its members. By default, progress of a member calls no handler. Requires `spec.chain`.
+                      Runs the chain again whenever a member object or its status changes, at most once per second. Set this if a handler derives the
+                      owner's status from its members. By default, the progress of a member does not call a handler. Requires `spec.chain`.
                     type: boolean
                   undo:
                     description: >-
@@ -1601,7 +1625,7 @@ spec:
                     properties:
                       keep:
                         default: 5
-                        description: The most earlier revisions.
+                        description: The maximum number of earlier revisions to keep.
                         format: int64
                         maximum: 100.0
                         minimum: 1.0
@@ -1609,8 +1633,8 @@ spec:
                       maxBytes:
                         default: 262144
                         description: >-
-                          The most bytes of all revisions of one set. A revision of more than half this
-                          size cannot be restored.
+                          The maximum total size of all revisions of one set, in bytes. A revision larger
+                          than half this size cannot be restored.
                         format: int64
                         maximum: 524288.0
                         minimum: 1024.0
@@ -1619,7 +1643,9 @@ spec:
                 type: object
               suspend:
                 default: false
-                description: "Suspends the Configurator: no new runs start, except for deletions that a finalizer holds."
+                description: >-
+                  Suspends the Configurator. No new runs start, except for deletions that a
+                  finalizer is blocking.
                 type: boolean
               watch:
                 description: The objects to watch.
@@ -1643,7 +1669,7 @@ spec:
                     type: array
                   excludeNamespaces:
                     default: []
-                    description: "Namespaces whose objects are not selected. `*` stands for any number of characters: `kube-*`."
+                    description: Namespaces to exclude. `*` matches any number of characters, as in `kube-*`.
                     items:
                       type: string
                     type: array
@@ -1654,8 +1680,8 @@ spec:
                   fields:
                     default: []
                     description: |-
-                      JSONPaths of the fields that the host keeps of each object. Empty keeps all fields but managedFields. Handlers do not receive the other fields,
-                      and a change of them starts no run.
+                      JSONPaths of the fields that the host keeps for each object. Empty keeps all fields except managedFields. Handlers do not receive
+                      other fields, and changes to other fields do not start runs.
                     items:
                       type: string
                     type: array
@@ -1761,8 +1787,8 @@ spec:
                     type: array
                   related:
                     description: |-
-                      Other kinds whose changes start runs, such as the Pods of a ReplicaSet. Only valid in a chain. Each kind needs a capability with the verb
-                      `watch`.
+                      Other kinds whose changes start runs, such as the Pods of a ReplicaSet. Only valid in a chain. Each kind requires a capability with
+                      the verb `watch`.
                     items:
                       description: A kind whose changes start runs of the watched objects.
                       properties:
@@ -1773,7 +1799,7 @@ spec:
                         interval:
                           default: 250ms
                           description: >-
-                            The time for which the host collects further changes after it has reported one.
+                            The time for which the host collects further changes after reporting a change.
                             At least `10ms`.
                           type: string
                         kind:
@@ -1797,9 +1823,7 @@ spec:
                     type: array
                   resyncPeriod:
                     default: 36000s
-                    description: >-
-                      The longest time between two runs of an object that does not change. `0s`
-                      disables resyncs.
+                    description: "The resync interval: the maximum time between two runs of an unchanged object. `0s` disables resyncs."
                     type: string
                 required:
                 - apiVersion
@@ -1828,33 +1852,33 @@ spec:
             nullable: true
             properties:
               canary:
-                description: The canary.
+                description: The canary in progress, if any.
                 nullable: true
                 properties:
                   awaits:
-                    description: What its promotion waits for.
+                    description: The condition that must be met before the canary is promoted.
                     type: string
                   digest:
-                    description: Its digest.
+                    description: The digest of the canary module.
                     type: string
                   faults:
-                    description: How many of them were faulty.
+                    description: The number of faulty canary runs.
                     format: int64
                     minimum: 0.0
                     type: integer
                   percent:
-                    description: The percentage of objects that it handles.
+                    description: The percentage of objects that the canary handles.
                     format: int64
                     maximum: 255.0
                     minimum: 0.0
                     type: integer
                   runs:
-                    description: The number of its finished runs.
+                    description: The number of finished canary runs.
                     format: int64
                     minimum: 0.0
                     type: integer
                   since:
-                    description: When it started.
+                    description: The time at which the canary started.
                     type: string
                 required:
                 - digest
@@ -1917,24 +1941,24 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               counts:
-                description: The numbers of objects.
+                description: The object counts.
                 nullable: true
                 properties:
                   delayed:
                     default: 0
                     description: >-
-                      Objects that are delayed because a server refused a request for now. They are
-                      retried without limit.
+                      The number of objects that are delayed because a server temporarily refused a
+                      request. They are retried without limit.
                     format: int64
                     minimum: 0.0
                     type: integer
                   failed:
-                    description: Objects that failed.
+                    description: The number of objects that failed.
                     format: int64
                     minimum: 0.0
                     type: integer
                   objects:
-                    description: Existing objects.
+                    description: The number of existing objects.
                     format: int64
                     minimum: 0.0
                     type: integer
@@ -1944,18 +1968,18 @@ spec:
                 type: object
               delayed:
                 description: >-
-                  Objects that are delayed because a server refused a request for now, the newest
-                  refusal last; at most 50.
+                  Objects that are delayed because a server temporarily refused a request, most
+                  recent refusal last. At most 50.
                 items:
                   description: |-
-                    An object that is delayed because a server refused a request for now, or did not answer. It is retried after a growing wait. This consumes no
-                    attempt.
+                    An object that is delayed because a server temporarily refused a request or did not respond. The host retries it with increasing backoff.
+                    These retries do not count as attempts.
                   properties:
                     kind:
                       description: The kind of fault.
                       type: string
                     message:
-                      description: The message of the server.
+                      description: The message from the server.
                       type: string
                     name:
                       description: The name of the object.
@@ -1969,10 +1993,10 @@ spec:
                       minimum: 0.0
                       type: integer
                     request:
-                      description: The request that was refused. Empty if it was a request of the host itself.
+                      description: The request that was refused. Empty if the host made the request itself.
                       type: string
                     time:
-                      description: When it was last refused.
+                      description: The time of the last refusal.
                       type: string
                     uid:
                       description: The uid of the object.
@@ -1987,7 +2011,7 @@ spec:
                   type: object
                 type: array
               failures:
-                description: Objects that failed, the newest last; at most 50.
+                description: Objects that failed, newest last. At most 50.
                 items:
                   description: An object that failed. It is processed again at its next change or resync.
                   properties:
@@ -2012,7 +2036,7 @@ spec:
                       description: The request that failed. Empty if the handler failed.
                       type: string
                     time:
-                      description: When it failed.
+                      description: The time of the failure.
                       type: string
                     uid:
                       description: The uid of the object.
@@ -2029,33 +2053,37 @@ spec:
               hosts:
                 description: The report of each host, if several hosts share the objects.
                 items:
-                  description: The report of one of several hosts on its objects.
+                  description: The status that one of several hosts reports for its objects.
                   properties:
                     canary:
                       description: The progress of the canary on this host.
                       nullable: true
                       properties:
                         awaited:
-                          description: How many of them have not finished a run of it yet.
+                          description: >-
+                            The number of the canary's objects on this host that have not finished a canary
+                            run yet.
                           format: int64
                           minimum: 0.0
                           type: integer
                         digest:
-                          description: Its digest.
+                          description: The digest of the canary module.
                           type: string
                         faults:
-                          description: How many of them were faulty.
+                          description: The number of faulty canary runs on this host.
                           format: int64
                           minimum: 0.0
                           type: integer
                         objects:
-                          description: The number of objects that it handles there; absent until all objects are known.
+                          description: >-
+                            The number of objects that the canary handles on this host. Absent until all
+                            objects are known.
                           format: int64
                           minimum: 0.0
                           nullable: true
                           type: integer
                         runs:
-                          description: The number of its finished runs there.
+                          description: The number of finished canary runs on this host.
                           format: int64
                           minimum: 0.0
                           type: integer
@@ -2066,23 +2094,23 @@ spec:
                       - runs
                       type: object
                     counts:
-                      description: The numbers of its objects.
+                      description: The object counts of this host.
                       properties:
                         delayed:
                           default: 0
                           description: >-
-                            Objects that are delayed because a server refused a request for now. They are
-                            retried without limit.
+                            The number of objects that are delayed because a server temporarily refused a
+                            request. They are retried without limit.
                           format: int64
                           minimum: 0.0
                           type: integer
                         failed:
-                          description: Objects that failed.
+                          description: The number of objects that failed.
                           format: int64
                           minimum: 0.0
                           type: integer
                         objects:
-                          description: Existing objects.
+                          description: The number of existing objects.
                           format: int64
                           minimum: 0.0
                           type: integer
@@ -2091,7 +2119,7 @@ spec:
                       - objects
                       type: object
                     degraded:
-                      description: Why it is degraded, if it is.
+                      description: The reason why the host is degraded. Absent if it is not degraded.
                       nullable: true
                       properties:
                         message:
@@ -2106,18 +2134,18 @@ spec:
                       type: object
                     delayed:
                       description: >-
-                        Its objects that are delayed because a server refused a request for now, the
-                        newest refusal last; at most 50.
+                        This host's objects that are delayed because a server temporarily refused a
+                        request, most recent refusal last. At most 50.
                       items:
                         description: |-
-                          An object that is delayed because a server refused a request for now, or did not answer. It is retried after a growing wait. This consumes no
-                          attempt.
+                          An object that is delayed because a server temporarily refused a request or did not respond. The host retries it with increasing backoff.
+                          These retries do not count as attempts.
                         properties:
                           kind:
                             description: The kind of fault.
                             type: string
                           message:
-                            description: The message of the server.
+                            description: The message from the server.
                             type: string
                           name:
                             description: The name of the object.
@@ -2131,10 +2159,10 @@ spec:
                             minimum: 0.0
                             type: integer
                           request:
-                            description: The request that was refused. Empty if it was a request of the host itself.
+                            description: The request that was refused. Empty if the host made the request itself.
                             type: string
                           time:
-                            description: When it was last refused.
+                            description: The time of the last refusal.
                             type: string
                           uid:
                             description: The uid of the object.
@@ -2149,7 +2177,7 @@ spec:
                         type: object
                       type: array
                     failures:
-                      description: Its objects that failed, the newest last; at most 50.
+                      description: This host's objects that failed, newest last. At most 50.
                       items:
                         description: An object that failed. It is processed again at its next change or resync.
                         properties:
@@ -2174,7 +2202,7 @@ spec:
                             description: The request that failed. Empty if the handler failed.
                             type: string
                           time:
-                            description: When it failed.
+                            description: The time of the failure.
                             type: string
                           uid:
                             description: The uid of the object.
@@ -2189,15 +2217,15 @@ spec:
                         type: object
                       type: array
                     isBootstrapped:
-                      description: Whether all objects that existed at its start have settled.
+                      description: True if all objects that existed when the host started have settled.
                       type: boolean
                     isListed:
-                      description: Whether it has listed its objects.
+                      description: True if the host has listed its objects.
                       type: boolean
                     moduleDigest:
                       description: |-
-                        The digest of the module that its objects have. During a canary, the digest of the stable module. When one host promotes the canary, the
-                        others follow.
+                        The digest of the module that handles this host's objects. During a canary, the digest of the stable module. When one host promotes
+                        the canary, the others follow.
                       nullable: true
                       type: string
                     name:
@@ -2208,21 +2236,21 @@ spec:
                       format: int64
                       type: integer
                     rolledBack:
-                      description: The canary that was rolled back last. The other hosts roll it back as well.
+                      description: The most recently rolled back canary. The other hosts roll it back as well.
                       nullable: true
                       properties:
                         digest:
-                          description: Its digest.
+                          description: The digest of the canary module.
                           type: string
                         message:
-                          description: Why.
+                          description: The reason for the rollback.
                           type: string
                       required:
                       - digest
                       - message
                       type: object
                     shards:
-                      description: The number of its shards.
+                      description: The number of shards that the host holds.
                       format: int64
                       maximum: 65535.0
                       minimum: 0.0
@@ -2252,7 +2280,7 @@ spec:
                 type: string
               moduleDigest:
                 description: >-
-                  The digest of the module that runs. During a canary, the digest of the stable
+                  The digest of the running module. During a canary, the digest of the stable
                   module.
                 nullable: true
                 type: string
@@ -2262,18 +2290,18 @@ spec:
                 nullable: true
                 type: integer
               previousModuleDigest:
-                description: The digest of the module that ran before.
+                description: The digest of the previous module.
                 nullable: true
                 type: string
               rolledBack:
-                description: The canary that was rolled back last. It does not become a canary again.
+                description: The most recently rolled back canary. Its module does not become a canary again.
                 nullable: true
                 properties:
                   digest:
-                    description: Its digest.
+                    description: The digest of the canary module.
                     type: string
                   message:
-                    description: Why.
+                    description: The reason for the rollback.
                     type: string
                 required:
                 - digest
@@ -2347,9 +2375,9 @@ spec:
             properties:
               capabilities:
                 default: {}
-                description: >-
-                  Rules that grant what requests may do, up to the policy of the host. Requests
-                  that no rule grants are refused.
+                description: |-
+                  Rules that grant permissions to the requests of handlers, within the limits of the host's policy. Requests that no rule grants are
+                  refused.
                 properties:
                   configstore:
                     description: Rules for requests to the config store.
@@ -2358,18 +2386,18 @@ spec:
                       properties:
                         namespaces:
                           description: |-
-                            Namespaces whose partitions the rule is for, by their full names. Only in a ClusterConfigurator. Defaults to the Configurator's own
-                            partition. In a policy, `*` stands for any number of characters.
+                            The full names of the namespaces whose partitions the rule applies to. Only valid in a ClusterConfigurator. Defaults to the
+                            Configurator's own partition. In a policy, `*` matches any number of characters.
                           items:
                             type: string
                           type: array
                         prefixes:
-                          description: Prefixes of keys, such as `resources/pod/`.
+                          description: Key prefixes, such as `resources/pod/`.
                           items:
                             type: string
                           type: array
                         verbs:
-                          description: Verbs. A `put` needs `update`.
+                          description: The allowed verbs. A `put` requires `update`.
                           items:
                             description: A verb on keys of the config store.
                             enum:
@@ -2387,9 +2415,9 @@ spec:
                   extension:
                     description: Rules for requests to extensions of the host.
                     items:
-                      description: >-
-                        Grants verbs on targets of extensions, which the embedder of the host adds. In
-                        each list, `*` stands for any number of characters.
+                      description: |-
+                        Grants verbs on the targets of extensions. Extensions are added by the program that embeds the host. In each list, `*` matches any number
+                        of characters.
                       properties:
                         extensions:
                           description: Names of extensions.
@@ -2419,8 +2447,8 @@ spec:
                       properties:
                         hosts:
                           description: >-
-                            Host names, with `:port` unless it is the default port of the scheme. `*`
-                            stands for any number of characters.
+                            Host names, with `:port` unless the port is the default for the scheme. `*`
+                            matches any number of characters.
                           items:
                             type: string
                           type: array
@@ -2438,9 +2466,9 @@ spec:
                     description: Rules for requests to the Kubernetes API.
                     items:
                       description: |-
-                        Grants verbs on Kubernetes resources. In each list, `*` stands for any number of characters, and an empty list matches nothing. Patterns do not
-                        match the API groups of RBAC, admission, certificates, the definitions of kinds and configurator.dev, nor subresources such as
-                        `pods/exec` and `serviceaccounts/token`: name them in full.
+                        Grants verbs on Kubernetes resources. In each list, `*` matches any number of characters, and an empty list matches nothing. Wildcards do
+                        not match the API groups for RBAC, admission, certificates, CustomResourceDefinitions and configurator.dev, or subresources such as
+                        `pods/exec` and `serviceaccounts/token`. Name these explicitly.
                       properties:
                         apiGroups:
                           description: API groups. "" is the core group.
@@ -2453,7 +2481,7 @@ spec:
                             type: string
                           type: array
                         namespaces:
-                          description: Namespaces. `*` grants all namespaces, and cluster-scoped resources.
+                          description: Namespaces. `*` grants access to all namespaces and to cluster-scoped resources.
                           items:
                             type: string
                           type: array
@@ -2464,15 +2492,15 @@ spec:
                           type: array
                         subresources:
                           description: >-
-                            Subresources, such as `status`. If there are any, the rule does not grant the
+                            Subresources, such as `status`. If set, the rule does not grant access to the
                             resource itself.
                           items:
                             type: string
                           type: array
                         verbs:
                           description: >-
-                            Verbs. With the verb `watch`, a handler of a machine may wait for changes of
-                            objects.
+                            The allowed verbs. The verb `watch` lets the handlers of a machine wait for
+                            changes to objects.
                           items:
                             description: A verb on Kubernetes resources.
                             enum:
@@ -2498,19 +2526,19 @@ spec:
                       description: Grants verbs on secrets of the secret store.
                       properties:
                         names:
-                          description: Names of secrets. `*` stands for any number of characters.
+                          description: Names of secrets. `*` matches any number of characters.
                           items:
                             type: string
                           type: array
                         namespaces:
                           description: |-
-                            Namespaces whose partitions the rule is for, by their full names. Only in a ClusterConfigurator. Defaults to the Configurator's own
-                            partition. In a policy, `*` stands for any number of characters.
+                            The full names of the namespaces whose partitions the rule applies to. Only valid in a ClusterConfigurator. Defaults to the
+                            Configurator's own partition. In a policy, `*` matches any number of characters.
                           items:
                             type: string
                           type: array
                         verbs:
-                          description: Verbs.
+                          description: The allowed verbs.
                           items:
                             description: A verb on secrets of the secret store.
                             enum:
@@ -2527,27 +2555,27 @@ spec:
                     type: array
                 type: object
               chain:
-                description: Phases that each run passes, one after another. Set either this or `machine`.
+                description: A sequence of phases that each run passes through. Set either this or `machine`.
                 nullable: true
                 properties:
                   batch:
-                    description: "Handlers receive a batch: a list of objects. Without this field they receive one object."
+                    description: If set, handlers receive a batch (a list of objects) instead of a single object.
                     nullable: true
                     properties:
                       maxDelay:
                         default: 200ms
-                        description: The longest time that an object waits for others to join its batch.
+                        description: The maximum time that an object waits for other objects to join its batch.
                         type: string
                       maxSize:
                         default: 100
-                        description: The largest number of objects in a batch.
+                        description: The maximum number of objects in a batch.
                         format: int64
                         maximum: 10000.0
                         minimum: 1.0
                         type: integer
                     type: object
                   phases:
-                    description: The phases, in their order. The first one is the root phase.
+                    description: The phases, in order. The first phase is the root phase.
                     items:
                       description: A phase of a chain.
                       properties:
@@ -2556,14 +2584,14 @@ spec:
                           nullable: true
                           type: string
                         name:
-                          description: The name of the phase. Each phase of the chain needs a different name.
+                          description: The name of the phase. Must be unique in the chain.
                           maxLength: 253
                           minLength: 1
                           type: string
                         pipeline:
                           description: >-
-                            Handlers that edit one plan in turn, in place of `handler`. The host executes
-                            the plan after the last step.
+                            A sequence of handlers that edit one shared plan, as an alternative to
+                            `handler`. The host executes the plan after the last step.
                           items:
                             description: A step of a pipeline.
                             properties:
@@ -2606,7 +2634,9 @@ spec:
                   rule: self.phases.all(p, self.phases.exists_one(q, q.name == p.name))
               concurrency:
                 default: 4
-                description: The largest number of runs at a time, and of requests of one run at a time.
+                description: >-
+                  The maximum number of concurrent runs, and of concurrent requests within one
+                  run.
                 format: int64
                 maximum: 1024.0
                 minimum: 1.0
@@ -2621,14 +2651,16 @@ spec:
                 properties:
                   by:
                     default: Ledger
-                    description: How the host learns of deletions.
+                    description: How the host detects deletions.
                     enum:
                     - Ledger
                     - Finalizer
                     type: string
                   phases:
                     default: []
-                    description: "The chain that a deleted object passes. Empty: deletions are not handled."
+                    description: >-
+                      The chain of phases to run for a deleted object. If empty, deletions are not
+                      handled.
                     items:
                       description: A phase of a chain.
                       properties:
@@ -2637,14 +2669,14 @@ spec:
                           nullable: true
                           type: string
                         name:
-                          description: The name of the phase. Each phase of the chain needs a different name.
+                          description: The name of the phase. Must be unique in the chain.
                           maxLength: 253
                           minLength: 1
                           type: string
                         pipeline:
                           description: >-
-                            Handlers that edit one plan in turn, in place of `handler`. The host executes
-                            the plan after the last step.
+                            A sequence of handlers that edit one shared plan, as an alternative to
+                            `handler`. The host executes the plan after the last step.
                           items:
                             description: A step of a pipeline.
                             properties:
@@ -2679,7 +2711,7 @@ spec:
                     type: array
                   sets:
                     default: Block
-                    description: What happens with the sets when the Configurator itself is deleted.
+                    description: How the sets are handled when the Configurator itself is deleted.
                     enum:
                     - Block
                     - Delete
@@ -2687,12 +2719,12 @@ spec:
                     type: string
                   timeout:
                     default: 600s
-                    description: The longest time that a finalizer holds an object.
+                    description: The maximum time that a finalizer delays the deletion of an object.
                     type: string
                 type: object
               instancePolicy:
                 default: Fresh
-                description: "How long an instance of the module is used: for one call (`Fresh`), or for `limits.instanceCalls` of them (`Reuse`)."
+                description: "How long a module instance is used: for one call (`Fresh`), or for `limits.instanceCalls` calls (`Reuse`)."
                 enum:
                 - Fresh
                 - Reuse
@@ -2705,15 +2737,17 @@ spec:
                   memory: 64Mi
                   outputSize: 1Mi
                   requests: 1000
-                description: Limits of each call of a handler.
+                description: Limits for each handler call.
                 properties:
                   deadline:
                     default: 1s
-                    description: CPU time of a call. A call may take ten times as long in wall time.
+                    description: >-
+                      The maximum CPU time of a call. A call may take ten times as long in wall-clock
+                      time.
                     type: string
                   inputSize:
                     default: 4Mi
-                    description: Size of the input of a call.
+                    description: The maximum size of the input of a call.
                     pattern: ^[0-9]+(Ki|Mi|Gi)?$
                     type: string
                   instanceCalls:
@@ -2725,30 +2759,32 @@ spec:
                     type: integer
                   memory:
                     default: 64Mi
-                    description: Linear memory of an instance, such as `64Mi`.
+                    description: The maximum linear memory of an instance, such as `64Mi`.
                     pattern: ^[0-9]+(Ki|Mi|Gi)?$
                     type: string
                   outputSize:
                     default: 1Mi
-                    description: Size of the output of a call.
+                    description: The maximum size of the output of a call.
                     pattern: ^[0-9]+(Ki|Mi|Gi)?$
                     type: string
                   requests:
                     default: 1000
-                    description: The largest number of requests in the output of a call.
+                    description: The maximum number of requests in the output of a call.
                     format: int64
                     maximum: 100000.0
                     minimum: 1.0
                     type: integer
                 type: object
               machine:
-                description: "A state machine: each object is in one of its phases, and its progress is persisted. Set either this or `chain`."
+                description: >-
+                  A state machine. Each object is in one of its phases, and the object's progress
+                  is persisted. Set either this or `chain`.
                 nullable: true
                 properties:
                   checkpointInterval:
-                    description: >-
-                      The longest time for which the state is not stored while entries follow one
-                      another. A crash repeats these entries. Defaults to 0s.
+                    description: |-
+                      The maximum time that the state may remain unsaved while entries run back to back. After a crash, the unsaved entries are repeated.
+                      Defaults to 0s.
                     nullable: true
                     type: string
                   errorCodes:
@@ -2756,13 +2792,13 @@ spec:
                       description: How errors with a code are handled.
                       properties:
                         action:
-                          description: Who acts. Defaults to Manual.
+                          description: How the error is resolved. Defaults to Manual.
                           enum:
                           - Manual
                           - Remediate
                           type: string
                         attempts:
-                          description: "With Remediate: how often the handler may run for one leaf. After that a person must act."
+                          description: "For Remediate: the maximum number of times that the handler runs for one leaf. After that, a person must intervene."
                           format: int64
                           maximum: 1000.0
                           minimum: 1.0
@@ -2770,15 +2806,15 @@ spec:
                           type: integer
                         guidance:
                           description: >-
-                            Guidance for a person, in Markdown. It is shown in the status, in Events and by
-                            the program.
+                            Guidance for the operator, in Markdown. It is shown in the status, in Events
+                            and by the `configurator` CLI.
                           type: string
                         handler:
-                          description: "With Remediate: the handler that runs before the failed one is entered again."
+                          description: "For Remediate: the handler that runs before the failed handler is retried."
                           nullable: true
                           type: string
                       type: object
-                    description: How errors of handlers are handled, by code.
+                    description: How handler errors are handled, by error code.
                     type: object
                   flows:
                     additionalProperties:
@@ -2804,10 +2840,10 @@ spec:
                         serial:
                           description: The steps. Set either this or `steps`.
                           items:
-                            description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Deeper nodes have the same fields."
+                            description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Nested nodes have the same fields."
                             properties:
                               description:
-                                description: A description for people.
+                                description: A human-readable description.
                                 type: string
                               flow:
                                 description: The name of a flow in `spec.machine.flows`, or of a Flow resource.
@@ -2824,10 +2860,12 @@ spec:
                                 nullable: true
                                 type: string
                               once:
-                                description: "With a handler or a pipeline: its requests are never sent twice. If their outcome is unknown, a person decides."
+                                description: |-
+                                  If true, the requests of the handler or pipeline are never sent twice. If their outcome is unknown, a person must decide how to
+                                  continue.
                                 type: boolean
                               parallel:
-                                description: Nodes that run side by side.
+                                description: Nodes that run concurrently.
                                 items:
                                   type: object
                                   x-kubernetes-preserve-unknown-fields: true
@@ -2839,8 +2877,8 @@ spec:
                                 x-kubernetes-preserve-unknown-fields: true
                               pipeline:
                                 description: >-
-                                  Handlers that edit one plan in turn, in place of `handler`. The host executes
-                                  the plan after the last step.
+                                  A sequence of handlers that edit one shared plan, as an alternative to
+                                  `handler`. The host executes the plan after the last step.
                                 items:
                                   description: A step of a pipeline.
                                   properties:
@@ -2869,18 +2907,18 @@ spec:
                                 nullable: true
                                 type: array
                               retry:
-                                description: How failures of the handlers are retried.
+                                description: How handler failures are retried.
                                 properties:
                                   delay:
                                     description: >-
-                                      The wait before the next attempt. Defaults to the value of the parent node, and
-                                      then to `spec.machine.requeueAfter`.
+                                      The delay before the next attempt. Defaults to the value of the parent node,
+                                      and then to `spec.machine.requeueAfter`.
                                     nullable: true
                                     type: string
                                   threshold:
-                                    description: >-
-                                      After this number of consecutive failures, the failure is fatal. Defaults to
-                                      the value of the parent node. Without one, no number is fatal.
+                                    description: |-
+                                      After this number of consecutive failures, the failure is fatal. Defaults to the value of the parent node. If no node sets a
+                                      threshold, retries are unlimited.
                                     format: int64
                                     minimum: 1.0
                                     nullable: true
@@ -2894,7 +2932,7 @@ spec:
                                 nullable: true
                                 type: array
                               timeout:
-                                description: The longest time for the node, including waits and retries.
+                                description: The maximum duration of the node, including waits and retries.
                                 nullable: true
                                 type: string
                               view:
@@ -2909,17 +2947,17 @@ spec:
                           type: array
                         steps:
                           description: >-
-                            The steps, each with `stepName` and the handler `className`, which defaults to
+                            The steps. Each has a `stepName` and a handler `className`, which defaults to
                             `stepName`.
                           items:
-                            description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Deeper nodes have the same fields."
+                            description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Nested nodes have the same fields."
                             properties:
                               className:
                                 description: The same as `handler`. Defaults to `stepName`.
                                 nullable: true
                                 type: string
                               description:
-                                description: A description for people.
+                                description: A human-readable description.
                                 type: string
                               flow:
                                 description: The name of a flow in `spec.machine.flows`, or of a Flow resource.
@@ -2936,10 +2974,12 @@ spec:
                                 nullable: true
                                 type: string
                               once:
-                                description: "With a handler or a pipeline: its requests are never sent twice. If their outcome is unknown, a person decides."
+                                description: |-
+                                  If true, the requests of the handler or pipeline are never sent twice. If their outcome is unknown, a person must decide how to
+                                  continue.
                                 type: boolean
                               parallel:
-                                description: Nodes that run side by side.
+                                description: Nodes that run concurrently.
                                 items:
                                   type: object
                                   x-kubernetes-preserve-unknown-fields: true
@@ -2951,8 +2991,8 @@ spec:
                                 x-kubernetes-preserve-unknown-fields: true
                               pipeline:
                                 description: >-
-                                  Handlers that edit one plan in turn, in place of `handler`. The host executes
-                                  the plan after the last step.
+                                  A sequence of handlers that edit one shared plan, as an alternative to
+                                  `handler`. The host executes the plan after the last step.
                                 items:
                                   description: A step of a pipeline.
                                   properties:
@@ -2981,18 +3021,18 @@ spec:
                                 nullable: true
                                 type: array
                               retry:
-                                description: How failures of the handlers are retried.
+                                description: How handler failures are retried.
                                 properties:
                                   delay:
                                     description: >-
-                                      The wait before the next attempt. Defaults to the value of the parent node, and
-                                      then to `spec.machine.requeueAfter`.
+                                      The delay before the next attempt. Defaults to the value of the parent node,
+                                      and then to `spec.machine.requeueAfter`.
                                     nullable: true
                                     type: string
                                   threshold:
-                                    description: >-
-                                      After this number of consecutive failures, the failure is fatal. Defaults to
-                                      the value of the parent node. Without one, no number is fatal.
+                                    description: |-
+                                      After this number of consecutive failures, the failure is fatal. Defaults to the value of the parent node. If no node sets a
+                                      threshold, retries are unlimited.
                                     format: int64
                                     minimum: 1.0
                                     nullable: true
@@ -3010,7 +3050,7 @@ spec:
                                 nullable: true
                                 type: string
                               timeout:
-                                description: The longest time for the node, including waits and retries.
+                                description: The maximum duration of the node, including waits and retries.
                                 nullable: true
                                 type: string
                               view:
@@ -3025,8 +3065,8 @@ spec:
                           type: array
                         whenUnfinished:
                           description: >-
-                            What happens when the flow is to start while another one is unfinished.
-                            Defaults to Finish.
+                            The action to take when the flow is about to start while another flow is
+                            unfinished. Defaults to Finish.
                           enum:
                           - Finish
                           - Cancel
@@ -3040,7 +3080,7 @@ spec:
                     nullable: true
                     type: string
                   moduleUpgrade:
-                    description: The module that continues a phase under way when a new module takes over.
+                    description: The module that continues a phase in progress when a new module is rolled out.
                     enum:
                     - NextEntry
                     - Pinned
@@ -3052,15 +3092,15 @@ spec:
                       description: A phase of a machine. It has a tree of handlers, or is stable or terminal.
                       properties:
                         description:
-                          description: A description for people.
+                          description: A human-readable description.
                           type: string
                         events:
-                          description: "Of a stable phase: the events that end it. The first that occurs decides."
+                          description: "For a stable phase: the events that end the phase. The first event that occurs determines the next phase."
                           items:
-                            description: "An event that ends a stable phase: either `when` or `handler`."
+                            description: An event that ends a stable phase. Set either `when` or `handler`.
                             properties:
                               handler:
-                                description: A handler. The event occurs when it returns `done`.
+                                description: A handler. The event occurs when the handler returns `done`.
                                 nullable: true
                                 type: string
                               to:
@@ -3068,7 +3108,7 @@ spec:
                                 minLength: 1
                                 type: string
                               when:
-                                description: A CEL expression over `object`. The event occurs when it is true.
+                                description: A CEL expression over `object`. The event occurs when the expression is true.
                                 nullable: true
                                 type: string
                             required:
@@ -3084,37 +3124,39 @@ spec:
                           nullable: true
                           type: string
                         name:
-                          description: The name of the phase. Each phase needs a different name.
+                          description: The name of the phase. Must be unique in the machine.
                           maxLength: 253
                           minLength: 1
                           type: string
                         next:
                           description: >-
-                            Phases that handlers of this phase may choose as `next`. A phase that nothing
-                            else leads to must be listed here.
+                            Phases that the handlers of this phase may choose as `next`. A phase that is
+                            not reachable in any other way must be listed here.
                           items:
                             type: string
                           type: array
                         onDone:
-                          description: The next phase when the work is done. Without it the object stays in this phase.
+                          description: The next phase when the work is done. If unset, the object stays in this phase.
                           nullable: true
                           type: string
                         onError:
                           description: >-
-                            The next phase when the work has failed permanently or was cancelled. Without
-                            it the object stays in this phase.
+                            The next phase when the work fails permanently or is canceled. If unset, the
+                            object stays in this phase.
                           nullable: true
                           type: string
                         once:
-                          description: "With a handler or a pipeline: its requests are never sent twice. If their outcome is unknown, a person decides."
+                          description: |-
+                            If true, the requests of the handler or pipeline are never sent twice. If their outcome is unknown, a person must decide how to
+                            continue.
                           type: boolean
                         parallel:
-                          description: Nodes that run side by side.
+                          description: Nodes that run concurrently.
                           items:
-                            description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Deeper nodes have the same fields."
+                            description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Nested nodes have the same fields."
                             properties:
                               description:
-                                description: A description for people.
+                                description: A human-readable description.
                                 type: string
                               flow:
                                 description: The name of a flow in `spec.machine.flows`, or of a Flow resource.
@@ -3131,10 +3173,12 @@ spec:
                                 nullable: true
                                 type: string
                               once:
-                                description: "With a handler or a pipeline: its requests are never sent twice. If their outcome is unknown, a person decides."
+                                description: |-
+                                  If true, the requests of the handler or pipeline are never sent twice. If their outcome is unknown, a person must decide how to
+                                  continue.
                                 type: boolean
                               parallel:
-                                description: Nodes that run side by side.
+                                description: Nodes that run concurrently.
                                 items:
                                   type: object
                                   x-kubernetes-preserve-unknown-fields: true
@@ -3146,8 +3190,8 @@ spec:
                                 x-kubernetes-preserve-unknown-fields: true
                               pipeline:
                                 description: >-
-                                  Handlers that edit one plan in turn, in place of `handler`. The host executes
-                                  the plan after the last step.
+                                  A sequence of handlers that edit one shared plan, as an alternative to
+                                  `handler`. The host executes the plan after the last step.
                                 items:
                                   description: A step of a pipeline.
                                   properties:
@@ -3176,18 +3220,18 @@ spec:
                                 nullable: true
                                 type: array
                               retry:
-                                description: How failures of the handlers are retried.
+                                description: How handler failures are retried.
                                 properties:
                                   delay:
                                     description: >-
-                                      The wait before the next attempt. Defaults to the value of the parent node, and
-                                      then to `spec.machine.requeueAfter`.
+                                      The delay before the next attempt. Defaults to the value of the parent node,
+                                      and then to `spec.machine.requeueAfter`.
                                     nullable: true
                                     type: string
                                   threshold:
-                                    description: >-
-                                      After this number of consecutive failures, the failure is fatal. Defaults to
-                                      the value of the parent node. Without one, no number is fatal.
+                                    description: |-
+                                      After this number of consecutive failures, the failure is fatal. Defaults to the value of the parent node. If no node sets a
+                                      threshold, retries are unlimited.
                                     format: int64
                                     minimum: 1.0
                                     nullable: true
@@ -3201,7 +3245,7 @@ spec:
                                 nullable: true
                                 type: array
                               timeout:
-                                description: The longest time for the node, including waits and retries.
+                                description: The maximum duration of the node, including waits and retries.
                                 nullable: true
                                 type: string
                               view:
@@ -3220,8 +3264,8 @@ spec:
                           x-kubernetes-preserve-unknown-fields: true
                         pipeline:
                           description: >-
-                            Handlers that edit one plan in turn, in place of `handler`. The host executes
-                            the plan after the last step.
+                            A sequence of handlers that edit one shared plan, as an alternative to
+                            `handler`. The host executes the plan after the last step.
                           items:
                             description: A step of a pipeline.
                             properties:
@@ -3250,18 +3294,18 @@ spec:
                           nullable: true
                           type: array
                         retry:
-                          description: How failures of the handlers are retried.
+                          description: How handler failures are retried.
                           properties:
                             delay:
                               description: >-
-                                The wait before the next attempt. Defaults to the value of the parent node, and
-                                then to `spec.machine.requeueAfter`.
+                                The delay before the next attempt. Defaults to the value of the parent node,
+                                and then to `spec.machine.requeueAfter`.
                               nullable: true
                               type: string
                             threshold:
-                              description: >-
-                                After this number of consecutive failures, the failure is fatal. Defaults to
-                                the value of the parent node. Without one, no number is fatal.
+                              description: |-
+                                After this number of consecutive failures, the failure is fatal. Defaults to the value of the parent node. If no node sets a
+                                threshold, retries are unlimited.
                               format: int64
                               minimum: 1.0
                               nullable: true
@@ -3270,10 +3314,10 @@ spec:
                         serial:
                           description: Nodes that run one after another.
                           items:
-                            description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Deeper nodes have the same fields."
+                            description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Nested nodes have the same fields."
                             properties:
                               description:
-                                description: A description for people.
+                                description: A human-readable description.
                                 type: string
                               flow:
                                 description: The name of a flow in `spec.machine.flows`, or of a Flow resource.
@@ -3290,10 +3334,12 @@ spec:
                                 nullable: true
                                 type: string
                               once:
-                                description: "With a handler or a pipeline: its requests are never sent twice. If their outcome is unknown, a person decides."
+                                description: |-
+                                  If true, the requests of the handler or pipeline are never sent twice. If their outcome is unknown, a person must decide how to
+                                  continue.
                                 type: boolean
                               parallel:
-                                description: Nodes that run side by side.
+                                description: Nodes that run concurrently.
                                 items:
                                   type: object
                                   x-kubernetes-preserve-unknown-fields: true
@@ -3305,8 +3351,8 @@ spec:
                                 x-kubernetes-preserve-unknown-fields: true
                               pipeline:
                                 description: >-
-                                  Handlers that edit one plan in turn, in place of `handler`. The host executes
-                                  the plan after the last step.
+                                  A sequence of handlers that edit one shared plan, as an alternative to
+                                  `handler`. The host executes the plan after the last step.
                                 items:
                                   description: A step of a pipeline.
                                   properties:
@@ -3335,18 +3381,18 @@ spec:
                                 nullable: true
                                 type: array
                               retry:
-                                description: How failures of the handlers are retried.
+                                description: How handler failures are retried.
                                 properties:
                                   delay:
                                     description: >-
-                                      The wait before the next attempt. Defaults to the value of the parent node, and
-                                      then to `spec.machine.requeueAfter`.
+                                      The delay before the next attempt. Defaults to the value of the parent node,
+                                      and then to `spec.machine.requeueAfter`.
                                     nullable: true
                                     type: string
                                   threshold:
-                                    description: >-
-                                      After this number of consecutive failures, the failure is fatal. Defaults to
-                                      the value of the parent node. Without one, no number is fatal.
+                                    description: |-
+                                      After this number of consecutive failures, the failure is fatal. Defaults to the value of the parent node. If no node sets a
+                                      threshold, retries are unlimited.
                                     format: int64
                                     minimum: 1.0
                                     nullable: true
@@ -3360,7 +3406,7 @@ spec:
                                 nullable: true
                                 type: array
                               timeout:
-                                description: The longest time for the node, including waits and retries.
+                                description: The maximum duration of the node, including waits and retries.
                                 nullable: true
                                 type: string
                               view:
@@ -3374,23 +3420,23 @@ spec:
                           nullable: true
                           type: array
                         stable:
-                          description: The object rests in this phase until one of the events occurs.
+                          description: If true, the object waits in this phase until one of the `events` occurs.
                           type: boolean
                         terminal:
-                          description: The object does not leave this phase.
+                          description: If true, the object never leaves this phase.
                           type: boolean
                         timeout:
-                          description: The longest time for the phase, including waits and retries.
+                          description: The maximum duration of the phase, including waits and retries.
                           nullable: true
                           type: string
                         upkeep:
                           description: |-
-                            Of a stable or terminal phase: the handler that returns the desired set of the object, which keeps its members as they are to be.
-                            Without it, changes by others are reported and not corrected. Needs `spec.sets`.
+                            For a stable or terminal phase: the handler that returns the object's desired set, which keeps the members in their desired state. If
+                            unset, changes by others are reported but not corrected. Requires `spec.sets`.
                           nullable: true
                           type: string
                         upkeepPipeline:
-                          description: A pipeline in place of `upkeep`.
+                          description: A pipeline to use instead of `upkeep`.
                           items:
                             description: A step of a pipeline.
                             properties:
@@ -3432,7 +3478,7 @@ spec:
                     minItems: 1
                     type: array
                   requeueAfter:
-                    description: The wait before a failure that is not fatal is retried. Defaults to 1m.
+                    description: The delay before a non-fatal failure is retried. Defaults to 1m.
                     nullable: true
                     type: string
                   state:
@@ -3441,9 +3487,9 @@ spec:
                     properties:
                       in:
                         default: Status
-                        description: >-
-                          The place of the state. `Status` needs a kind of your own whose schema has the
-                          fields below.
+                        description: |-
+                          The storage location of the state. `Status` requires a kind of your own whose schema has the fields named by `phasePath`, `statePath`
+                          and `mementoPath`.
                         enum:
                         - Status
                         - ConfigMap
@@ -3451,15 +3497,15 @@ spec:
                         type: string
                       mementoPath:
                         default: .status.memento
-                        description: "With `in: Status`, the field with the sealed state that only the host reads."
+                        description: "With `in: Status`, the field that holds the sealed state, which only the host reads."
                         type: string
                       phasePath:
                         default: .status.phase
-                        description: "With `in: Status`, the field with the name of the phase."
+                        description: "With `in: Status`, the field that holds the name of the phase."
                         type: string
                       statePath:
                         default: .status.state
-                        description: "With `in: Status`, the field with the progress of the nodes."
+                        description: "With `in: Status`, the field that holds the progress of the nodes."
                         type: string
                     type: object
                 required:
@@ -3487,14 +3533,14 @@ spec:
                         type: string
                       namespace:
                         description: >-
-                          The namespace. Defaults to that of the Configurator. A ClusterConfigurator must
-                          state it.
+                          The namespace. Defaults to the Configurator's namespace. Required in a
+                          ClusterConfigurator.
                         type: string
                     required:
                     - name
                     type: object
                   digest:
-                    description: "The digest that the module must have: `sha256:` and 64 hexadecimal digits."
+                    description: "The digest that the module must have: `sha256:` followed by 64 hexadecimal digits."
                     nullable: true
                     pattern: ^sha256:[0-9a-f]{64}$
                     type: string
@@ -3509,8 +3555,8 @@ spec:
                       interval:
                         default: 300s
                         description: >-
-                          The time between two checks whether the tag has moved; at least 1s. A pinned
-                          reference is not checked.
+                          The interval at which the host checks whether the tag has moved. At least 1s. A
+                          pinned reference is not checked.
                         type: string
                       pullSecret:
                         description: >-
@@ -3524,8 +3570,8 @@ spec:
                             type: string
                           namespace:
                             description: >-
-                              The namespace. Defaults to that of the Configurator. A ClusterConfigurator must
-                              state it.
+                              The namespace. Defaults to the Configurator's namespace. Required in a
+                              ClusterConfigurator.
                             type: string
                         required:
                         - name
@@ -3540,36 +3586,38 @@ spec:
                     - reference
                     type: object
                   rollout:
-                    description: How a new module takes over.
+                    description: How a new module is rolled out.
                     properties:
                       canary:
-                        description: The new module handles some of the objects first.
+                        description: If set, the new module first handles only some of the objects.
                         nullable: true
                         properties:
                           duration:
                             default: 600s
-                            description: The shortest time before a promotion.
+                            description: The minimum time before the canary is promoted.
                             type: string
                           maxFaults:
                             default: 5
                             description: >-
-                              The highest percentage of faulty runs. The canary is rolled back when it
-                              exceeds this.
+                              The maximum percentage of faulty runs. The canary is rolled back if it exceeds
+                              this value.
                             format: int64
                             maximum: 100.0
                             minimum: 0.0
                             type: integer
                           minRuns:
                             default: 20
-                            description: >-
-                              The least number of finished runs before a promotion; in a machine, of entries
-                              of handlers. If it handles fewer objects, one run of each is enough.
+                            description: |-
+                              The minimum number of finished runs before the canary is promoted. In a machine, handler entries are counted instead. If the canary
+                              handles fewer objects than this, one run per object is enough.
                             format: int64
                             minimum: 0.0
                             type: integer
                           percent:
                             default: 10
-                            description: The percentage of objects that it handles. A hash of their uids chooses them.
+                            description: >-
+                              The percentage of objects that the canary handles. Objects are selected by a
+                              hash of their uids.
                             format: int64
                             maximum: 99.0
                             minimum: 1.0
@@ -3584,7 +3632,7 @@ spec:
                   rule: "!has(self.configMap) || has(self.digest)"
               modules:
                 additionalProperties:
-                  description: "The source of the module: one of `file`, `configMap` and `oci`."
+                  description: The source of the module. Set exactly one of `file`, `configMap` and `oci`.
                   properties:
                     configMap:
                       description: A key of a ConfigMap.
@@ -3601,14 +3649,14 @@ spec:
                           type: string
                         namespace:
                           description: >-
-                            The namespace. Defaults to that of the Configurator. A ClusterConfigurator must
-                            state it.
+                            The namespace. Defaults to the Configurator's namespace. Required in a
+                            ClusterConfigurator.
                           type: string
                       required:
                       - name
                       type: object
                     digest:
-                      description: "The digest that the module must have: `sha256:` and 64 hexadecimal digits."
+                      description: "The digest that the module must have: `sha256:` followed by 64 hexadecimal digits."
                       nullable: true
                       pattern: ^sha256:[0-9a-f]{64}$
                       type: string
@@ -3623,8 +3671,8 @@ spec:
                         interval:
                           default: 300s
                           description: >-
-                            The time between two checks whether the tag has moved; at least 1s. A pinned
-                            reference is not checked.
+                            The interval at which the host checks whether the tag has moved. At least 1s. A
+                            pinned reference is not checked.
                           type: string
                         pullSecret:
                           description: >-
@@ -3638,8 +3686,8 @@ spec:
                               type: string
                             namespace:
                               description: >-
-                                The namespace. Defaults to that of the Configurator. A ClusterConfigurator must
-                                state it.
+                                The namespace. Defaults to the Configurator's namespace. Required in a
+                                ClusterConfigurator.
                               type: string
                           required:
                           - name
@@ -3654,36 +3702,38 @@ spec:
                       - reference
                       type: object
                     rollout:
-                      description: How a new module takes over.
+                      description: How a new module is rolled out.
                       properties:
                         canary:
-                          description: The new module handles some of the objects first.
+                          description: If set, the new module first handles only some of the objects.
                           nullable: true
                           properties:
                             duration:
                               default: 600s
-                              description: The shortest time before a promotion.
+                              description: The minimum time before the canary is promoted.
                               type: string
                             maxFaults:
                               default: 5
                               description: >-
-                                The highest percentage of faulty runs. The canary is rolled back when it
-                                exceeds this.
+                                The maximum percentage of faulty runs. The canary is rolled back if it exceeds
+                                this value.
                               format: int64
                               maximum: 100.0
                               minimum: 0.0
                               type: integer
                             minRuns:
                               default: 20
-                              description: >-
-                                The least number of finished runs before a promotion; in a machine, of entries
-                                of handlers. If it handles fewer objects, one run of each is enough.
+                              description: |-
+                                The minimum number of finished runs before the canary is promoted. In a machine, handler entries are counted instead. If the canary
+                                handles fewer objects than this, one run per object is enough.
                               format: int64
                               minimum: 0.0
                               type: integer
                             percent:
                               default: 10
-                              description: The percentage of objects that it handles. A hash of their uids chooses them.
+                              description: >-
+                                The percentage of objects that the canary handles. Objects are selected by a
+                                hash of their uids.
                               format: int64
                               maximum: 99.0
                               minimum: 1.0
@@ -3696,29 +3746,29 @@ spec:
                     rule: "[has(self.file), has(self.configMap), has(self.oci)].exists_one(named, named)"
                   - message: a module in a ConfigMap needs a digest
                     rule: "!has(self.configMap) || has(self.digest)"
-                description: >-
-                  Further modules by name, for steps of pipelines. At most 16. They share the
-                  capabilities and limits, and have no canary.
+                description: |-
+                  Additional modules for pipeline steps, by name. At most 16. They share the Configurator's capabilities and limits, and cannot have a
+                  canary.
                 maxProperties: 16
                 type: object
               parameters:
                 default: {}
-                description: Parameters that each call receives.
+                description: Parameters that are passed to each handler call.
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
               parametersFrom:
                 description: >-
-                  ConfigMaps and Secrets with more parameters. A later source overrides an
+                  ConfigMaps and Secrets with additional parameters. A later source overrides an
                   earlier one, and `parameters` overrides them all.
                 items:
-                  description: "A ConfigMap or a Secret with parameters: one of `configMap` and `secret`."
+                  description: A ConfigMap or a Secret with parameters. Set either `configMap` or `secret`.
                   properties:
                     configMap:
                       description: A ConfigMap.
                       nullable: true
                       properties:
                         key:
-                          description: A key whose value is a parameter. Defaults to all keys.
+                          description: The key to use as a parameter. Defaults to all keys.
                           minLength: 1
                           nullable: true
                           type: string
@@ -3728,14 +3778,14 @@ spec:
                           type: string
                         namespace:
                           description: >-
-                            The namespace. Defaults to that of the Configurator. A ClusterConfigurator must
-                            state it.
+                            The namespace. Defaults to the Configurator's namespace. Required in a
+                            ClusterConfigurator.
                           type: string
                         optional:
-                          description: Whether the Configurator runs without the object, or the key.
+                          description: If true, the Configurator runs even if the object or the key is missing.
                           type: boolean
                         parameter:
-                          description: The name of the parameter that has the value of `key`. Defaults to the key.
+                          description: The name of the parameter that receives the value of `key`. Defaults to the key.
                           minLength: 1
                           nullable: true
                           type: string
@@ -3747,7 +3797,7 @@ spec:
                       nullable: true
                       properties:
                         key:
-                          description: A key whose value is a parameter. Defaults to all keys.
+                          description: The key to use as a parameter. Defaults to all keys.
                           minLength: 1
                           nullable: true
                           type: string
@@ -3757,14 +3807,14 @@ spec:
                           type: string
                         namespace:
                           description: >-
-                            The namespace. Defaults to that of the Configurator. A ClusterConfigurator must
-                            state it.
+                            The namespace. Defaults to the Configurator's namespace. Required in a
+                            ClusterConfigurator.
                           type: string
                         optional:
-                          description: Whether the Configurator runs without the object, or the key.
+                          description: If true, the Configurator runs even if the object or the key is missing.
                           type: boolean
                         parameter:
-                          description: The name of the parameter that has the value of `key`. Defaults to the key.
+                          description: The name of the parameter that receives the value of `key`. Defaults to the key.
                           minLength: 1
                           nullable: true
                           type: string
@@ -3778,7 +3828,7 @@ spec:
                 maxItems: 16
                 type: array
               record:
-                description: Whether runs are recorded for replay. Defaults to the setting of the host.
+                description: If true, runs are recorded for replay. Defaults to the host's setting.
                 nullable: true
                 type: boolean
               retry:
@@ -3790,32 +3840,32 @@ spec:
                 properties:
                   initialDelay:
                     default: 1s
-                    description: The wait after the first failure. It doubles with each further one.
+                    description: The delay after the first failure. It doubles after each further failure.
                     type: string
                   maxAttempts:
                     default: 10
-                    description: The largest number of attempts of a run, the first one included.
+                    description: The maximum number of attempts for a run, including the first.
                     format: int64
                     maximum: 1000.0
                     minimum: 1.0
                     type: integer
                   maxDelay:
                     default: 60s
-                    description: The longest wait between two attempts.
+                    description: The maximum delay between two attempts.
                     type: string
                 type: object
               serviceAccountName:
                 description: |-
-                  The ServiceAccount of the namespace as which the Configurator reads and writes objects. Defaults to `default`. A ClusterConfigurator has
-                  none: it acts as the host.
+                  The ServiceAccount, in the Configurator's namespace, that is used to read and write objects. Defaults to `default`. Not valid in a
+                  ClusterConfigurator, which acts as the host.
                 maxLength: 253
                 minLength: 1
                 nullable: true
                 type: string
               sets:
                 description: |-
-                  Lets handlers return desired sets: the objects that the handled object is to have. Not valid with batches. Needs a watched kind that
-                  may carry a finalizer.
+                  Lets handlers return a desired set: the objects that should exist for the watched object. Not valid with batches. Requires a watched
+                  kind that may carry a finalizer.
                 nullable: true
                 properties:
                   adoptedManagers:
@@ -3828,9 +3878,9 @@ spec:
                     - cfgr/*/released
                     - ccfgr/*/released
                     description: |-
-                      The field managers that give up their fields when an object becomes a member by `on-existing: adopt`, with `*` for any number of
-                      characters. The host removes the fields that they have set and the entry does not mention. Other managers keep their fields. The default
-                      names those of kubectl and Helm, and those of sets that have released the object.
+                      The field managers whose fields are taken over when an object becomes a member through `on-existing: adopt`. `*` matches any number
+                      of characters. The host removes fields that these managers have set and that the entry does not mention. Other managers keep their
+                      fields. Defaults to the managers of kubectl, Helm, and sets that have released the object.
                     items:
                       type: string
                     maxItems: 64
@@ -3838,12 +3888,12 @@ spec:
                   idleAfter:
                     default: 60s
                     description: |-
-                      The time without events after which the host keeps only a summary of a complete set in memory. A later change of a member costs one more
-                      read of the inventory. At least `1s`.
+                      The time without events after which the host keeps only a summary of a complete set in memory. A later change to a member costs one
+                      extra read of the inventory. At least `1s`.
                     type: string
                   maxEntries:
                     default: 1000
-                    description: The most entries of a set. A larger set is refused as a whole.
+                    description: The maximum number of entries in a set. A larger set is refused entirely.
                     format: int64
                     maximum: 20000.0
                     minimum: 1.0
@@ -3851,8 +3901,8 @@ spec:
                   maxPrunePercent:
                     default: 50
                     description: >-
-                      The largest share of the members, in percent, that one change of a set may
-                      delete. A larger change is refused as a whole.
+                      The maximum percentage of members that one change to a set may delete. A change
+                      that deletes more is refused entirely.
                     format: int64
                     maximum: 100.0
                     minimum: 0.0
@@ -3860,29 +3910,31 @@ spec:
                   maxWatches:
                     default: 500
                     description: |-
-                      The most watches of members. A watch covers one kind in one namespace. A ClusterConfigurator with members of a kind in 8 namespaces or
-                      more has one watch for all namespaces, if RBAC allows it. The host lists everything else every `pollInterval`: kinds and namespaces
-                      beyond this number, and those that RBAC does not let it watch.
+                      The maximum number of watches for members. A watch covers one kind in one namespace. A ClusterConfigurator with members of a kind in
+                      8 or more namespaces uses one watch for all namespaces, if RBAC allows it. Every `pollInterval`, the host lists the kinds and
+                      namespaces that exceed this limit or that RBAC does not let it watch.
                     format: int64
                     minimum: 1.0
                     type: integer
                   pollInterval:
                     default: 60s
                     description: |-
-                      The time between two reads of members whose changes no watch reports: those in the config store and the secret store, and objects that
-                      the host does not watch. Those in the stores that are not ready are read every 5 seconds. At least `1s`.
+                      The poll interval for members that no watch covers: members in the config store or the secret store, and objects that the host does
+                      not watch. Store members that are not ready are polled every 5 seconds. At least `1s`.
                     type: string
                   pruneFrom:
                     default: 5
-                    description: Fewer members than this may be deleted whatever share they are.
+                    description: |-
+                      The number of deleted members from which `maxPrunePercent` applies. A change that deletes fewer members is allowed regardless of the
+                      percentage.
                     format: int64
                     minimum: 0.0
                     type: integer
                   rerunOnMemberChange:
                     default: false
                     description: |-
-                      Runs the chain again whenever a member object or its status changes, at most once a second. Set this if a handler derives the status
-                      of the owner from its members. By default, progress of a member calls no handler. Requires `spec.chain`.
+                      Runs the chain again whenever a member object or its status changes, at most once per second. Set this if a handler derives the
+                      owner's status from its members. By default, the progress of a member does not call a handler. Requires `spec.chain`.
                     type: boolean
                   undo:
                     description: >-
@@ -3892,7 +3944,7 @@ spec:
                     properties:
                       keep:
                         default: 5
-                        description: The most earlier revisions.
+                        description: The maximum number of earlier revisions to keep.
                         format: int64
                         maximum: 100.0
                         minimum: 1.0
@@ -3900,8 +3952,8 @@ spec:
                       maxBytes:
                         default: 262144
                         description: >-
-                          The most bytes of all revisions of one set. A revision of more than half this
-                          size cannot be restored.
+                          The maximum total size of all revisions of one set, in bytes. A revision larger
+                          than half this size cannot be restored.
                         format: int64
                         maximum: 524288.0
                         minimum: 1024.0
@@ -3910,7 +3962,9 @@ spec:
                 type: object
               suspend:
                 default: false
-                description: "Suspends the Configurator: no new runs start, except for deletions that a finalizer holds."
+                description: >-
+                  Suspends the Configurator. No new runs start, except for deletions that a
+                  finalizer is blocking.
                 type: boolean
               watch:
                 description: The objects to watch.
@@ -3934,7 +3988,7 @@ spec:
                     type: array
                   excludeNamespaces:
                     default: []
-                    description: "Namespaces whose objects are not selected. `*` stands for any number of characters: `kube-*`."
+                    description: Namespaces to exclude. `*` matches any number of characters, as in `kube-*`.
                     items:
                       type: string
                     type: array
@@ -3945,8 +3999,8 @@ spec:
                   fields:
                     default: []
                     description: |-
-                      JSONPaths of the fields that the host keeps of each object. Empty keeps all fields but managedFields. Handlers do not receive the other fields,
-                      and a change of them starts no run.
+                      JSONPaths of the fields that the host keeps for each object. Empty keeps all fields except managedFields. Handlers do not receive
+                      other fields, and changes to other fields do not start runs.
                     items:
                       type: string
                     type: array
@@ -4052,8 +4106,8 @@ spec:
                     type: array
                   related:
                     description: |-
-                      Other kinds whose changes start runs, such as the Pods of a ReplicaSet. Only valid in a chain. Each kind needs a capability with the verb
-                      `watch`.
+                      Other kinds whose changes start runs, such as the Pods of a ReplicaSet. Only valid in a chain. Each kind requires a capability with
+                      the verb `watch`.
                     items:
                       description: A kind whose changes start runs of the watched objects.
                       properties:
@@ -4064,7 +4118,7 @@ spec:
                         interval:
                           default: 250ms
                           description: >-
-                            The time for which the host collects further changes after it has reported one.
+                            The time for which the host collects further changes after reporting a change.
                             At least `10ms`.
                           type: string
                         kind:
@@ -4088,9 +4142,7 @@ spec:
                     type: array
                   resyncPeriod:
                     default: 36000s
-                    description: >-
-                      The longest time between two runs of an object that does not change. `0s`
-                      disables resyncs.
+                    description: "The resync interval: the maximum time between two runs of an unchanged object. `0s` disables resyncs."
                     type: string
                 required:
                 - apiVersion
@@ -4119,33 +4171,33 @@ spec:
             nullable: true
             properties:
               canary:
-                description: The canary.
+                description: The canary in progress, if any.
                 nullable: true
                 properties:
                   awaits:
-                    description: What its promotion waits for.
+                    description: The condition that must be met before the canary is promoted.
                     type: string
                   digest:
-                    description: Its digest.
+                    description: The digest of the canary module.
                     type: string
                   faults:
-                    description: How many of them were faulty.
+                    description: The number of faulty canary runs.
                     format: int64
                     minimum: 0.0
                     type: integer
                   percent:
-                    description: The percentage of objects that it handles.
+                    description: The percentage of objects that the canary handles.
                     format: int64
                     maximum: 255.0
                     minimum: 0.0
                     type: integer
                   runs:
-                    description: The number of its finished runs.
+                    description: The number of finished canary runs.
                     format: int64
                     minimum: 0.0
                     type: integer
                   since:
-                    description: When it started.
+                    description: The time at which the canary started.
                     type: string
                 required:
                 - digest
@@ -4208,24 +4260,24 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               counts:
-                description: The numbers of objects.
+                description: The object counts.
                 nullable: true
                 properties:
                   delayed:
                     default: 0
                     description: >-
-                      Objects that are delayed because a server refused a request for now. They are
-                      retried without limit.
+                      The number of objects that are delayed because a server temporarily refused a
+                      request. They are retried without limit.
                     format: int64
                     minimum: 0.0
                     type: integer
                   failed:
-                    description: Objects that failed.
+                    description: The number of objects that failed.
                     format: int64
                     minimum: 0.0
                     type: integer
                   objects:
-                    description: Existing objects.
+                    description: The number of existing objects.
                     format: int64
                     minimum: 0.0
                     type: integer
@@ -4235,18 +4287,18 @@ spec:
                 type: object
               delayed:
                 description: >-
-                  Objects that are delayed because a server refused a request for now, the newest
-                  refusal last; at most 50.
+                  Objects that are delayed because a server temporarily refused a request, most
+                  recent refusal last. At most 50.
                 items:
                   description: |-
-                    An object that is delayed because a server refused a request for now, or did not answer. It is retried after a growing wait. This consumes no
-                    attempt.
+                    An object that is delayed because a server temporarily refused a request or did not respond. The host retries it with increasing backoff.
+                    These retries do not count as attempts.
                   properties:
                     kind:
                       description: The kind of fault.
                       type: string
                     message:
-                      description: The message of the server.
+                      description: The message from the server.
                       type: string
                     name:
                       description: The name of the object.
@@ -4260,10 +4312,10 @@ spec:
                       minimum: 0.0
                       type: integer
                     request:
-                      description: The request that was refused. Empty if it was a request of the host itself.
+                      description: The request that was refused. Empty if the host made the request itself.
                       type: string
                     time:
-                      description: When it was last refused.
+                      description: The time of the last refusal.
                       type: string
                     uid:
                       description: The uid of the object.
@@ -4278,7 +4330,7 @@ spec:
                   type: object
                 type: array
               failures:
-                description: Objects that failed, the newest last; at most 50.
+                description: Objects that failed, newest last. At most 50.
                 items:
                   description: An object that failed. It is processed again at its next change or resync.
                   properties:
@@ -4303,7 +4355,7 @@ spec:
                       description: The request that failed. Empty if the handler failed.
                       type: string
                     time:
-                      description: When it failed.
+                      description: The time of the failure.
                       type: string
                     uid:
                       description: The uid of the object.
@@ -4320,33 +4372,37 @@ spec:
               hosts:
                 description: The report of each host, if several hosts share the objects.
                 items:
-                  description: The report of one of several hosts on its objects.
+                  description: The status that one of several hosts reports for its objects.
                   properties:
                     canary:
                       description: The progress of the canary on this host.
                       nullable: true
                       properties:
                         awaited:
-                          description: How many of them have not finished a run of it yet.
+                          description: >-
+                            The number of the canary's objects on this host that have not finished a canary
+                            run yet.
                           format: int64
                           minimum: 0.0
                           type: integer
                         digest:
-                          description: Its digest.
+                          description: The digest of the canary module.
                           type: string
                         faults:
-                          description: How many of them were faulty.
+                          description: The number of faulty canary runs on this host.
                           format: int64
                           minimum: 0.0
                           type: integer
                         objects:
-                          description: The number of objects that it handles there; absent until all objects are known.
+                          description: >-
+                            The number of objects that the canary handles on this host. Absent until all
+                            objects are known.
                           format: int64
                           minimum: 0.0
                           nullable: true
                           type: integer
                         runs:
-                          description: The number of its finished runs there.
+                          description: The number of finished canary runs on this host.
                           format: int64
                           minimum: 0.0
                           type: integer
@@ -4357,23 +4413,23 @@ spec:
                       - runs
                       type: object
                     counts:
-                      description: The numbers of its objects.
+                      description: The object counts of this host.
                       properties:
                         delayed:
                           default: 0
                           description: >-
-                            Objects that are delayed because a server refused a request for now. They are
-                            retried without limit.
+                            The number of objects that are delayed because a server temporarily refused a
+                            request. They are retried without limit.
                           format: int64
                           minimum: 0.0
                           type: integer
                         failed:
-                          description: Objects that failed.
+                          description: The number of objects that failed.
                           format: int64
                           minimum: 0.0
                           type: integer
                         objects:
-                          description: Existing objects.
+                          description: The number of existing objects.
                           format: int64
                           minimum: 0.0
                           type: integer
@@ -4382,7 +4438,7 @@ spec:
                       - objects
                       type: object
                     degraded:
-                      description: Why it is degraded, if it is.
+                      description: The reason why the host is degraded. Absent if it is not degraded.
                       nullable: true
                       properties:
                         message:
@@ -4397,18 +4453,18 @@ spec:
                       type: object
                     delayed:
                       description: >-
-                        Its objects that are delayed because a server refused a request for now, the
-                        newest refusal last; at most 50.
+                        This host's objects that are delayed because a server temporarily refused a
+                        request, most recent refusal last. At most 50.
                       items:
                         description: |-
-                          An object that is delayed because a server refused a request for now, or did not answer. It is retried after a growing wait. This consumes no
-                          attempt.
+                          An object that is delayed because a server temporarily refused a request or did not respond. The host retries it with increasing backoff.
+                          These retries do not count as attempts.
                         properties:
                           kind:
                             description: The kind of fault.
                             type: string
                           message:
-                            description: The message of the server.
+                            description: The message from the server.
                             type: string
                           name:
                             description: The name of the object.
@@ -4422,10 +4478,10 @@ spec:
                             minimum: 0.0
                             type: integer
                           request:
-                            description: The request that was refused. Empty if it was a request of the host itself.
+                            description: The request that was refused. Empty if the host made the request itself.
                             type: string
                           time:
-                            description: When it was last refused.
+                            description: The time of the last refusal.
                             type: string
                           uid:
                             description: The uid of the object.
@@ -4440,7 +4496,7 @@ spec:
                         type: object
                       type: array
                     failures:
-                      description: Its objects that failed, the newest last; at most 50.
+                      description: This host's objects that failed, newest last. At most 50.
                       items:
                         description: An object that failed. It is processed again at its next change or resync.
                         properties:
@@ -4465,7 +4521,7 @@ spec:
                             description: The request that failed. Empty if the handler failed.
                             type: string
                           time:
-                            description: When it failed.
+                            description: The time of the failure.
                             type: string
                           uid:
                             description: The uid of the object.
@@ -4480,15 +4536,15 @@ spec:
                         type: object
                       type: array
                     isBootstrapped:
-                      description: Whether all objects that existed at its start have settled.
+                      description: True if all objects that existed when the host started have settled.
                       type: boolean
                     isListed:
-                      description: Whether it has listed its objects.
+                      description: True if the host has listed its objects.
                       type: boolean
                     moduleDigest:
                       description: |-
-                        The digest of the module that its objects have. During a canary, the digest of the stable module. When one host promotes the canary, the
-                        others follow.
+                        The digest of the module that handles this host's objects. During a canary, the digest of the stable module. When one host promotes
+                        the canary, the others follow.
                       nullable: true
                       type: string
                     name:
@@ -4499,21 +4555,21 @@ spec:
                       format: int64
                       type: integer
                     rolledBack:
-                      description: The canary that was rolled back last. The other hosts roll it back as well.
+                      description: The most recently rolled back canary. The other hosts roll it back as well.
                       nullable: true
                       properties:
                         digest:
-                          description: Its digest.
+                          description: The digest of the canary module.
                           type: string
                         message:
-                          description: Why.
+                          description: The reason for the rollback.
                           type: string
                       required:
                       - digest
                       - message
                       type: object
                     shards:
-                      description: The number of its shards.
+                      description: The number of shards that the host holds.
                       format: int64
                       maximum: 65535.0
                       minimum: 0.0
@@ -4543,7 +4599,7 @@ spec:
                 type: string
               moduleDigest:
                 description: >-
-                  The digest of the module that runs. During a canary, the digest of the stable
+                  The digest of the running module. During a canary, the digest of the stable
                   module.
                 nullable: true
                 type: string
@@ -4553,18 +4609,18 @@ spec:
                 nullable: true
                 type: integer
               previousModuleDigest:
-                description: The digest of the module that ran before.
+                description: The digest of the previous module.
                 nullable: true
                 type: string
               rolledBack:
-                description: The canary that was rolled back last. It does not become a canary again.
+                description: The most recently rolled back canary. Its module does not become a canary again.
                 nullable: true
                 properties:
                   digest:
-                    description: Its digest.
+                    description: The digest of the canary module.
                     type: string
                   message:
-                    description: Why.
+                    description: The reason for the rollback.
                     type: string
                 required:
                 - digest
@@ -4631,10 +4687,10 @@ spec:
               serial:
                 description: The steps. Set either this or `steps`.
                 items:
-                  description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Deeper nodes have the same fields."
+                  description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Nested nodes have the same fields."
                   properties:
                     description:
-                      description: A description for people.
+                      description: A human-readable description.
                       type: string
                     flow:
                       description: The name of a flow in `spec.machine.flows`, or of a Flow resource.
@@ -4651,10 +4707,12 @@ spec:
                       nullable: true
                       type: string
                     once:
-                      description: "With a handler or a pipeline: its requests are never sent twice. If their outcome is unknown, a person decides."
+                      description: |-
+                        If true, the requests of the handler or pipeline are never sent twice. If their outcome is unknown, a person must decide how to
+                        continue.
                       type: boolean
                     parallel:
-                      description: Nodes that run side by side.
+                      description: Nodes that run concurrently.
                       items:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
@@ -4666,8 +4724,8 @@ spec:
                       x-kubernetes-preserve-unknown-fields: true
                     pipeline:
                       description: >-
-                        Handlers that edit one plan in turn, in place of `handler`. The host executes
-                        the plan after the last step.
+                        A sequence of handlers that edit one shared plan, as an alternative to
+                        `handler`. The host executes the plan after the last step.
                       items:
                         description: A step of a pipeline.
                         properties:
@@ -4696,18 +4754,18 @@ spec:
                       nullable: true
                       type: array
                     retry:
-                      description: How failures of the handlers are retried.
+                      description: How handler failures are retried.
                       properties:
                         delay:
                           description: >-
-                            The wait before the next attempt. Defaults to the value of the parent node, and
-                            then to `spec.machine.requeueAfter`.
+                            The delay before the next attempt. Defaults to the value of the parent node,
+                            and then to `spec.machine.requeueAfter`.
                           nullable: true
                           type: string
                         threshold:
-                          description: >-
-                            After this number of consecutive failures, the failure is fatal. Defaults to
-                            the value of the parent node. Without one, no number is fatal.
+                          description: |-
+                            After this number of consecutive failures, the failure is fatal. Defaults to the value of the parent node. If no node sets a
+                            threshold, retries are unlimited.
                           format: int64
                           minimum: 1.0
                           nullable: true
@@ -4721,7 +4779,7 @@ spec:
                       nullable: true
                       type: array
                     timeout:
-                      description: The longest time for the node, including waits and retries.
+                      description: The maximum duration of the node, including waits and retries.
                       nullable: true
                       type: string
                     view:
@@ -4736,17 +4794,17 @@ spec:
                 type: array
               steps:
                 description: >-
-                  The steps, each with `stepName` and the handler `className`, which defaults to
+                  The steps. Each has a `stepName` and a handler `className`, which defaults to
                   `stepName`.
                 items:
-                  description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Deeper nodes have the same fields."
+                  description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Nested nodes have the same fields."
                   properties:
                     className:
                       description: The same as `handler`. Defaults to `stepName`.
                       nullable: true
                       type: string
                     description:
-                      description: A description for people.
+                      description: A human-readable description.
                       type: string
                     flow:
                       description: The name of a flow in `spec.machine.flows`, or of a Flow resource.
@@ -4763,10 +4821,12 @@ spec:
                       nullable: true
                       type: string
                     once:
-                      description: "With a handler or a pipeline: its requests are never sent twice. If their outcome is unknown, a person decides."
+                      description: |-
+                        If true, the requests of the handler or pipeline are never sent twice. If their outcome is unknown, a person must decide how to
+                        continue.
                       type: boolean
                     parallel:
-                      description: Nodes that run side by side.
+                      description: Nodes that run concurrently.
                       items:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
@@ -4778,8 +4838,8 @@ spec:
                       x-kubernetes-preserve-unknown-fields: true
                     pipeline:
                       description: >-
-                        Handlers that edit one plan in turn, in place of `handler`. The host executes
-                        the plan after the last step.
+                        A sequence of handlers that edit one shared plan, as an alternative to
+                        `handler`. The host executes the plan after the last step.
                       items:
                         description: A step of a pipeline.
                         properties:
@@ -4808,18 +4868,18 @@ spec:
                       nullable: true
                       type: array
                     retry:
-                      description: How failures of the handlers are retried.
+                      description: How handler failures are retried.
                       properties:
                         delay:
                           description: >-
-                            The wait before the next attempt. Defaults to the value of the parent node, and
-                            then to `spec.machine.requeueAfter`.
+                            The delay before the next attempt. Defaults to the value of the parent node,
+                            and then to `spec.machine.requeueAfter`.
                           nullable: true
                           type: string
                         threshold:
-                          description: >-
-                            After this number of consecutive failures, the failure is fatal. Defaults to
-                            the value of the parent node. Without one, no number is fatal.
+                          description: |-
+                            After this number of consecutive failures, the failure is fatal. Defaults to the value of the parent node. If no node sets a
+                            threshold, retries are unlimited.
                           format: int64
                           minimum: 1.0
                           nullable: true
@@ -4837,7 +4897,7 @@ spec:
                       nullable: true
                       type: string
                     timeout:
-                      description: The longest time for the node, including waits and retries.
+                      description: The maximum duration of the node, including waits and retries.
                       nullable: true
                       type: string
                     view:
@@ -4852,8 +4912,8 @@ spec:
                 type: array
               whenUnfinished:
                 description: >-
-                  What happens when the flow is to start while another one is unfinished.
-                  Defaults to Finish.
+                  The action to take when the flow is about to start while another flow is
+                  unfinished. Defaults to Finish.
                 enum:
                 - Finish
                 - Cancel
@@ -4918,10 +4978,10 @@ spec:
               serial:
                 description: The steps. Set either this or `steps`.
                 items:
-                  description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Deeper nodes have the same fields."
+                  description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Nested nodes have the same fields."
                   properties:
                     description:
-                      description: A description for people.
+                      description: A human-readable description.
                       type: string
                     flow:
                       description: The name of a flow in `spec.machine.flows`, or of a Flow resource.
@@ -4938,10 +4998,12 @@ spec:
                       nullable: true
                       type: string
                     once:
-                      description: "With a handler or a pipeline: its requests are never sent twice. If their outcome is unknown, a person decides."
+                      description: |-
+                        If true, the requests of the handler or pipeline are never sent twice. If their outcome is unknown, a person must decide how to
+                        continue.
                       type: boolean
                     parallel:
-                      description: Nodes that run side by side.
+                      description: Nodes that run concurrently.
                       items:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
@@ -4953,8 +5015,8 @@ spec:
                       x-kubernetes-preserve-unknown-fields: true
                     pipeline:
                       description: >-
-                        Handlers that edit one plan in turn, in place of `handler`. The host executes
-                        the plan after the last step.
+                        A sequence of handlers that edit one shared plan, as an alternative to
+                        `handler`. The host executes the plan after the last step.
                       items:
                         description: A step of a pipeline.
                         properties:
@@ -4983,18 +5045,18 @@ spec:
                       nullable: true
                       type: array
                     retry:
-                      description: How failures of the handlers are retried.
+                      description: How handler failures are retried.
                       properties:
                         delay:
                           description: >-
-                            The wait before the next attempt. Defaults to the value of the parent node, and
-                            then to `spec.machine.requeueAfter`.
+                            The delay before the next attempt. Defaults to the value of the parent node,
+                            and then to `spec.machine.requeueAfter`.
                           nullable: true
                           type: string
                         threshold:
-                          description: >-
-                            After this number of consecutive failures, the failure is fatal. Defaults to
-                            the value of the parent node. Without one, no number is fatal.
+                          description: |-
+                            After this number of consecutive failures, the failure is fatal. Defaults to the value of the parent node. If no node sets a
+                            threshold, retries are unlimited.
                           format: int64
                           minimum: 1.0
                           nullable: true
@@ -5008,7 +5070,7 @@ spec:
                       nullable: true
                       type: array
                     timeout:
-                      description: The longest time for the node, including waits and retries.
+                      description: The maximum duration of the node, including waits and retries.
                       nullable: true
                       type: string
                     view:
@@ -5023,17 +5085,17 @@ spec:
                 type: array
               steps:
                 description: >-
-                  The steps, each with `stepName` and the handler `className`, which defaults to
+                  The steps. Each has a `stepName` and a handler `className`, which defaults to
                   `stepName`.
                 items:
-                  description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Deeper nodes have the same fields."
+                  description: "A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Nested nodes have the same fields."
                   properties:
                     className:
                       description: The same as `handler`. Defaults to `stepName`.
                       nullable: true
                       type: string
                     description:
-                      description: A description for people.
+                      description: A human-readable description.
                       type: string
                     flow:
                       description: The name of a flow in `spec.machine.flows`, or of a Flow resource.
@@ -5050,10 +5112,12 @@ spec:
                       nullable: true
                       type: string
                     once:
-                      description: "With a handler or a pipeline: its requests are never sent twice. If their outcome is unknown, a person decides."
+                      description: |-
+                        If true, the requests of the handler or pipeline are never sent twice. If their outcome is unknown, a person must decide how to
+                        continue.
                       type: boolean
                     parallel:
-                      description: Nodes that run side by side.
+                      description: Nodes that run concurrently.
                       items:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
@@ -5065,8 +5129,8 @@ spec:
                       x-kubernetes-preserve-unknown-fields: true
                     pipeline:
                       description: >-
-                        Handlers that edit one plan in turn, in place of `handler`. The host executes
-                        the plan after the last step.
+                        A sequence of handlers that edit one shared plan, as an alternative to
+                        `handler`. The host executes the plan after the last step.
                       items:
                         description: A step of a pipeline.
                         properties:
@@ -5095,18 +5159,18 @@ spec:
                       nullable: true
                       type: array
                     retry:
-                      description: How failures of the handlers are retried.
+                      description: How handler failures are retried.
                       properties:
                         delay:
                           description: >-
-                            The wait before the next attempt. Defaults to the value of the parent node, and
-                            then to `spec.machine.requeueAfter`.
+                            The delay before the next attempt. Defaults to the value of the parent node,
+                            and then to `spec.machine.requeueAfter`.
                           nullable: true
                           type: string
                         threshold:
-                          description: >-
-                            After this number of consecutive failures, the failure is fatal. Defaults to
-                            the value of the parent node. Without one, no number is fatal.
+                          description: |-
+                            After this number of consecutive failures, the failure is fatal. Defaults to the value of the parent node. If no node sets a
+                            threshold, retries are unlimited.
                           format: int64
                           minimum: 1.0
                           nullable: true
@@ -5124,7 +5188,7 @@ spec:
                       nullable: true
                       type: string
                     timeout:
-                      description: The longest time for the node, including waits and retries.
+                      description: The maximum duration of the node, including waits and retries.
                       nullable: true
                       type: string
                     view:
@@ -5139,8 +5203,8 @@ spec:
                 type: array
               whenUnfinished:
                 description: >-
-                  What happens when the flow is to start while another one is unfinished.
-                  Defaults to Finish.
+                  The action to take when the flow is about to start while another flow is
+                  unfinished. Defaults to Finish.
                 enum:
                 - Finish
                 - Cancel
@@ -5200,11 +5264,11 @@ spec:
         properties:
           spec:
             description: |-
-              Controls the machine of one object. Create a Command in the namespace of the object; for a cluster-scoped object, in `default`. A Command acts
-              once and cannot be changed.
+              Controls the machine of one object. Create the Command in the object's namespace, or in `default` for a cluster-scoped object. A Command
+              acts once and cannot be changed.
             properties:
               configurator:
-                description: The Configurator whose machine the object has.
+                description: The Configurator that runs the object's machine.
                 properties:
                   kind:
                     default: Configurator
@@ -5230,13 +5294,13 @@ spec:
                 type: string
               requestedBy:
                 description: |-
-                  The user who makes the request. The admission policy `configurator-commands` checks that it is the user who creates the Command, and that
-                  this user may use the verb. Without that policy the user is shown as unverified.
+                  The user who makes the request. The admission policy `configurator-commands` checks that this is the user who creates the Command,
+                  and that the user may use the verb. Without that policy, the user is shown as unverified.
                 maxLength: 253
                 minLength: 1
                 type: string
               signal:
-                description: With Signal, the signal.
+                description: "For Signal: the signal to send."
                 nullable: true
                 properties:
                   data:
@@ -5251,15 +5315,17 @@ spec:
                 - name
                 type: object
               skip:
-                description: With Skip, the node.
+                description: "For Skip: the node to skip."
                 nullable: true
                 properties:
                   node:
-                    description: "The path of the node, starting with the phase: `InFlight/attach/bind-eips`."
+                    description: >-
+                      The path of the node, starting with the phase, for example
+                      `InFlight/attach/bind-eips`.
                     minLength: 1
                     type: string
                   reason:
-                    description: The reason.
+                    description: The reason for skipping the node.
                     minLength: 1
                     type: string
                 required:
@@ -5270,22 +5336,24 @@ spec:
                 description: The object to control.
                 properties:
                   apiVersion:
-                    description: Its API version, such as `apps/v1`. If it is absent, the kind is enough.
+                    description: >-
+                      The API version of the object, such as `apps/v1`. If omitted, only the kind
+                      must match.
                     minLength: 1
                     nullable: true
                     type: string
                   kind:
-                    description: Its kind. It must be the kind that the Configurator watches.
+                    description: The kind of the object. Must be the kind that the Configurator watches.
                     minLength: 1
                     type: string
                   name:
-                    description: Its name.
+                    description: The name of the object.
                     minLength: 1
                     type: string
                   uid:
                     description: |-
-                      Its uid. A later object with the same name is not affected. If it is absent, the host looks it up when it sees the Command, and stores it in
-                      `status.targetUid`.
+                      The uid of the object. It ensures that a later object with the same name is not affected. If omitted, the host looks up the uid when
+                      it sees the Command and stores it in `status.targetUid`.
                     minLength: 1
                     nullable: true
                     type: string
@@ -5295,8 +5363,8 @@ spec:
                 type: object
               ttlSecondsAfterFinished:
                 description: |-
-                  The time in seconds after which the finished Command is deleted. Defaults to the setting `command_ttl_seconds` of the host, which is also
-                  the longest time.
+                  The number of seconds after which the finished Command is deleted. Defaults to the host setting `command_ttl_seconds`, which is also
+                  the maximum.
                 format: int64
                 minimum: 0.0
                 nullable: true
@@ -5342,18 +5410,18 @@ spec:
                 nullable: true
                 type: string
               requester:
-                description: Whether the API server checked the requester of a Command.
+                description: Indicates whether the API server verified the requester of a Command.
                 enum:
                 - Verified
                 - Unverified
                 nullable: true
                 type: string
               targetUid:
-                description: The uid of the object, if the Command does not state it.
+                description: The uid of the object, if the Command does not specify it.
                 nullable: true
                 type: string
               time:
-                description: When the phase was reached.
+                description: The time at which the Command reached its phase.
                 nullable: true
                 type: string
             type: object
@@ -5393,14 +5461,14 @@ spec:
         properties:
           spec:
             description: |-
-              Limits what the Configurators of the selected namespaces may do. If several policies select a namespace, all of them must allow something.
-              A Configurator in a namespace that no policy selects does not run.
+              Limits what the Configurators in the selected namespaces may do. If several policies select a namespace, an action is allowed only if all
+              of them allow it. A Configurator in a namespace that no policy selects does not run.
             properties:
               capabilities:
                 default: {}
                 description: |-
-                  What requests may do. A rule for Kubernetes with the verb `watch` also allows Configurators to watch these objects; it must allow all names.
-                  A rule without namespaces is for the namespaces of the Configurators.
+                  The capabilities that requests may use. A Kubernetes rule with the verb `watch` also lets Configurators watch the matching objects,
+                  provided that the rule allows all names. A rule without namespaces applies to each Configurator's own namespace.
                 properties:
                   configstore:
                     description: Rules for requests to the config store.
@@ -5409,18 +5477,18 @@ spec:
                       properties:
                         namespaces:
                           description: |-
-                            Namespaces whose partitions the rule is for, by their full names. Only in a ClusterConfigurator. Defaults to the Configurator's own
-                            partition. In a policy, `*` stands for any number of characters.
+                            The full names of the namespaces whose partitions the rule applies to. Only valid in a ClusterConfigurator. Defaults to the
+                            Configurator's own partition. In a policy, `*` matches any number of characters.
                           items:
                             type: string
                           type: array
                         prefixes:
-                          description: Prefixes of keys, such as `resources/pod/`.
+                          description: Key prefixes, such as `resources/pod/`.
                           items:
                             type: string
                           type: array
                         verbs:
-                          description: Verbs. A `put` needs `update`.
+                          description: The allowed verbs. A `put` requires `update`.
                           items:
                             description: A verb on keys of the config store.
                             enum:
@@ -5438,9 +5506,9 @@ spec:
                   extension:
                     description: Rules for requests to extensions of the host.
                     items:
-                      description: >-
-                        Grants verbs on targets of extensions, which the embedder of the host adds. In
-                        each list, `*` stands for any number of characters.
+                      description: |-
+                        Grants verbs on the targets of extensions. Extensions are added by the program that embeds the host. In each list, `*` matches any number
+                        of characters.
                       properties:
                         extensions:
                           description: Names of extensions.
@@ -5470,8 +5538,8 @@ spec:
                       properties:
                         hosts:
                           description: >-
-                            Host names, with `:port` unless it is the default port of the scheme. `*`
-                            stands for any number of characters.
+                            Host names, with `:port` unless the port is the default for the scheme. `*`
+                            matches any number of characters.
                           items:
                             type: string
                           type: array
@@ -5489,9 +5557,9 @@ spec:
                     description: Rules for requests to the Kubernetes API.
                     items:
                       description: |-
-                        Grants verbs on Kubernetes resources. In each list, `*` stands for any number of characters, and an empty list matches nothing. Patterns do not
-                        match the API groups of RBAC, admission, certificates, the definitions of kinds and configurator.dev, nor subresources such as
-                        `pods/exec` and `serviceaccounts/token`: name them in full.
+                        Grants verbs on Kubernetes resources. In each list, `*` matches any number of characters, and an empty list matches nothing. Wildcards do
+                        not match the API groups for RBAC, admission, certificates, CustomResourceDefinitions and configurator.dev, or subresources such as
+                        `pods/exec` and `serviceaccounts/token`. Name these explicitly.
                       properties:
                         apiGroups:
                           description: API groups. "" is the core group.
@@ -5504,7 +5572,7 @@ spec:
                             type: string
                           type: array
                         namespaces:
-                          description: Namespaces. `*` grants all namespaces, and cluster-scoped resources.
+                          description: Namespaces. `*` grants access to all namespaces and to cluster-scoped resources.
                           items:
                             type: string
                           type: array
@@ -5515,15 +5583,15 @@ spec:
                           type: array
                         subresources:
                           description: >-
-                            Subresources, such as `status`. If there are any, the rule does not grant the
+                            Subresources, such as `status`. If set, the rule does not grant access to the
                             resource itself.
                           items:
                             type: string
                           type: array
                         verbs:
                           description: >-
-                            Verbs. With the verb `watch`, a handler of a machine may wait for changes of
-                            objects.
+                            The allowed verbs. The verb `watch` lets the handlers of a machine wait for
+                            changes to objects.
                           items:
                             description: A verb on Kubernetes resources.
                             enum:
@@ -5549,19 +5617,19 @@ spec:
                       description: Grants verbs on secrets of the secret store.
                       properties:
                         names:
-                          description: Names of secrets. `*` stands for any number of characters.
+                          description: Names of secrets. `*` matches any number of characters.
                           items:
                             type: string
                           type: array
                         namespaces:
                           description: |-
-                            Namespaces whose partitions the rule is for, by their full names. Only in a ClusterConfigurator. Defaults to the Configurator's own
-                            partition. In a policy, `*` stands for any number of characters.
+                            The full names of the namespaces whose partitions the rule applies to. Only valid in a ClusterConfigurator. Defaults to the
+                            Configurator's own partition. In a policy, `*` matches any number of characters.
                           items:
                             type: string
                           type: array
                         verbs:
-                          description: Verbs.
+                          description: The allowed verbs.
                           items:
                             description: A verb on secrets of the secret store.
                             enum:
@@ -5579,21 +5647,21 @@ spec:
                 type: object
               limits:
                 default: {}
-                description: Limits of the Configurators.
+                description: Upper bounds for the limits of each Configurator.
                 properties:
                   concurrency:
-                    description: Of `spec.concurrency`.
+                    description: The maximum for `spec.concurrency`.
                     format: int64
                     maximum: 1024.0
                     minimum: 1.0
                     nullable: true
                     type: integer
                   deadline:
-                    description: Of `spec.limits.deadline`.
+                    description: The maximum for `spec.limits.deadline`.
                     nullable: true
                     type: string
                   memory:
-                    description: Of `spec.limits.memory`, such as `64Mi`.
+                    description: The maximum for `spec.limits.memory`, such as `64Mi`.
                     nullable: true
                     pattern: ^[0-9]+(Ki|Mi|Gi)?$
                     type: string
@@ -5601,14 +5669,14 @@ spec:
               modules:
                 default:
                   signers: []
-                description: >-
-                  Which modules Configurators may run. Policies that allow registries and signers
-                  must all allow a module.
+                description: |-
+                  Restricts the modules that Configurators may run. If several policies restrict registries or signers, all of them must allow the
+                  module.
                 properties:
                   registries:
                     description: |-
-                      Repositories that modules may be pulled from, such as `ghcr.io/our-team/greeter`, or all below a path, such as `ghcr.io/our-team/*`.
-                      Defaults to all. An empty list allows none.
+                      Repositories that modules may be pulled from, such as `ghcr.io/our-team/greeter`, or all repositories below a path, such as
+                      `ghcr.io/our-team/*`. Defaults to all. An empty list allows none.
                     items:
                       type: string
                     nullable: true
@@ -5616,7 +5684,7 @@ spec:
                   signers:
                     default: []
                     description: >-
-                      Public keys in PEM. If there are any, a module must be signed by one of them.
+                      Public keys in PEM. If set, a module must be signed by one of these keys.
                       Modules in ConfigMaps have no signature.
                     items:
                       type: string
@@ -5668,28 +5736,28 @@ spec:
                 type: object
               quotas:
                 default: {}
-                description: Limits what the Configurators of a namespace use together.
+                description: Limits on the combined usage of all Configurators in a namespace.
                 properties:
                   configurators:
                     description: >-
-                      The number of Configurators that run. The oldest run, and the others are
-                      Stalled.
+                      The maximum number of running Configurators. The oldest Configurators run, and
+                      the others are Stalled.
                     format: int64
                     minimum: 0.0
                     nullable: true
                     type: integer
                   objects:
                     description: |-
-                      The number of watched objects. An object counts once for each Configurator that watches it. The oldest Configurators run, and the others
-                      are Stalled.
+                      The maximum number of watched objects. An object counts once for each Configurator that watches it. The oldest Configurators run, and
+                      the others are Stalled.
                     format: int64
                     minimum: 0.0
                     nullable: true
                     type: integer
                   runsPerSecond:
                     description: >-
-                      The number of runs that begin per second, on all hosts together. Further runs
-                      wait.
+                      The maximum number of runs that start per second, across all hosts. Additional
+                      runs wait.
                     format: int64
                     maximum: 10000.0
                     minimum: 1.0
@@ -5698,8 +5766,8 @@ spec:
                 type: object
               serviceAccountName:
                 description: |-
-                  The ServiceAccount of Configurators that name none. Defaults to `default`. If several policies name one, that of the policy whose name is
-                  first in alphabetical order is used.
+                  The ServiceAccount for Configurators that do not specify one. Defaults to `default`. If several policies set this field, the policy
+                  whose name is first in alphabetical order wins.
                 maxLength: 253
                 minLength: 1
                 nullable: true
@@ -5708,15 +5776,15 @@ spec:
                 default:
                 - "*"
                 description: >-
-                  Names of the ServiceAccounts that Configurators may act as. `*` stands for any
+                  Names of the ServiceAccounts that Configurators may act as. `*` matches any
                   number of characters. Defaults to all.
                 items:
                   type: string
                 type: array
               weight:
                 description: |-
-                  The share of the CPU time of modules that a namespace gets while others wait, relative to theirs. Defaults to 1. The lowest weight of
-                  several policies applies.
+                  The namespace's share of module CPU time, relative to other namespaces that are waiting for it. Defaults to 1. If several policies
+                  apply, the lowest weight wins.
                 format: int64
                 maximum: 1000.0
                 minimum: 1.0
@@ -5774,8 +5842,8 @@ spec:
         properties:
           spec:
             description: |-
-              The inventory of one desired set: the members that a Configurator has created for one owner. The host writes it; do not edit it. It is the
-              parent of an ApplySet, so `kubectl apply --prune` leaves its members alone.
+              The inventory of one desired set: the members that a Configurator has created for one owner. The host writes it; do not edit it. It is
+              the parent of an ApplySet, so `kubectl apply --prune` does not delete its members.
             properties:
               configurator:
                 description: The Configurator whose handler returned the set.
@@ -5798,12 +5866,12 @@ spec:
                 type: boolean
               members:
                 default: []
-                description: The members, including those that are yet to be created or deleted.
+                description: The members, including those whose creation or deletion is pending.
                 items:
                   description: One member of a set.
                   properties:
                     entry:
-                      description: The name of the entry that described it last.
+                      description: The name of the entry that last described the member.
                       type: string
                     group:
                       description: The API group. Empty for the core group.
@@ -5816,29 +5884,31 @@ spec:
                       type: string
                     namespace:
                       description: |-
-                        The namespace. Empty for a cluster-scoped object. For a member of a store, the namespace whose partition it is in; empty for the
+                        The namespace. Empty for a cluster-scoped object. For a member of a store, this is the namespace of its partition, or empty for the
                         partition of the ClusterConfigurators.
                       type: string
                     nonce:
                       description: >-
-                        The text that the annotation `configurator.dev/nonce` of the object must have,
-                        or the mark of a member in a store.
+                        The value that the object's `configurator.dev/nonce` annotation must have, or
+                        the mark of a member in a store.
                       type: string
                     onDelete:
-                      description: The fate of the member when its owner or its entry is gone.
+                      description: >-
+                        The action to take on the member when its owner is deleted or its entry is
+                        removed.
                       enum:
                       - WithOwner
                       - Retain
                       - OnlyUnderWipeOut
                       type: string
                     removedIn:
-                      description: The version of the set that has no entry for it any more.
+                      description: The version of the set in which the member's entry was removed.
                       format: int64
                       minimum: 0.0
                       nullable: true
                       type: integer
                     store:
-                      description: The server that has the member.
+                      description: The server that stores the member.
                       enum:
                       - Kubernetes
                       - Config
@@ -5846,14 +5916,14 @@ spec:
                       type: string
                     uid:
                       description: >-
-                        Its uid. Absent until the host has seen it. For a member of a store, it is the
-                        nonce.
+                        The uid of the member. Absent until the host has seen the member. For a member
+                        of a store, this is the nonce.
                       nullable: true
                       type: string
                     wave:
                       description: >-
-                        The wave in which it is deleted, from 0. Members without a wave are deleted
-                        last.
+                        The wave in which the member is deleted, starting at 0. Members without a wave
+                        are deleted last.
                       format: int64
                       minimum: 0.0
                       nullable: true
@@ -5891,33 +5961,35 @@ spec:
                 type: object
               pages:
                 default: 0
-                description: "The number of ObjectSets that hold the inventory: this one, and others with its name and a number. 0: this is one of the others."
+                description: |-
+                  The number of ObjectSets that hold the inventory: this one, plus additional pages that have its name and a number. 0 means that this
+                  ObjectSet is an additional page.
                 format: int64
                 minimum: 0.0
                 type: integer
               preTerminate:
-                description: "The requests that are sent when the owner is being deleted, before any member is: encrypted. Empty if there are none."
+                description: >-
+                  The encrypted requests to send when the owner is being deleted, before any
+                  member is deleted. Empty if the set has no such requests.
                 type: string
               seal:
-                description: Proves that a host wrote the inventory.
+                description: A keyed checksum that proves that a host wrote the inventory.
                 type: string
               sent:
-                description: Those of these requests that have succeeded.
+                description: The `preTerminate` requests that have succeeded.
                 items:
-                  description: >-
-                    A request that was sent because the owner is being deleted, and that has
-                    succeeded.
+                  description: A request that was sent because the owner is being deleted, and that succeeded.
                   properties:
                     name:
                       description: The name of the request.
                       type: string
                     object:
                       description: >-
-                        The name of the object that it wrote or read. Empty if it was about no single
-                        object.
+                        The name of the object that the request wrote or read. Empty if the request did
+                        not target a single object.
                       type: string
                     ready:
-                      description: Whether what depends on it may go on.
+                      description: True if the work that depends on this request may proceed.
                       type: boolean
                   required:
                   - name
@@ -5926,16 +5998,16 @@ spec:
                 type: array
               sequence:
                 description: >-
-                  The number of changes of the inventory. Recording the uid of a member does not
+                  The number of changes to the inventory. Recording the uid of a member does not
                   count.
                 format: int64
                 minimum: 0.0
                 type: integer
               terminationPolicy:
-                description: "The fate of the members when the owner is deleted: a policy, or a JSONPath into the owner that begins with `$` or `.`."
+                description: "The policy for the members when the owner is deleted: a policy name, or a JSONPath into the owner that starts with `$` or `.`."
                 type: string
               version:
-                description: The version of the set. A set with other entries has a higher one.
+                description: The version of the set. It increases when the entries change.
                 format: int64
                 minimum: 0.0
                 type: integer
@@ -5949,18 +6021,18 @@ spec:
             type: object
           status:
             description: >-
-              The state of a set. Every field is written each time, so that none keeps what
-              it said before.
+              The state of a set. Every update writes all fields, so that no field keeps a
+              stale value.
             nullable: true
             properties:
               conditions:
                 default: []
-                description: "`Ready`, and `Held` while an undo is in effect."
+                description: "The conditions: `Ready`, and `Held` while an undo is in effect."
                 items:
                   description: A condition of a set.
                   properties:
                     lastTransitionTime:
-                      description: When the status changed last.
+                      description: The time at which the status last changed.
                       type: string
                     message:
                       default: ""
@@ -5984,12 +6056,14 @@ spec:
                 type: array
               members:
                 default: []
-                description: "Entries that are not ready, and members that are to be deleted: at most 100, the failed ones first."
+                description: >-
+                  Entries that are not ready, and members that are pending deletion. At most 100
+                  are listed, with failures first.
                 items:
                   description: The state of one member.
                   properties:
                     entry:
-                      description: The name of its entry.
+                      description: The name of the member's entry.
                       type: string
                     object:
                       description: >-
@@ -5997,17 +6071,17 @@ spec:
                         `secret-store secret namespace/name`.
                       type: string
                     reason:
-                      description: The reason.
+                      description: The reason for the state.
                       type: string
                     state:
                       description: >-
-                        Unknown, Blocked, Writing, Waiting, Failed, or of a member without an entry
+                        Unknown, Blocked, Writing, Waiting or Failed. For a member without an entry,
                         Held or Deleting.
                       type: string
                     waitsFor:
                       description: >-
-                        The entry that must be ready first, or the member that must be gone first.
-                        Empty if there is none.
+                        The entry that must be ready first, or the member that must be deleted first.
+                        Empty otherwise.
                       type: string
                   required:
                   - entry
@@ -6027,7 +6101,7 @@ spec:
                 type: string
               ownerGeneration:
                 default: 0
-                description: The generation of the owner that the set was made for.
+                description: The generation of the owner that the set was computed for.
                 format: int64
                 type: integer
               ready:
@@ -6048,9 +6122,7 @@ spec:
                 type: string
               waitingFor:
                 default: ""
-                description: >-
-                  The first thing that the set waits for, or the first failure. Empty if there is
-                  none.
+                description: The first item that the set waits for, or the first failure. Empty otherwise.
                 type: string
             type: object
         required:
