@@ -335,7 +335,7 @@ impl Drop for Room {
 impl fmt::Debug for AnswerReservation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let bytes = self.0.as_ref().map(|room| room.bytes());
-        f.debug_tuple("AnswerRoom").field(&bytes).finish()
+        f.debug_tuple("AnswerReservation").field(&bytes).finish()
     }
 }
 

@@ -1,7 +1,7 @@
 //! An in-memory disk that simulates lost writes, torn writes and failures.
 //!
 //! ```
-//! use configurator_store::testing::{Dice, Disk};
+//! use configurator_store::testing::{Disk, SeededRng};
 //! let disk = Disk::default();
 //! let store = disk.store()?;
 //! store.write_blocking(|tx| Ok::<_, ()>(tx.put("greeting", "hello"))).unwrap();

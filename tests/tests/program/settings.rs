@@ -236,7 +236,7 @@ fn help_begins_with_a_sentence() -> Result<()> {
     expect![[r#"
         help: Runs Kubernetes controllers as sandboxed WebAssembly modules
         run: Run the host, on an embedded API and stores or on a cluster
-        simulate: Test modules without a cluster: play scenarios against scripted servers in virtual time
+        simulate: Test modules without a cluster: run scenarios against scripted servers in virtual time
         validate: Check Configurators, tests and settings without running anything
         inspect: Show a module's handlers, imports, digest and size
         crds: Print the CustomResourceDefinitions of the host

@@ -191,7 +191,8 @@ async fn the_same_files_pass_in_all_three_places_and_the_proxy_injects_faults() 
         "#]],
     );
     cluster.check_recordings_of("shop/restart-")?;
-    let folder = folder.with_tests("IntegrationTest", &format!("stale: {}", stale_read()));
+    // The subject may still be catching up after its watch was cut.
+    let folder = folder.with_tests("IntegrationTest", &format!("stale: {}", stale_read(">=")));
     cluster
         .runs(folder.test("suite.yaml --allow-faults"))
         .succeeds()?;

@@ -120,11 +120,12 @@ fn each_effect_hits_each_server_and_the_configurator_recovers() {
 }
 
 /// Returns the spec of a test in which the subject reads a deleted ConfigMap: first from a stale answer, then from the server.
-pub fn stale_read() -> String {
+/// `operator` compares the number of reads in each step with 1.
+pub fn stale_read(operator: &str) -> String {
     let touch = |n: u32| format!("{{$Widget, metadata: {{name: w}}, spec: {{n: {n}}}}}");
     let read = |status| {
         format!(
-            "{{allOf: [{{function: RequestsMade, params: {{configurator: subject, verb: get, status: {status}, value: 1}}}}]}}"
+            "{{allOf: [{{function: RequestsMade, params: {{configurator: subject, verb: get, status: {status}, operator: '{operator}', value: 1}}}}]}}"
         )
     };
     format!(
@@ -140,7 +141,7 @@ pub fn stale_read() -> String {
 #[test]
 fn a_stale_read_repeats_the_answer_before() {
     check_all(
-        &[("stale".into(), stale_read())],
+        &[("stale".into(), stale_read("=="))],
         "--allow-faults",
         expect![[r#"
         ✓ stale TIME

@@ -308,5 +308,14 @@ async fn a_probe_fails_above_its_latency_limit() {
  {function: HttpProbe, params: {url: "https://web/", maxLatencyMillis: -1}}]
 "#;
     let scene = Scene::integration().await.with_answers(&[(200, "ok")]);
-    check(scene, "{$Map, metadata: {name: a}}", functions, expect![""]).await;
+    check(
+        scene,
+        "{$Map, metadata: {name: a}}",
+        functions,
+        expect![[r#"
+        true HttpProbe: the answer took 0 ms
+        false HttpProbe: the answer took 0 ms
+    "#]],
+    )
+    .await;
 }

@@ -305,9 +305,9 @@ async fn a_check_without_a_permission_is_retried_with_backoff_and_not_counted() 
         (
             100,
             expect![[r#"
-        Succeeded Passed Succeeded after 101 s: 2 of 2 checks passed
-        apply widgets.example.org default/w
-    "#]],
+                Succeeded Passed Succeeded after 151 s: 7 of 7 checks passed
+                apply widgets.example.org default/w
+            "#]],
         ),
         (
             1_000,

@@ -71,7 +71,7 @@ fn the_index_is_listed_and_a_new_module_is_compared_with_the_recorded_load() {
         folder.program("record list runs/shop_t --filter subject --filter shop/w"),
         expect![[r#"
             TIME                      CONFIGURATOR  OBJECTS  OUTCOME    FILE
-            2026-01-01T00:00:00.200Z  subject       shop/w   succeeded  runs/shop_t/subject/2026-01-01T000000.200Z-000003-0cc70699b9e65999496fdc921f05f948.json
+            2026-01-01T00:00:00.200Z  subject       shop/w   succeeded  runs/shop_t/subject/2026-01-01T000000.200Z-000003-4077a641d10d4475a390d5e104573a99.json
             1 of 14 recordings; 0 were dropped
             exit status: 0
         "#]],
