@@ -18,7 +18,7 @@ impl Install {
     /// Installs the program, replacing any existing one.
     pub fn run(self) -> Result<()> {
         debian::protoc()?;
-        let mut arguments = vec!["install", "--path", "host", "--locked", "--force"];
+        let mut arguments = vec!["install", "--path", "host/cli", "--locked", "--force"];
         let root = self.root.map(std::path::absolute).transpose()?;
         let root = root.as_deref().map(|folder| folder.to_string_lossy());
         if let Some(folder) = &root {
