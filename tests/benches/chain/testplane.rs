@@ -16,7 +16,7 @@ use crate::row;
 const TESTS: usize = 1_000;
 /// Chainsaw runs this many tests with each value of `--parallel`, and then all with the best.
 const TRIAL: usize = 200;
-/// Each is well below [`TRIAL`]: a value that starts all its tests at once looks best there, and is the slowest for the whole suite.
+/// The values to compare. All are below [`TRIAL`], because starting all tests at once is fast for a short suite and slow for a long one.
 const PARALLEL: [usize; 3] = [25, 50, 100];
 
 /// The cost in seconds, excluding the startup time measured with a single test.
@@ -118,7 +118,7 @@ fn write_suite(folder: &Path, count: usize) -> Result<()> {
         ];
         let test = json!({
             "apiVersion": "chainsaw.kyverno.io/v1alpha1", "kind": "Test", "metadata": {"name": format!("t{number}")},
-            // The random namespaces of chainsaw collide when many tests run at a time.
+            // Chainsaw picks random namespaces by default, and two tests could get the same one.
             "spec": {"namespace": format!("test-t{number}"), "steps": operations.map(|operation| json!({"try": [operation]}))},
         });
         let own = folder.join(format!("chainsaw/t{number}"));

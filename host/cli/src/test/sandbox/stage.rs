@@ -192,7 +192,7 @@ impl<'a> Stage<'a> {
     }
 }
 
-/// Returns no delay where faults are allowed, because a restart of the host would lose the waiting Events.
+/// Returns the delay of Events. It is zero in real time, and with faults, where a restart of the host would lose the waiting Events.
 const fn event_delay(sandbox: &Sandbox) -> Duration {
     match sandbox.is_virtual && !sandbox.allows_faults {
         true => EVENT_DELAY,
