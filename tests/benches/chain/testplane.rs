@@ -14,6 +14,8 @@ use crate::measure::{children_cpu_time, cpu_time_below};
 use crate::row;
 
 const TESTS: usize = 1_000;
+/// The number of runs in virtual time. Each takes only seconds, so a single one would measure the machine's noise.
+const RUNS: usize = 7;
 /// Chainsaw runs this many tests with each value of `--parallel`, and then all with the best.
 const TRIAL: usize = 200;
 /// The values to compare. All are below [`TRIAL`], because starting all tests at once is fast for a short suite and slow for a long one.
@@ -42,13 +44,16 @@ pub async fn measure(chainsaw: &str, figures: &mut Vec<(String, f64)>) -> Result
     };
     // The first run compiles the module.
     ours(&one)?;
-    let (start, whole) = (ours(&one)?, ours(&all)?);
-    let virtual_time = whole.wall - start.wall;
+    let start = ours(&one)?;
+    let mut runs = (0..RUNS).map(|_| ours(&all)).collect::<Result<Vec<_>>>()?;
+    runs.sort_by(|a, b| a.wall.total_cmp(&b.wall));
+    let [fastest, virtual_time, slowest] =
+        [0, RUNS / 2, RUNS - 1].map(|index| runs[index].wall - start.wall);
     row(
-        &format!("{TESTS} tests of five steps in virtual time"),
+        &format!("{TESTS} tests of five steps in virtual time, median of {RUNS} runs"),
         &format!(
-            "{virtual_time:.1} s, {:.1} s of CPU; start {:.2} s",
-            whole.cpu - start.cpu,
+            "{virtual_time:.1} s ({fastest:.1} to {slowest:.1}), {:.1} s of CPU; start {:.2} s",
+            runs[RUNS / 2].cpu - start.cpu,
             start.wall
         ),
     );
