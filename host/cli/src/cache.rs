@@ -8,7 +8,9 @@ use clap::{Args, Subcommand};
 use configurator_guest::cache::{CacheFolder, CachedModule};
 use configurator_guest::options::GuestOptions;
 use jiff::{SignedDuration, Timestamp};
+use serde_json::json;
 
+use crate::listing::{Listing, OutputArgs, Row};
 use crate::settings::user_folder;
 use crate::terminal::{BAD, FAINT, GOOD};
 
@@ -20,6 +22,13 @@ const OTHER_BUILD: &str = "not for this host";
 pub struct CacheArgs {
     #[command(subcommand)]
     command: Command,
+    #[command(flatten)]
+    folder: CacheFolderArgs,
+}
+
+/// The folder of the cache.
+#[derive(Args)]
+pub struct CacheFolderArgs {
     /// Cache folder. Default: the folder that a host run by the current user would use.
     #[arg(
         long,
@@ -33,7 +42,7 @@ pub struct CacheArgs {
 #[derive(Subcommand)]
 enum Command {
     /// List the cached modules: digest, size and time of last use.
-    List,
+    List(OutputArgs),
     /// Read every file, and fail if one that this host would use is damaged or untrusted.
     Verify,
     /// Remove files that this host would not use: files of other builds, damaged ones, leftovers of a crash.
@@ -50,28 +59,43 @@ enum Command {
     },
 }
 
+impl CacheFolderArgs {
+    /// Opens the folder, and creates it if needed.
+    ///
+    /// # Errors
+    /// Fails if the folder is unusable or writable by other users.
+    pub fn open(&self) -> anyhow::Result<CacheFolder> {
+        let folder = self.module_cache.clone();
+        let folder =
+            folder.or_else(|| Some(user_folder("XDG_CACHE_HOME", ".cache")?.join("modules")));
+        let folder = folder.context("no cache folder found; pass --module-cache")?;
+        Ok(CacheFolder::open(&GuestOptions {
+            parallel_calls: 1,
+            module_cache: Some(folder),
+            ..GuestOptions::default()
+        })?)
+    }
+}
+
 /// Runs the `cache` subcommand.
 ///
 /// # Errors
 /// Fails if the folder is unusable or a file cannot be removed.
 pub fn cache(args: &CacheArgs) -> anyhow::Result<ExitCode> {
-    let folder = args.module_cache.clone();
-    let folder = folder.or_else(|| Some(user_folder("XDG_CACHE_HOME", ".cache")?.join("modules")));
-    let folder = folder.context("there is no cache folder: name one by --module-cache")?;
-    let cache = CacheFolder::open(&GuestOptions {
-        parallel_calls: 1,
-        module_cache: Some(folder),
-        ..GuestOptions::default()
-    })?;
+    let cache = args.folder.open()?;
     let modules = cache.list().context("the cache cannot be read")?;
     match &args.command {
-        Command::List => {
-            for module in modules.iter().rev() {
-                let note = if module.fits { "" } else { OTHER_BUILD };
-                line(module, note);
+        Command::List(output) => {
+            let listing = Listing {
+                header: ["MODULE", "BYTES", "LAST USED", "NOTE", "FILE"],
+                wide_columns: 1,
+                rows: modules.iter().rev().map(row).collect(),
+            };
+            listing.print(*output)?;
+            if output.is_table() {
+                let size: u64 = modules.iter().map(|module| module.size).sum();
+                anstream::println!("{FAINT}{}, {size} bytes{FAINT:#}", files(modules.len()));
             }
-            let size: u64 = modules.iter().map(|module| module.size).sum();
-            anstream::println!("{FAINT}{}, {size} bytes{FAINT:#}", files(modules.len()));
             Ok(ExitCode::SUCCESS)
         }
         Command::Verify => {
@@ -112,7 +136,12 @@ pub fn cache(args: &CacheArgs) -> anyhow::Result<ExitCode> {
             for module in &gone {
                 let removed = cache.remove(module);
                 removed.with_context(|| format!("{} cannot be removed", module.file))?;
-                line(module, "removed");
+                anstream::println!(
+                    "{} {:>10} {} removed",
+                    named(module),
+                    module.size,
+                    last_used(module)
+                );
             }
             anstream::println!("{FAINT}left: {}, {size} bytes{FAINT:#}", files(kept.len()));
             Ok(ExitCode::SUCCESS)
@@ -132,8 +161,24 @@ fn named(module: &CachedModule) -> String {
     digest.unwrap_or_else(|| module.file.clone())
 }
 
-fn line(module: &CachedModule, note: &str) {
-    let used = Timestamp::from_second(module.used).unwrap_or_default();
-    let text = format!("{} {:>10} {used} {note}", named(module), module.size);
-    anstream::println!("{}", text.trim_end());
+fn last_used(module: &CachedModule) -> String {
+    Timestamp::from_second(module.used)
+        .unwrap_or_default()
+        .to_string()
+}
+
+fn row(module: &CachedModule) -> Row<5> {
+    let (name, used) = (named(module), last_used(module));
+    let note = if module.fits { "" } else { OTHER_BUILD };
+    Row {
+        item: json!({"module": name, "bytes": module.size, "lastUsed": used, "compatible": module.fits, "file": module.file}),
+        cells: [
+            name.clone(),
+            module.size.to_string(),
+            used,
+            note.to_owned(),
+            module.file.clone(),
+        ],
+        name,
+    }
 }

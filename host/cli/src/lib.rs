@@ -3,12 +3,16 @@
 mod admin;
 mod build;
 mod cache;
+mod configurators;
+mod connection;
 mod dev;
+mod doctor;
 mod embedded;
 mod escape;
 mod flow;
 mod inspect;
 mod kubeconfig;
+mod listing;
 mod load_replay;
 mod manifests;
 mod plan;
@@ -20,11 +24,11 @@ mod rbac;
 mod record;
 mod registry;
 mod replay;
-mod rollback;
 mod run;
 mod servers;
 mod sets;
 mod settings;
+mod shell;
 mod signals;
 mod simulate;
 mod table;
@@ -33,12 +37,18 @@ pub mod terminal;
 mod test;
 mod validate;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use clap::{Parser, Subcommand};
+use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use configurator_core::request::ObjectRef;
 use configurator_guest::compiler::compile;
+
+use self::configurators::{ConfiguratorArgs, control, events, get, rollback, status};
+use self::connection::NamespaceArgs;
+
+/// The file name under which kubectl finds the program as a plugin.
+const KUBECTL_PLUGIN: &str = "kubectl-configurator";
 
 /// Runs Kubernetes controllers as sandboxed WebAssembly modules.
 #[derive(Parser)]
@@ -83,27 +93,37 @@ enum Command {
     LoadReplay(load_replay::LoadReplayArgs),
     /// List, verify and prune the cache of compiled modules.
     Cache(cache::CacheArgs),
+    /// List Configurators and their health.
+    Get(get::GetArgs),
+    /// Show the conditions of a Configurator, and its failed and delayed objects.
+    Status(ConfiguratorArgs),
+    /// List the Events of a Configurator and of the kind that it watches.
+    Events(events::EventsArgs),
+    /// Retry the objects of a Configurator that failed permanently.
+    Retry(ConfiguratorArgs),
+    /// Stop a Configurator from starting runs.
+    Suspend(ConfiguratorArgs),
+    /// Resume a suspended Configurator.
+    Resume(ConfiguratorArgs),
     /// Pin a Configurator to its previous module.
     Rollback(rollback::RollbackArgs),
     /// Inspect and control the machines of objects.
     Flow(flow::FlowArgs),
     /// Approve an object that waits for approval. Same as `flow approve`.
     Approve {
-        /// Kubeconfig of the cluster. Default: the cluster of the Pod this runs in.
-        #[arg(long, value_name = "FILE", env = "KUBECONFIG")]
-        kubeconfig: Option<PathBuf>,
         #[command(flatten)]
         object: flow::Object,
         #[command(flatten)]
         giver: flow::RequesterArgs,
+        #[command(flatten)]
+        cluster: NamespaceArgs,
     },
     /// Show the workflow of an object. Same as `flow show`.
     Show {
-        /// Kubeconfig of the cluster. Default: the cluster of the Pod this runs in.
-        #[arg(long, value_name = "FILE", env = "KUBECONFIG")]
-        kubeconfig: Option<PathBuf>,
         #[command(flatten)]
         object: flow::Object,
+        #[command(flatten)]
+        cluster: NamespaceArgs,
     },
     /// Inspect desired sets: members, their states, and what they wait for.
     Sets(sets::SetsArgs),
@@ -130,11 +150,36 @@ enum Command {
         #[arg(short, long, value_name = "FILE")]
         output: Option<PathBuf>,
     },
+    /// Check the build tools, the cache, the cluster, your permissions and the clocks.
+    Doctor(doctor::DoctorArgs),
+    /// Print a shell completion script.
+    Completion {
+        /// The shell.
+        shell: clap_complete::Shell,
+    },
+    /// Write the manual pages.
+    Man {
+        /// Folder for the pages, such as ~/.local/share/man/man1.
+        #[arg(value_name = "DIR")]
+        folder: PathBuf,
+    },
+}
+
+impl Cli {
+    /// Parses the command line. If kubectl runs the program as a plugin, usage lines show the command that the user typed.
+    fn from_command_line() -> Result<Self, clap::Error> {
+        let program = std::env::args_os().next().unwrap_or_default();
+        let command = match Path::new(&program).ends_with(KUBECTL_PLUGIN) {
+            true => Self::command().bin_name("kubectl configurator"),
+            false => Self::command(),
+        };
+        Self::from_arg_matches(&command.try_get_matches()?)
+    }
 }
 
 /// Parses the command line and runs the command.
 pub fn main() -> ExitCode {
-    let cli = match Cli::try_parse() {
+    let cli = match Cli::from_command_line() {
         Ok(cli) => cli,
         // For these commands, the usual exit code 2 of a usage error would mean that there are changes.
         Err(error)
@@ -165,14 +210,20 @@ pub fn main() -> ExitCode {
         Command::Replay(args) => replay::replay(&args),
         Command::LoadReplay(args) => load_replay::load_replay(&args),
         Command::Cache(args) => cache::cache(&args),
+        Command::Get(args) => get::get(&args),
+        Command::Status(args) => status::status(&args),
+        Command::Events(args) => events::events(&args),
+        Command::Retry(args) => control::retry(&args),
+        Command::Suspend(args) => control::set_suspended(&args, true),
+        Command::Resume(args) => control::set_suspended(&args, false),
         Command::Rollback(args) => rollback::rollback(&args),
         Command::Flow(args) => flow::flow(&args),
         Command::Approve {
-            kubeconfig,
             object,
             giver,
-        } => flow::approve(kubeconfig, object, giver),
-        Command::Show { kubeconfig, object } => flow::show(kubeconfig, object),
+            cluster,
+        } => flow::approve(cluster, object, giver),
+        Command::Show { object, cluster } => flow::show(cluster, object),
         Command::Sets(args) => sets::sets(&args),
         Command::Plan(args) => plan::plan(args),
         Command::Undo(args) => plan::undo(args),
@@ -182,6 +233,9 @@ pub fn main() -> ExitCode {
         Command::Crds => manifests::print_crds(),
         Command::Rbac(args) => rbac::rbac(&args),
         Command::Kubeconfig { data_dir, output } => kubeconfig::write(&data_dir, output.as_deref()),
+        Command::Doctor(args) => Ok(doctor::doctor(&args)),
+        Command::Completion { shell } => Ok(shell::completion(Cli::command(), shell)),
+        Command::Man { folder } => shell::man(Cli::command(), &folder),
     };
     match done {
         Ok(code) => code,
@@ -233,4 +287,14 @@ fn silence_caught_panics() {
             usual(panic);
         }
     }));
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_command_has_conflicting_options() {
+        Cli::command().debug_assert();
+    }
 }

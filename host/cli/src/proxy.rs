@@ -16,9 +16,10 @@ use kube::Client;
 use kube::client::Body;
 use tower::BoxError;
 
+use crate::connection::ConnectionArgs;
+use crate::embedded;
 use crate::signals::StopSignals;
 use crate::terminal::{GOOD, NAME};
-use crate::{embedded, servers};
 
 /// The maximum size of a request body, in bytes. The API server accepts 3 MiB.
 const MAX_BODY: usize = 4 << 20;
@@ -26,9 +27,8 @@ const MAX_BODY: usize = 4 << 20;
 /// Run the proxy.
 #[derive(Args)]
 pub struct ProxyArgs {
-    /// Kubeconfig of the cluster. Default: the cluster of the Pod this runs in.
-    #[arg(long, value_name = "FILE", env = "KUBECONFIG")]
-    kubeconfig: Option<PathBuf>,
+    #[command(flatten)]
+    connection: ConnectionArgs,
     /// The loopback address to listen on. Port 0 picks a free port.
     #[arg(long, value_name = "ADDR", default_value = "127.0.0.1:0")]
     listen: SocketAddr,
@@ -49,15 +49,15 @@ pub fn proxy(args: &ProxyArgs) -> anyhow::Result<ExitCode> {
 }
 
 async fn serve(args: &ProxyArgs) -> anyhow::Result<()> {
-    let config = servers::cluster_config(args.kubeconfig.as_deref()).await?;
+    let config = args.connection.config().await?;
     ensure!(
         config.cluster_url.scheme_str() == Some("https") && !config.accept_invalid_certs,
         "the proxy sends credentials only to a verified server: use an https address, and remove insecure-skip-tls-verify"
     );
-    let [input, output] =
-        [args.kubeconfig.as_ref(), Some(&args.output)].map(|file| file?.canonicalize().ok());
+    let inputs = args.connection.files();
+    let mut inputs = inputs.iter().flat_map(|file| file.canonicalize());
     ensure!(
-        input.is_none() || input != output,
+        !(args.output.canonicalize()).is_ok_and(|output| inputs.any(|input| input == output)),
         "--output would replace the kubeconfig of the cluster: name another file"
     );
     let api = with_faults(cluster::connect(&config)?.client);

@@ -4,7 +4,7 @@
 //! comment.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::{Context as _, bail, ensure};
@@ -20,9 +20,10 @@ use kube::core::GroupVersionKind;
 use kube::discovery;
 use serde::Serialize;
 
+use crate::connection::ConnectionArgs;
+use crate::embedded;
 use crate::manifests::{self, Manifest};
 use crate::settings::Settings;
-use crate::{embedded, servers};
 
 /// The maximum length of a comment line.
 const WIDTH: usize = 110;
@@ -43,9 +44,8 @@ pub struct RbacArgs {
     /// Omit the permission to write the status of watched objects. Use this if no handler returns `statuses`.
     #[arg(long)]
     no_statuses: bool,
-    /// Look up the watched kinds in this cluster, instead of among the built-in kinds and those in the files.
-    #[arg(long, value_name = "FILE")]
-    kubeconfig: Option<PathBuf>,
+    #[command(flatten)]
+    connection: ConnectionArgs,
     /// Output format.
     #[arg(short, long, value_enum, default_value_t = Form::Manifests)]
     output: Form,
@@ -87,7 +87,7 @@ async fn rights(args: &RbacArgs) -> anyhow::Result<AllRights> {
         !configurators.is_empty(),
         "there is no Configurator in these files"
     );
-    let client = kinds(args.kubeconfig.as_deref(), manifests).await?;
+    let client = kinds(&args.connection, manifests).await?;
     let mut all = AllRights::default();
     all.host.own(&args.namespace);
     for manifest in configurators {
@@ -117,11 +117,11 @@ async fn rights(args: &RbacArgs) -> anyhow::Result<AllRights> {
     Ok(all)
 }
 
-/// Returns a client for API discovery. It uses the cluster of the kubeconfig, or else an embedded API loaded with the definitions from the
-/// files.
-async fn kinds(kubeconfig: Option<&Path>, manifests: Vec<Manifest>) -> anyhow::Result<Client> {
-    if kubeconfig.is_some() {
-        return servers::cluster_client(kubeconfig).await;
+/// Returns a client for API discovery. It uses a cluster only if the command line names one. Otherwise it uses an embedded API with the
+/// definitions from the files.
+async fn kinds(connection: &ConnectionArgs, manifests: Vec<Manifest>) -> anyhow::Result<Client> {
+    if connection.kubeconfig.is_some() || connection.context.is_some() {
+        return connection.client().await;
     }
     let server = embedded::open_api(&Settings::default(), Background::default()).await?;
     let client = Client::new(server, "default");

@@ -8,7 +8,7 @@ use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use configurator_host::recording::{Index, Recording};
 
-use crate::table::table;
+use crate::listing::{Listing, OutputArgs, Row};
 use crate::terminal::{FAINT, NAME};
 
 /// Work with recordings.
@@ -27,6 +27,8 @@ enum Command {
         /// Only recordings whose Configurator, object, uid, digest, outcome or targets contain this text. Repeatable.
         #[arg(long, value_name = "TEXT")]
         filter: Vec<String>,
+        #[command(flatten)]
+        output: OutputArgs,
     },
     /// Convert a recorded run into a scenario: a test that reproduces the run.
     ToScenario {
@@ -47,7 +49,11 @@ enum Command {
 /// When the recording cannot be read, or the scenario cannot be written.
 pub fn record(args: &RecordArgs) -> anyhow::Result<ExitCode> {
     match &args.command {
-        Command::List { folder, filter } => list(folder, filter),
+        Command::List {
+            folder,
+            filter,
+            output,
+        } => list(folder, filter, *output),
         Command::ToScenario {
             recording,
             output,
@@ -56,9 +62,9 @@ pub fn record(args: &RecordArgs) -> anyhow::Result<ExitCode> {
     }
 }
 
-fn list(folder: &Path, filters: &[String]) -> anyhow::Result<ExitCode> {
+fn list(folder: &Path, filters: &[String], output: OutputArgs) -> anyhow::Result<ExitCode> {
     let Index { entries, dropped } = Index::read(folder)?;
-    let mut rows = vec![["TIME", "CONFIGURATOR", "OBJECTS", "OUTCOME", "FILE"].map(str::to_owned)];
+    let mut rows = Vec::new();
     for entry in &entries {
         let own = [entry.configurator.to_string(), entry.outcome.clone()];
         let texts = own
@@ -73,21 +79,37 @@ fn list(folder: &Path, filters: &[String]) -> anyhow::Result<ExitCode> {
         {
             let [configurator, outcome] = own;
             let file = folder.join(&entry.file).display().to_string();
-            rows.push([
-                entry.time.to_string(),
-                configurator,
-                entry.objects.join(","),
-                outcome,
-                file,
-            ]);
+            rows.push(Row {
+                cells: [
+                    entry.time.to_string(),
+                    configurator,
+                    entry.objects.join(","),
+                    outcome,
+                    file.clone(),
+                    entry.digests.join(","),
+                ],
+                name: file,
+                item: serde_json::to_value(entry)?,
+            });
         }
     }
-    anstream::print!("{}", table(&rows));
-    anstream::println!(
-        "{} of {} recordings; {dropped} were dropped",
-        rows.len() - 1,
-        entries.len()
-    );
+    let listing = Listing {
+        header: [
+            "TIME",
+            "CONFIGURATOR",
+            "OBJECTS",
+            "OUTCOME",
+            "FILE",
+            "MODULES",
+        ],
+        wide_columns: 1,
+        rows,
+    };
+    listing.print(output)?;
+    if output.is_table() {
+        let (shown, all) = (listing.rows.len(), entries.len());
+        anstream::println!("{shown} of {all} recordings; {dropped} were dropped");
+    }
     Ok(ExitCode::SUCCESS)
 }
 

@@ -282,7 +282,7 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
     let mut awaited = None;
     let background = embedded::background(settings);
     let (cluster, listener) = if is_cluster {
-        let config = servers::cluster_config(settings.kubeconfig.as_deref()).await?;
+        let config = servers::cluster_config(settings).await?;
         // With `--until-settled`, fail at once instead of waiting for the cluster.
         awaited = (!args.until_settled).then(|| config.cluster_url.to_string());
         (cluster::connect(&config)?, None)

@@ -5,16 +5,15 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use configurator_etcd::{EtcdConfigStore, EtcdOptions};
-use configurator_host::cluster;
 use configurator_host::network::InnerHost;
 use configurator_host::scope::HostScope;
 use configurator_host::shards::Sharding;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use kube::Client;
-use kube::config::{KubeConfigOptions, Kubeconfig};
 use kube::core::Selector;
 use serde::{Deserialize, Serialize};
 
+use crate::connection::ConnectionArgs;
 use crate::settings::Settings;
 
 /// The etcd settings: the table `[etcd]` in the file, or `CONFIGURATOR_ETCD__…` in the environment.
@@ -171,30 +170,21 @@ fn default_host_name() -> String {
     }
 }
 
-/// Returns a client for the cluster of the kubeconfig, or else for the cluster that this Pod runs in.
+/// Returns the host's cluster address and credentials, from the kubeconfig or else from the Pod's service account. Unlike the other
+/// commands, a host never uses a kubeconfig that its settings do not name.
 ///
 /// # Errors
-/// When the kubeconfig or the service account cannot be read.
-pub async fn cluster_client(kubeconfig: Option<&Path>) -> anyhow::Result<Client> {
-    Ok(cluster::connect(&cluster_config(kubeconfig).await?)?.client)
-}
-
-/// Returns the cluster address and credentials, from the kubeconfig or else from the Pod's service account.
-///
-/// # Errors
-/// When the kubeconfig or the service account cannot be read.
-pub async fn cluster_config(kubeconfig: Option<&Path>) -> anyhow::Result<kube::Config> {
-    Ok(match kubeconfig {
-        Some(file) => {
-            let read = Kubeconfig::read_from(file)
-                .with_context(|| format!("cannot read {}", file.display()))?;
-            kube::Config::from_custom_kubeconfig(read, &KubeConfigOptions::default())
-                .await
-                .with_context(|| format!("{} leads nowhere", file.display()))?
-        }
-        None => kube::Config::incluster()
-            .context("this is no Pod with a service account: give --kubeconfig")?,
-    })
+/// Fails if the kubeconfig or the service account cannot be read.
+pub async fn cluster_config(settings: &Settings) -> anyhow::Result<kube::Config> {
+    if settings.kubeconfig.is_none() {
+        return kube::Config::incluster()
+            .context("this is no Pod with a service account: give --kubeconfig");
+    }
+    let connection = ConnectionArgs {
+        kubeconfig: settings.kubeconfig.clone(),
+        context: None,
+    };
+    connection.config().await
 }
 
 /// Returns the etcd config store, if the settings list any members.

@@ -19,6 +19,7 @@ mod logs;
 mod memory;
 mod modules;
 mod offline;
+mod operating;
 mod place;
 mod plan;
 mod probes;

@@ -3,7 +3,6 @@
 mod drawing;
 mod target;
 
-use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
@@ -14,6 +13,7 @@ use configurator_core::machine::state::{NodeState, State, Turn};
 use configurator_core::time::Timestamp;
 use configurator_host::clock::{Clock as _, SystemClock};
 use configurator_host::controller::namespace_beside;
+use configurator_host::objects;
 use configurator_host::resource::command::{Command, CommandPhase, CommandSpec};
 use configurator_host::resource::kind_of;
 use futures::StreamExt;
@@ -25,8 +25,8 @@ use kube::{Client, ResourceExt};
 use serde_json::json;
 
 use self::target::Target;
-use super::servers;
-use super::table::table;
+use super::connection::{NamespaceArgs, ScopeArgs};
+use super::listing::{Listing, OutputArgs, Row};
 use super::terminal::{BAD, GOOD, NAME};
 
 /// The time to wait for the host to respond to a Command.
@@ -35,9 +35,8 @@ const ANSWERED_WITHIN: Duration = Duration::from_secs(30);
 /// Inspect and control the machines of objects.
 #[derive(Args)]
 pub struct FlowArgs {
-    /// Kubeconfig of the cluster. Default: the cluster of the Pod this runs in.
-    #[arg(long, value_name = "FILE", env = "KUBECONFIG", global = true)]
-    kubeconfig: Option<PathBuf>,
+    #[command(flatten)]
+    cluster: NamespaceArgs,
     #[command(subcommand)]
     order: FlowCommand,
 }
@@ -45,9 +44,9 @@ pub struct FlowArgs {
 /// An object of a Configurator.
 #[derive(Args)]
 pub struct Object {
-    /// Configurator: NAMESPACE/NAME, or NAME of a ClusterConfigurator.
+    /// Configurator or ClusterConfigurator: NAME or NAMESPACE/NAME.
     configurator: String,
-    /// Object: NAMESPACE/NAME, or NAME in the namespace `default`.
+    /// Object: NAME or NAMESPACE/NAME.
     object: String,
 }
 
@@ -63,16 +62,23 @@ pub struct RequesterArgs {
     no_wait: bool,
 }
 
+#[derive(Args)]
+struct ListArgs {
+    /// Only objects of this Configurator.
+    configurator: Option<String>,
+    /// Only objects with unfinished work: running, canceled or failed.
+    #[arg(long)]
+    unfinished: bool,
+    #[command(flatten)]
+    scope: ScopeArgs,
+    #[command(flatten)]
+    output: OutputArgs,
+}
+
 #[derive(Subcommand)]
 enum FlowCommand {
     /// List objects and their progress.
-    List {
-        /// Only objects of this Configurator.
-        configurator: Option<String>,
-        /// Only objects with unfinished work: running, canceled or failed.
-        #[arg(long)]
-        unfinished: bool,
-    },
+    List(ListArgs),
     /// Show the steps of an object: state, times, attempts, progress, and what to do about failures.
     Show(Object),
     /// Show the steps again on every change, until the object reaches a terminal phase.
@@ -148,13 +154,8 @@ enum From {
 /// # Errors
 /// Fails if the cluster is unreachable, the object does not exist, or a Command is rejected.
 pub fn flow(args: &FlowArgs) -> anyhow::Result<ExitCode> {
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()?;
-    runtime.block_on(async {
-        let client = servers::cluster_client(args.kubeconfig.as_deref()).await?;
-        follow(&client, &args.order).await
-    })
+    args.cluster
+        .run(async |client| follow(client, &args.order).await)
 }
 
 /// Runs `configurator approve`.
@@ -162,12 +163,12 @@ pub fn flow(args: &FlowArgs) -> anyhow::Result<ExitCode> {
 /// # Errors
 /// Fails in the same cases as [`flow`].
 pub fn approve(
-    kubeconfig: Option<PathBuf>,
+    cluster: NamespaceArgs,
     object: Object,
     giver: RequesterArgs,
 ) -> anyhow::Result<ExitCode> {
     flow(&FlowArgs {
-        kubeconfig,
+        cluster,
         order: FlowCommand::Approve { object, giver },
     })
 }
@@ -176,20 +177,17 @@ pub fn approve(
 ///
 /// # Errors
 /// Fails in the same cases as [`flow`].
-pub fn show(kubeconfig: Option<PathBuf>, object: Object) -> anyhow::Result<ExitCode> {
+pub fn show(cluster: NamespaceArgs, object: Object) -> anyhow::Result<ExitCode> {
     flow(&FlowArgs {
-        kubeconfig,
+        cluster,
         order: FlowCommand::Show(object),
     })
 }
 
 async fn follow(client: &Client, order: &FlowCommand) -> anyhow::Result<ExitCode> {
     let (object, giver, more) = match order {
-        FlowCommand::List {
-            configurator,
-            unfinished,
-        } => {
-            list(client, configurator.as_deref(), *unfinished).await?;
+        FlowCommand::List(args) => {
+            list(client, args).await?;
             return Ok(ExitCode::SUCCESS);
         }
         FlowCommand::Show(object) => {
@@ -334,24 +332,43 @@ async fn user(client: &Client) -> String {
     user.unwrap_or_else(shell)
 }
 
-async fn list(client: &Client, name: Option<&str>, unfinished: bool) -> anyhow::Result<()> {
-    let mut rows = vec![["CONFIGURATOR", "OBJECT", "PHASE", "AT"].map(str::to_owned)];
-    for target in Target::all(client, name).await? {
-        for object in target.list().await? {
-            let key = match object.namespace() {
-                Some(namespace) => format!("{namespace}/{}", object.name_any()),
-                None => object.name_any(),
-            };
+async fn list(client: &Client, args: &ListArgs) -> anyhow::Result<()> {
+    let mut rows = Vec::new();
+    for target in Target::all(client, args.configurator.as_deref()).await? {
+        let configurator = &target.configurator.key;
+        let namespace = match (
+            configurator.namespace.as_str(),
+            args.scope.namespace(client),
+        ) {
+            ("", selected) => selected,
+            (own, selected)
+                if selected.is_empty() || own == selected || args.configurator.is_some() =>
+            {
+                own
+            }
+            _ => continue,
+        };
+        for object in target.list(namespace).await? {
+            let name = objects::key_of(&object).to_string();
             let (phase, at) = match target.state(&object).await {
-                Ok(state) if unfinished && !is_unfinished(&target, &state) => continue,
+                Ok(state) if args.unfinished && !is_unfinished(&target, &state) => continue,
                 Ok(state) => (state.phase.clone(), place_of(&state)),
                 Err(error) => ("?".to_owned(), error.to_string()),
             };
-            rows.push([target.configurator.key.to_string(), key, phase, at]);
+            let (configurator, kind) = (configurator.to_string(), target.resource.kind.clone());
+            rows.push(Row {
+                item: json!({"configurator": configurator, "object": name, "phase": phase, "at": at, "kind": kind}),
+                cells: [configurator, name.clone(), phase, at, kind],
+                name,
+            });
         }
     }
-    anstream::print!("{}", table(&rows));
-    Ok(())
+    let listing = Listing {
+        header: ["CONFIGURATOR", "OBJECT", "PHASE", "AT", "KIND"],
+        wide_columns: 1,
+        rows,
+    };
+    listing.print(args.output)
 }
 
 /// Returns whether work is in progress, was interrupted, or has failed.
@@ -399,10 +416,7 @@ async fn shown(target: &Target, object: &DynamicObject) -> anyhow::Result<String
     let state = target.state(object).await?;
     let now: Timestamp = SystemClock.now();
     let tree = drawing::draw(&target.mode.machine, &state, now);
-    let key = match object.namespace() {
-        Some(namespace) => format!("{namespace}/{}", object.name_any()),
-        None => object.name_any(),
-    };
+    let key = objects::key_of(object);
     Ok(format!(
         "{} {NAME}{key}{NAME:#}\n{tree}",
         target.resource.kind

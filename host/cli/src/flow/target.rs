@@ -17,7 +17,7 @@ use kube::discovery::{self, Scope};
 use kube::{Client, Resource, ResourceExt};
 use serde::de::DeserializeOwned;
 
-use crate::key_of;
+use crate::configurators::find;
 
 /// A Configurator that has a machine, with the API resource of its objects.
 pub(super) struct Target {
@@ -32,13 +32,7 @@ impl Target {
     /// Returns all Configurators that have a machine, or only the named one.
     pub(super) async fn all(client: &Client, name: Option<&str>) -> anyhow::Result<Vec<Self>> {
         let found = match name {
-            Some(name) => {
-                let key = key_of(name)?;
-                let found = resource::get(client, &key).await;
-                let found = found.context("cannot read the Configurators")?;
-                let kind = resource::kind_of(&key).kind;
-                vec![found.with_context(|| format!("there is no {kind} {name:?}"))?]
-            }
+            Some(name) => vec![find(client, name).await?],
             None => resource::list(client)
                 .await
                 .context("cannot read the Configurators")?,
@@ -88,12 +82,14 @@ impl Target {
             .with_context(|| format!("there is no Configurator {name:?}"))
     }
 
-    /// Parses an object reference of the form `NAMESPACE/NAME` or `NAME`.
+    /// Parses an object reference of the form `NAMESPACE/NAME` or `NAME`. The namespace defaults to the Configurator's, then the client's.
     pub(super) fn key(&self, text: &str) -> anyhow::Result<ObjectRef> {
         let (namespace, name) = match text.split_once('/') {
             Some(parts) => parts,
-            None if self.is_namespaced => ("default", text),
-            None => ("", text),
+            None => match self.configurator.key.namespace.as_str() {
+                "" if self.is_namespaced => (self.client.default_namespace(), text),
+                own => (own, text),
+            },
         };
         if name.is_empty() || !self.is_namespaced && !namespace.is_empty() {
             bail!(
@@ -116,10 +112,10 @@ impl Target {
         found.with_context(|| format!("there is no {} {key}", self.resource.kind))
     }
 
-    /// Lists the objects in all namespaces.
-    pub(super) async fn list(&self) -> anyhow::Result<Vec<DynamicObject>> {
-        let params = ListParams::default();
-        let list = self.api("").list(&params).await;
+    /// Lists the objects of a namespace, or of all namespaces if it is empty. Ignores the namespace for a cluster-scoped kind.
+    pub(super) async fn list(&self, namespace: &str) -> anyhow::Result<Vec<DynamicObject>> {
+        let api = self.api(if self.is_namespaced { namespace } else { "" });
+        let list = api.list(&ListParams::default()).await;
         Ok(list
             .with_context(|| format!("cannot list {}", self.resource.plural))?
             .items)

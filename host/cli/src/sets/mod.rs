@@ -3,25 +3,23 @@
 mod drawing;
 
 use std::collections::HashMap;
-use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::{Context as _, bail};
 use clap::{Args, Subcommand};
+use configurator_host::objects;
 use configurator_host::resource::object_set::{MemberSpec, ObjectSet, ObjectSetSpec};
 use kube::api::{Api, ListParams};
 use kube::{Client, ResourceExt as _};
 
-use super::escape::Escaped;
-use super::servers;
-use super::table::table;
+use super::connection::{NamespaceArgs, ScopeArgs};
+use super::listing::{Listing, OutputArgs, Row};
 
 /// Inspect desired sets.
 #[derive(Args)]
 pub struct SetsArgs {
-    /// Kubeconfig of the cluster. Default: the cluster of the Pod this runs in.
-    #[arg(long, value_name = "FILE", env = "KUBECONFIG", global = true)]
-    kubeconfig: Option<PathBuf>,
+    #[command(flatten)]
+    cluster: NamespaceArgs,
     #[command(subcommand)]
     view: View,
 }
@@ -30,12 +28,13 @@ pub struct SetsArgs {
 enum View {
     /// List sets: owner, number of objects, state, and what they wait for.
     List {
-        /// Only sets of this namespace. Default: all namespaces.
-        #[arg(short, long, value_name = "NAMESPACE")]
-        namespace: Option<String>,
         /// Only sets that are not ready.
         #[arg(long)]
         unready: bool,
+        #[command(flatten)]
+        scope: ScopeArgs,
+        #[command(flatten)]
+        output: OutputArgs,
     },
     /// Show the members of a set in the order in which they are created, with the state of each.
     Tree(Owner),
@@ -51,8 +50,7 @@ enum View {
 /// The owner of a set.
 #[derive(Args)]
 struct Owner {
-    /// Owner of the set: NAMESPACE/NAME, or NAME for an object that is cluster-scoped or in the namespace `default`. The name of the
-    /// ObjectSet is also accepted.
+    /// Owner of the set, or its ObjectSet: NAME or NAMESPACE/NAME. The sets of cluster-scoped owners are in the namespace `default`.
     owner: String,
     /// Kind of the owner, if owners of several kinds have the same name.
     #[arg(long, value_name = "KIND")]
@@ -64,21 +62,24 @@ struct Owner {
 /// # Errors
 /// Fails if the cluster is unreachable, or the set or entry does not exist.
 pub fn sets(args: &SetsArgs) -> anyhow::Result<ExitCode> {
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()?;
-    runtime.block_on(async {
-        let client = servers::cluster_client(args.kubeconfig.as_deref()).await?;
-        let text = match &args.view {
-            View::List { namespace, unready } => {
-                list(&client, namespace.as_deref(), *unready).await?
+    args.cluster.run(async |client| {
+        let text: String = match &args.view {
+            View::List {
+                unready,
+                scope,
+                output,
+            } => {
+                list(client, scope.namespace(client), *unready)
+                    .await?
+                    .print(*output)?;
+                return Ok(ExitCode::SUCCESS);
             }
             View::Tree(owner) => {
-                let sets = owner.sets(&client).await?;
+                let sets = owner.sets(client).await?;
                 sets.iter().map(drawing::tree).collect()
             }
             View::Why { owner, entry } => {
-                let sets = owner.sets(&client).await?.into_iter();
+                let sets = owner.sets(client).await?.into_iter();
                 let drawn = sets.map(|set| drawing::why(&set, entry.as_deref()));
                 drawn.collect::<anyhow::Result<String>>()?
             }
@@ -88,11 +89,11 @@ pub fn sets(args: &SetsArgs) -> anyhow::Result<ExitCode> {
     })
 }
 
-/// Returns all sets, each with the members from all pages of its inventory.
-async fn all(client: &Client, namespace: Option<&str>) -> anyhow::Result<Vec<ObjectSet>> {
+/// Returns the sets of a namespace, or of all namespaces if it is empty. Each has the members from all pages of its inventory.
+async fn all(client: &Client, namespace: &str) -> anyhow::Result<Vec<ObjectSet>> {
     let api: Api<ObjectSet> = match namespace {
-        None => Api::all(client.clone()),
-        Some(namespace) => Api::namespaced(client.clone(), namespace),
+        "" => Api::all(client.clone()),
+        namespace => Api::namespaced(client.clone(), namespace),
     };
     let found = api.list(&ListParams::default()).await;
     let found = found.context("cannot read the ObjectSets")?;
@@ -122,34 +123,51 @@ fn inventory_of(page: &ObjectSet) -> (String, String) {
     (owner.uid.clone(), configurator.uid.clone())
 }
 
-async fn list(client: &Client, namespace: Option<&str>, unready: bool) -> anyhow::Result<String> {
-    let header = ["SET", "OWNER", "OBJECTS", "READY", "STATE", "WAITING FOR"];
-    let mut rows = vec![header.map(str::to_owned)];
+async fn list(client: &Client, namespace: &str, unready: bool) -> anyhow::Result<Listing<7>> {
+    let mut rows = Vec::new();
     for set in all(client, namespace).await? {
         let status = set.status.clone().unwrap_or_default();
         if unready && status.state == "Ready" {
             continue;
         }
-        rows.push([
-            format!("{}/{}", set.namespace().unwrap_or_default(), set.name_any()),
-            Escaped(status.owner).to_string(),
-            status.objects.to_string(),
-            status.ready.to_string(),
-            Escaped(status.state).to_string(),
-            Escaped(status.waiting_for).to_string(),
-        ]);
+        let name = objects::key_of(&set).to_string();
+        rows.push(Row {
+            cells: [
+                name.clone(),
+                status.owner,
+                status.objects.to_string(),
+                status.ready.to_string(),
+                status.state,
+                status.waiting_for,
+                set.spec.configurator.name.clone(),
+            ],
+            name,
+            item: serde_json::to_value(set)?,
+        });
     }
-    Ok(table(&rows))
+    Ok(Listing {
+        header: [
+            "SET",
+            "OWNER",
+            "OBJECTS",
+            "READY",
+            "STATE",
+            "WAITING FOR",
+            "CONFIGURATOR",
+        ],
+        wide_columns: 1,
+        rows,
+    })
 }
 
 impl Owner {
     /// Returns the owner's sets, one for each Configurator that manages a set for it.
     async fn sets(&self, client: &Client) -> anyhow::Result<Vec<ObjectSet>> {
         let (namespace, name) = match self.owner.split_once('/') {
-            None => ("default", self.owner.as_str()),
+            None => (client.default_namespace(), self.owner.as_str()),
             Some((namespace, name)) => (namespace, name),
         };
-        let mut sets = all(client, Some(namespace)).await?;
+        let mut sets = all(client, namespace).await?;
         sets.retain(|set| {
             let owner = &set.spec.owner;
             let is_kind = self.kind.as_ref().is_none_or(|kind| *kind == owner.kind);
@@ -158,7 +176,7 @@ impl Owner {
         if sets.is_empty() {
             let kind = self.kind.as_deref().unwrap_or("object");
             bail!(
-                "no {kind} {name:?} in the namespace {namespace:?} has a set; `configurator sets list` lists the owners"
+                "no {kind} {name:?} in the namespace {namespace:?} has a set; `configurator sets list -A` lists the owners"
             );
         }
         Ok(sets)

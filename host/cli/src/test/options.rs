@@ -7,6 +7,8 @@ use anyhow::ensure;
 use clap::{Args, ValueEnum};
 use configurator_host::network::InnerHost;
 
+use crate::connection::ConnectionArgs;
+
 /// The default number of simulated Nodes.
 pub const DEFAULT_NODES: u16 = 3;
 
@@ -80,9 +82,8 @@ pub struct Options {
     /// Host with a non-public address that tests may reach, such as 127.0.0.1:9090. Repeatable.
     #[arg(long, value_name = "HOST")]
     pub inner_host: Vec<InnerHost>,
-    /// With --on cluster: kubeconfig of the cluster. Default: the cluster of the Pod this runs in.
-    #[arg(long, value_name = "FILE", env = "KUBECONFIG")]
-    pub kubeconfig: Option<PathBuf>,
+    #[command(flatten)]
+    pub connection: ConnectionArgs,
     /// With --on cluster: do not delete the tests and the objects that they own.
     #[arg(long)]
     pub keep: bool,

@@ -18,7 +18,7 @@ use super::sandbox::{Attempt, Recordings, Sandbox, TestRunResult};
 use super::suite::Suite;
 use crate::settings::user_folder;
 use crate::signals::StopSignals;
-use crate::{manifests, servers, simulate};
+use crate::{manifests, simulate};
 
 /// The time between two frames of a spinner.
 const FRAME: Duration = Duration::from_millis(100);
@@ -58,7 +58,7 @@ impl Runner {
                 )
             }
             Place::Cluster => {
-                let client = servers::cluster_client(options.kubeconfig.as_deref()).await?;
+                let client = options.connection.client().await?;
                 let namespaces = suite
                     .cases
                     .iter()

@@ -1,0 +1,97 @@
+//! `configurator events`.
+
+use std::process::ExitCode;
+
+use anyhow::Result;
+use clap::Args;
+use configurator_core::request::ObjectRef;
+use configurator_host::resource::Configurator;
+use jiff::Timestamp;
+use k8s_openapi::api::core::v1::Event;
+use kube::ResourceExt as _;
+use kube::api::{Api, ListParams};
+
+use super::{ConfiguratorArgs, explained};
+use crate::listing::{Listing, OutputArgs, Row};
+
+/// List Events.
+#[derive(Args)]
+pub struct EventsArgs {
+    #[command(flatten)]
+    configurator: ConfiguratorArgs,
+    /// Only warnings.
+    #[arg(long)]
+    warnings: bool,
+    #[command(flatten)]
+    output: OutputArgs,
+}
+
+/// Lists the Events that hosts published about a Configurator and about objects of its watched kind, oldest first. An Event does not name
+/// its Configurator, so the list includes the Events of other Configurators that watch the same kind.
+///
+/// # Errors
+/// Fails if the Configurator or the Events cannot be read.
+pub fn events(args: &EventsArgs) -> Result<ExitCode> {
+    args.configurator.run(async |client, found| {
+        let api: Api<Event> = match found.namespace() {
+            Some(namespace) => Api::namespaced(client.clone(), &namespace),
+            None => Api::all(client.clone()),
+        };
+        let params = ListParams::default().fields(match args.warnings {
+            true => "reportingComponent=configurator,type=Warning",
+            false => "reportingComponent=configurator",
+        });
+        let list = api.list(&params).await;
+        let list = list.map_err(|error| explained(&error).context("cannot list events"))?;
+        let mut events = list.items;
+        events.retain(|event| concerns(event, &found));
+        events.sort_by_key(last_seen);
+        let listing = Listing {
+            header: [
+                "TIME", "TYPE", "REASON", "OBJECT", "MESSAGE", "COUNT", "ACTION",
+            ],
+            wide_columns: 2,
+            rows: events.iter().map(row).collect(),
+        };
+        listing.print(args.output)?;
+        Ok(ExitCode::SUCCESS)
+    })
+}
+
+fn concerns(event: &Event, configurator: &Configurator) -> bool {
+    let (object, watch) = (&event.involved_object, &configurator.spec.watch);
+    object.uid == configurator.metadata.uid
+        || object.kind.as_ref() == Some(&watch.kind)
+            && object.api_version.as_ref() == Some(&watch.api_version)
+}
+
+fn last_seen(event: &Event) -> Option<Timestamp> {
+    let repeated = event
+        .series
+        .as_ref()
+        .and_then(|series| series.last_observed_time.as_ref());
+    repeated.or(event.event_time.as_ref()).map(|time| time.0)
+}
+
+fn row(event: &Event) -> Row<7> {
+    let text = |field: &Option<String>| field.clone().unwrap_or_default();
+    let object = &event.involved_object;
+    let key = ObjectRef {
+        namespace: text(&object.namespace),
+        name: text(&object.name),
+    };
+    let count = event.series.as_ref().and_then(|series| series.count);
+    Row {
+        name: configurator_host::objects::key_of(event).to_string(),
+        cells: [
+            last_seen(event).map_or_else(String::new, |time| format!("{time:.0}")),
+            text(&event.type_),
+            text(&event.reason),
+            format!("{} {key}", text(&object.kind)),
+            text(&event.message),
+            count.unwrap_or(1).to_string(),
+            text(&event.action),
+        ],
+        item: serde_json::json!(event),
+    }
+}

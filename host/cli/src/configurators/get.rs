@@ -1,0 +1,93 @@
+//! `configurator get`.
+
+use std::process::ExitCode;
+
+use anyhow::Result;
+use clap::Args;
+use configurator_host::objects::{self, items, text};
+use configurator_host::resource::{ClusterConfigurator, Configurator};
+use kube::api::{ApiResource, DynamicObject, ListParams, TypeMeta};
+use serde_json::Value;
+
+use super::{explained, is_forbidden};
+use crate::connection::{NamespaceArgs, ScopeArgs};
+use crate::listing::{Listing, OutputArgs, Row};
+use crate::terminal::WAITING;
+
+/// List Configurators.
+#[derive(Args)]
+pub struct GetArgs {
+    #[command(flatten)]
+    scope: ScopeArgs,
+    #[command(flatten)]
+    output: OutputArgs,
+    #[command(flatten)]
+    cluster: NamespaceArgs,
+}
+
+/// Lists the ClusterConfigurators, and the Configurators of a namespace. Only warns if the user may not list ClusterConfigurators.
+///
+/// # Errors
+/// Fails if a request fails.
+pub fn get(args: &GetArgs) -> Result<ExitCode> {
+    args.cluster.run(async |client| {
+        let mut rows = Vec::new();
+        let cluster = ApiResource::erase::<ClusterConfigurator>(&());
+        let namespaced = ApiResource::erase::<Configurator>(&());
+        for (kind, namespace) in [(&cluster, ""), (&namespaced, args.scope.namespace(client))] {
+            let api = objects::of(client.clone(), kind, namespace);
+            match api.list(&ListParams::default()).await {
+                Ok(list) => rows.extend(list.into_iter().map(|object| row(kind, object))),
+                Err(error) if is_forbidden(&error) && *kind == cluster => {
+                    anstream::eprintln!("{WAITING}warning:{WAITING:#} {}", explained(&error));
+                }
+                Err(error) => {
+                    return Err(explained(&error).context(format!("cannot list {}", kind.plural)));
+                }
+            }
+        }
+        let listing = Listing {
+            header: [
+                "NAME", "WATCHES", "READY", "REASON", "OBJECTS", "FAILED", "MODE", "MODULE",
+                "MESSAGE",
+            ],
+            wide_columns: 3,
+            rows,
+        };
+        listing.print(args.output)?;
+        Ok(ExitCode::SUCCESS)
+    })
+}
+
+/// Reads the cells from untyped JSON, so that the list also shows objects that this version cannot parse.
+fn row(kind: &ApiResource, mut object: DynamicObject) -> Row<9> {
+    object.types = Some(TypeMeta {
+        api_version: kind.api_version.clone(),
+        kind: kind.kind.clone(),
+    });
+    let name = objects::key_of(&object).to_string();
+    let item = serde_json::json!(object);
+    let mut conditions = items(&item, "/status/conditions").iter();
+    let ready = conditions.find(|condition| text(condition, "/type") == "Ready");
+    let ready = |field| cell(ready.and_then(|condition| condition.get(field)));
+    let cells = [
+        name.clone(),
+        cell(item.pointer("/spec/watch/kind")),
+        ready("status"),
+        ready("reason"),
+        cell(item.pointer("/status/counts/objects")),
+        cell(item.pointer("/status/counts/failed")),
+        cell(item.pointer("/status/mode")),
+        cell(item.pointer("/status/module")),
+        ready("message"),
+    ];
+    Row { name, cells, item }
+}
+
+fn cell(value: Option<&Value>) -> String {
+    match value {
+        Some(Value::String(text)) => text.clone(),
+        Some(other) => other.to_string(),
+        None => "-".to_owned(),
+    }
+}

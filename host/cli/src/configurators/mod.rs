@@ -1,0 +1,94 @@
+//! The commands that inspect and control the Configurators of a cluster.
+
+pub mod control;
+pub mod events;
+pub mod get;
+pub mod rollback;
+pub mod status;
+
+use anyhow::{Result, anyhow, bail};
+use clap::Args;
+use configurator_core::request::ObjectRef;
+use configurator_host::objects;
+use configurator_host::resource::{self, Configurator};
+use kube::Client;
+use kube::api::{Patch, PatchParams};
+use serde_json::Value;
+
+use crate::connection::NamespaceArgs;
+
+/// One Configurator of a cluster.
+#[derive(Args)]
+pub struct ConfiguratorArgs {
+    /// Configurator or ClusterConfigurator: NAME, NAMESPACE/NAME, or /NAME for only a ClusterConfigurator.
+    configurator: String,
+    #[command(flatten)]
+    cluster: NamespaceArgs,
+}
+
+impl ConfiguratorArgs {
+    /// Fetches the Configurator and runs a command with it.
+    fn run<T>(&self, command: impl AsyncFnOnce(&Client, Configurator) -> Result<T>) -> Result<T> {
+        (self.cluster)
+            .run(async |client| command(client, find(client, &self.configurator).await?).await)
+    }
+}
+
+/// Fetches a Configurator by the name that a user gave. A plain `NAME` is a Configurator in the client's namespace or a ClusterConfigurator.
+/// The user needs permission to read only the one that exists.
+///
+/// # Errors
+/// Fails if the name is malformed or ambiguous, if the Configurator does not exist, or if a request fails.
+pub async fn find(client: &Client, text: &str) -> Result<Configurator> {
+    let namespace = client.default_namespace();
+    let (namespaces, name) = match text.split_once('/') {
+        Some((namespace, name)) => (vec![namespace], name),
+        None => (vec![namespace, ""], text),
+    };
+    if name.is_empty() || name.contains('/') {
+        bail!("invalid Configurator name {text:?}; write NAME or NAMESPACE/NAME");
+    }
+    let (mut found, mut denied) = (Vec::new(), None);
+    for namespace in &namespaces {
+        let key = ObjectRef {
+            namespace: (*namespace).to_owned(),
+            name: name.to_owned(),
+        };
+        match resource::get(client, &key).await {
+            Ok(configurator) => found.extend(configurator),
+            Err(error) if is_forbidden(&error) => denied = denied.or(Some(explained(&error))),
+            Err(error) => return Err(explained(&error).context(format!("cannot read {key}"))),
+        }
+    }
+    let missing = || {
+        let place = match namespaces[..] {
+            [_, _] => format!(" in the namespace {namespace:?} or among the ClusterConfigurators"),
+            _ => String::new(),
+        };
+        format!("{text:?} not found{place}; `configurator get -A` lists the Configurators")
+    };
+    match (found.pop(), found.pop(), denied) {
+        (Some(only), None, _) => Ok(only),
+        (Some(_), Some(_), _) => bail!(
+            "{name:?} is ambiguous; write {namespace}/{name} for the Configurator, or /{name} for the ClusterConfigurator"
+        ),
+        (None, _, Some(denied)) => Err(denied.context(missing())),
+        (None, _, None) => bail!(missing()),
+    }
+}
+
+/// Sends a JSON merge patch for a Configurator.
+async fn patch(client: &Client, key: &ObjectRef, patch: &Value) -> Result<()> {
+    let api = objects::of(client.clone(), &resource::kind_of(key), &key.namespace);
+    let (params, patch) = (PatchParams::default(), Patch::Merge(patch));
+    let patched = api.patch(&key.name, &params, &patch).await;
+    patched.map(drop).map_err(|error| explained(&error))
+}
+
+fn is_forbidden(error: &kube::Error) -> bool {
+    matches!(error, kube::Error::Api(status) if status.code == 403)
+}
+
+fn explained(error: &kube::Error) -> anyhow::Error {
+    anyhow!(objects::explained(error))
+}

@@ -1,0 +1,61 @@
+//! `configurator rollback`.
+
+use std::process::ExitCode;
+
+use anyhow::bail;
+use clap::Args;
+use configurator_host::controller::canary::ROLLBACK_ANNOTATION;
+use configurator_host::resource::Configurator;
+use kube::{Client, ResourceExt as _};
+use serde_json::json;
+
+use super::{ConfiguratorArgs, patch};
+use crate::terminal::{FAINT, NAME};
+
+/// Pin a Configurator to its previous module.
+#[derive(Args)]
+pub struct RollbackArgs {
+    #[command(flatten)]
+    configurator: ConfiguratorArgs,
+    /// Digest of the module to pin. Default: the previous module or, during a canary, the module that most objects use.
+    #[arg(long, value_name = "DIGEST")]
+    to: Option<String>,
+}
+
+/// Pins the Configurator to a module that it ran earlier. The module takes effect immediately and stays in use even if the source changes.
+///
+/// # Errors
+/// Fails if no earlier module is known or the cluster rejects the change.
+pub fn rollback(args: &RollbackArgs) -> anyhow::Result<ExitCode> {
+    (args.configurator).run(async |client, found| pin(client, &found, args.to.as_deref()).await)
+}
+
+async fn pin(client: &Client, found: &Configurator, to: Option<&str>) -> anyhow::Result<ExitCode> {
+    let name = found.key();
+    let status = found.status.clone().unwrap_or_default();
+    let back = match (to, &status.canary) {
+        (Some(digest), _) => Some(digest.to_owned()),
+        (None, Some(_)) => status.module_digest.clone(),
+        (None, None) => status.previous_module_digest.clone(),
+    };
+    let Some(back) = back else {
+        bail!("{name} has no previous module; pass --to with a digest from `configurator inspect`");
+    };
+    // A pinned module may still be a canary, or may have been rejected because no module is known for the other objects. A rollback to that
+    // module applies it to all objects.
+    let has_asked = found.annotations().get(ROLLBACK_ANNOTATION) == Some(&back);
+    if has_asked && found.spec.module.digest.as_ref() == Some(&back) {
+        bail!("{name} is already pinned to {back}");
+    }
+    let pinned = json!({
+        "metadata": {
+            "resourceVersion": found.resource_version(),
+            "annotations": {ROLLBACK_ANNOTATION: back},
+        },
+        "spec": {"module": {"digest": back}},
+    });
+    patch(client, &name, &pinned).await?;
+    anstream::println!("{NAME}{name}{NAME:#} is pinned to {back}");
+    anstream::println!("{FAINT}to follow the source again, remove spec.module.digest{FAINT:#}");
+    Ok(ExitCode::SUCCESS)
+}

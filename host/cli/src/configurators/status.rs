@@ -1,0 +1,133 @@
+//! `configurator status`.
+
+use std::process::ExitCode;
+
+use anyhow::Result;
+use configurator_core::request::ObjectRef;
+use configurator_host::resource::{self, Configurator, ConfiguratorStatus};
+
+use super::ConfiguratorArgs;
+use crate::escape::Escaped;
+use crate::table::table;
+use crate::terminal::{NAME, WAITING};
+
+/// Prints the conditions, the modules, and the failed and delayed objects of a Configurator.
+///
+/// # Errors
+/// Fails if the Configurator cannot be read. An unhealthy Configurator does not cause an error.
+pub fn status(args: &ConfiguratorArgs) -> Result<ExitCode> {
+    args.run(async |_, found| {
+        anstream::print!("{}", describe(&found));
+        Ok(ExitCode::SUCCESS)
+    })
+}
+
+fn describe(configurator: &Configurator) -> String {
+    let key = configurator.key();
+    let mut text = format!("{} {NAME}{key}{NAME:#}\n", resource::kind_of(&key).kind);
+    let Some(status) = &configurator.status else {
+        return text
+            + "No host has reported a status. Check that a host runs and selects this Configurator.\n";
+    };
+    if status.observed_generation != configurator.metadata.generation {
+        text +=
+            &format!("{WAITING}The status does not reflect the latest change yet.{WAITING:#}\n");
+    }
+    text += &escaped_table(summary(status).into_iter());
+    let conditions = status.conditions.iter().map(|condition| {
+        [
+            &condition.type_,
+            &condition.status,
+            &condition.reason,
+            &condition.message,
+        ]
+        .map(String::clone)
+    });
+    text += &section(["CONDITION", "STATUS", "REASON", "MESSAGE"], conditions);
+    let failures = status.failures.iter().map(|failure| {
+        [
+            object(&failure.namespace, &failure.name),
+            failure.kind.clone(),
+            failure.request.clone(),
+            failure.attempts.to_string(),
+            failure.message.clone(),
+        ]
+    });
+    text += &section(
+        ["FAILED", "FAULT", "REQUEST", "ATTEMPTS", "MESSAGE"],
+        failures,
+    );
+    let delays = status.delayed.iter().map(|delay| {
+        [
+            object(&delay.namespace, &delay.name),
+            delay.kind.clone(),
+            delay.request.clone(),
+            delay.refusals.to_string(),
+            delay.message.clone(),
+        ]
+    });
+    text += &section(
+        ["DELAYED", "FAULT", "REQUEST", "REFUSALS", "MESSAGE"],
+        delays,
+    );
+    if !status.failures.is_empty() {
+        text += &format!("\nAfter you fix the cause, run `configurator retry {key}`.\n");
+    }
+    text
+}
+
+/// Returns a label and a value for each fact that the status has.
+fn summary(status: &ConfiguratorStatus) -> Vec<[String; 2]> {
+    let counts = status.counts.map(|counts| {
+        format!(
+            "{} ({} failed, {} delayed)",
+            counts.objects, counts.failed, counts.delayed
+        )
+    });
+    let canary = status.canary.as_ref().map(|canary| {
+        format!(
+            "{} on {} % of the objects; {} of {} runs were faulty",
+            canary.digest, canary.percent, canary.faults, canary.runs
+        )
+    });
+    let rolled_back = (status.rolled_back.as_ref())
+        .map(|canary| format!("{}: {}", canary.digest, canary.message));
+    let hosts = Vec::from_iter(status.hosts.iter().map(|host| host.name.as_str()));
+    let facts = [
+        ("Objects:", counts),
+        ("Module:", status.module_digest.clone()),
+        ("Previous module:", status.previous_module_digest.clone()),
+        ("Canary:", canary),
+        ("Rolled back:", rolled_back),
+        ("Hosts:", (!hosts.is_empty()).then(|| hosts.join(", "))),
+    ];
+    let known = |(label, value): (&str, Option<String>)| Some([label.to_owned(), value?]);
+    facts.into_iter().filter_map(known).collect()
+}
+
+/// Returns a table after a blank line, or nothing if there are no rows.
+fn section<const N: usize>(
+    header: [&str; N],
+    rows: impl ExactSizeIterator<Item = [String; N]>,
+) -> String {
+    match rows.len() {
+        0 => String::new(),
+        _ => format!(
+            "\n{}",
+            escaped_table(std::iter::once(header.map(str::to_owned)).chain(rows))
+        ),
+    }
+}
+
+fn escaped_table<const N: usize>(rows: impl Iterator<Item = [String; N]>) -> String {
+    let rows = rows.map(|row| row.map(|cell| Escaped(cell).to_string()));
+    table(&Vec::from_iter(rows))
+}
+
+fn object(namespace: &str, name: &str) -> String {
+    let key = ObjectRef {
+        namespace: namespace.to_owned(),
+        name: name.to_owned(),
+    };
+    key.to_string()
+}

@@ -1,0 +1,131 @@
+//! The options that select a cluster and a namespace. They follow kubectl's rules.
+
+use std::env;
+use std::path::PathBuf;
+
+use anyhow::{Context as _, Result, ensure};
+use clap::Args;
+use configurator_host::cluster;
+use kube::config::{KubeConfigOptions, Kubeconfig};
+use kube::{Client, Config};
+
+/// The cluster that a command connects to.
+#[derive(Args, Clone, Default)]
+pub struct ConnectionArgs {
+    /// Kubeconfig file. Default: the files in KUBECONFIG, then ~/.kube/config, then the cluster of the Pod this runs in.
+    #[arg(long, value_name = "FILE", global = true)]
+    pub kubeconfig: Option<PathBuf>,
+    /// Context of the kubeconfig. Default: the current context.
+    #[arg(long, value_name = "NAME", global = true)]
+    pub context: Option<String>,
+}
+
+/// The cluster and the namespace that a command works in.
+#[derive(Args)]
+pub struct NamespaceArgs {
+    #[command(flatten)]
+    connection: ConnectionArgs,
+    /// Namespace. Default: the namespace of the context.
+    #[arg(short, long, value_name = "NAMESPACE", global = true)]
+    namespace: Option<String>,
+}
+
+/// The namespaces that a list covers.
+#[derive(Args, Clone, Copy)]
+pub struct ScopeArgs {
+    /// List across all namespaces.
+    #[arg(short = 'A', long)]
+    all_namespaces: bool,
+}
+
+impl ConnectionArgs {
+    /// Returns the kubeconfig files in order of precedence. Skips missing files, unless `--kubeconfig` names them.
+    pub fn files(&self) -> Vec<PathBuf> {
+        if let Some(file) = &self.kubeconfig {
+            return vec![file.clone()];
+        }
+        let mut files = match env::var_os("KUBECONFIG").filter(|list| !list.is_empty()) {
+            Some(list) => env::split_paths(&list).collect(),
+            None => Vec::from_iter(env::home_dir().map(|home| home.join(".kube/config"))),
+        };
+        files.retain(|file| file.exists());
+        files
+    }
+
+    /// Returns the address and credentials of the cluster.
+    ///
+    /// # Errors
+    /// Fails if a kubeconfig is invalid, if the context is missing, or if there is neither a kubeconfig nor a service account.
+    pub async fn config(&self) -> Result<Config> {
+        let files = self.files();
+        if files.is_empty() && self.context.is_none() {
+            return Config::incluster().ok().context(
+                "no kubeconfig found, and this process does not run in a Pod; pass --kubeconfig or set KUBECONFIG",
+            );
+        }
+        let mut merged = Kubeconfig::default();
+        for file in files {
+            merged = Kubeconfig::read_from(&file)
+                .and_then(|next| merged.merge(next))
+                .with_context(|| format!("cannot read {}", file.display()))?;
+        }
+        let context = self.context.as_ref().or(merged.current_context.as_ref());
+        let context = context
+            .filter(|name| !name.is_empty())
+            .context("the kubeconfig has no current context; pass --context")?
+            .clone();
+        ensure!(
+            merged.contexts.iter().any(|known| known.name == context),
+            "the kubeconfig has no context {context:?}; `kubectl config get-contexts` lists the contexts"
+        );
+        let options = KubeConfigOptions {
+            context: Some(context.clone()),
+            ..KubeConfigOptions::default()
+        };
+        let config = Config::from_custom_kubeconfig(merged, &options).await;
+        config.with_context(|| format!("cannot use the context {context:?}"))
+    }
+
+    /// Returns a client for the cluster.
+    ///
+    /// # Errors
+    /// Fails like [`config`](Self::config), or if a certificate is unusable.
+    pub async fn client(&self) -> Result<Client> {
+        Ok(cluster::connect(&self.config().await?)?.client)
+    }
+}
+
+impl NamespaceArgs {
+    /// Returns a client whose default namespace is the selected one.
+    ///
+    /// # Errors
+    /// Fails like [`ConnectionArgs::client`].
+    pub async fn client(&self) -> Result<Client> {
+        let mut config = self.connection.config().await?;
+        if let Some(namespace) = self.namespace.clone().filter(|name| !name.is_empty()) {
+            config.default_namespace = namespace;
+        }
+        Ok(cluster::connect(&config)?.client)
+    }
+
+    /// Connects to the cluster and runs a command on the current thread.
+    ///
+    /// # Errors
+    /// Fails like [`client`](Self::client), or if the command fails.
+    pub fn run<T>(&self, command: impl AsyncFnOnce(&Client) -> Result<T>) -> Result<T> {
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_all()
+            .build()?;
+        runtime.block_on(async { command(&self.client().await?).await })
+    }
+}
+
+impl ScopeArgs {
+    /// Returns the namespace to list. It is empty for all namespaces.
+    pub fn namespace(self, client: &Client) -> &str {
+        match self.all_namespaces {
+            true => "",
+            false => client.default_namespace(),
+        }
+    }
+}

@@ -1,0 +1,249 @@
+//! `configurator doctor`: checks the environment, and explains how to fix each problem.
+
+use std::process::{Command, ExitCode, Stdio};
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, anyhow, ensure};
+use clap::Args;
+use configurator_host::objects;
+use jiff::fmt::rfc2822::DateTimeParser;
+use jiff::{SignedDuration, Timestamp};
+use k8s_openapi::api::authorization::v1::{
+    ResourceAttributes, SelfSubjectAccessReview, SelfSubjectAccessReviewSpec,
+};
+use kube::Client;
+use kube::api::{Api, PostParams};
+
+use crate::cache::CacheFolderArgs;
+use crate::connection::NamespaceArgs;
+use crate::escape::Escaped;
+use crate::terminal::{BAD, GOOD, WAITING};
+
+/// The API group of the host's resources.
+const GROUP: &str = "configurator.dev";
+/// The time that each check of the cluster may take.
+const TIMEOUT: Duration = Duration::from_secs(10);
+/// The largest accepted difference between the local clock and the API server's clock.
+const MAX_SKEW: SignedDuration = SignedDuration::from_secs(10);
+/// Each build tool's command for its version, and the languages that need the tool.
+const TOOLS: [(&str, &str, &str); 4] = [
+    ("cargo", "--version", "Rust"),
+    ("go", "version", "Go"),
+    ("node", "--version", "JavaScript or TypeScript"),
+    ("python3", "--version", "Python or C"),
+];
+/// The verbs, groups and resources that the commands for a cluster use.
+const PERMISSIONS: [(&str, &str, &str); 6] = [
+    ("get", GROUP, "configurators"),
+    ("list", GROUP, "configurators"),
+    ("patch", GROUP, "configurators"),
+    ("create", GROUP, "commands"),
+    ("list", GROUP, "objectsets"),
+    ("list", "", "events"),
+];
+
+/// Check the environment.
+#[derive(Args)]
+pub struct DoctorArgs {
+    /// Check only the tools and the cache.
+    #[arg(long)]
+    no_cluster: bool,
+    #[command(flatten)]
+    cache: CacheFolderArgs,
+    #[command(flatten)]
+    cluster: NamespaceArgs,
+}
+
+/// Prints one line per check. The exit code is 1 if a check fails. A missing tool is only a warning, because each language is optional.
+pub fn doctor(args: &DoctorArgs) -> ExitCode {
+    for (program, argument, languages) in TOOLS {
+        match version(program, argument) {
+            Some(version) => drop(report(program, Ok(version))),
+            None => anstream::println!(
+                "{WAITING}!{WAITING:#} {program}: not found; to build modules in {languages}, install it and add it to PATH"
+            ),
+        }
+    }
+    let mut is_healthy = report("cache", check_cache(&args.cache));
+    if !args.no_cluster {
+        let checked = args
+            .cluster
+            .run(async |client| Ok(check_cluster(client).await));
+        is_healthy &= checked.unwrap_or_else(|error| report("cluster", Err(error)));
+    }
+    match is_healthy {
+        true => ExitCode::SUCCESS,
+        false => ExitCode::FAILURE,
+    }
+}
+
+/// Prints the result of a check, and returns whether it passed.
+fn report(check: &str, result: Result<String>) -> bool {
+    match &result {
+        Ok(detail) => anstream::println!("{GOOD}✓{GOOD:#} {check}: {}", Escaped(detail)),
+        Err(error) => {
+            anstream::println!(
+                "{BAD}✗{BAD:#} {check}: {}",
+                Escaped(crate::explained(error))
+            );
+        }
+    }
+    result.is_ok()
+}
+
+fn version(program: &str, argument: &str) -> Option<String> {
+    let output = Command::new(program)
+        .arg(argument)
+        .stdin(Stdio::null())
+        .output();
+    let output = output.ok().filter(|output| output.status.success())?;
+    Some(String::from_utf8_lossy(&output.stdout).trim().to_owned())
+}
+
+fn check_cache(args: &CacheFolderArgs) -> Result<String> {
+    let cache = args.open()?;
+    let mut modules = cache.list().context("cannot read the folder")?;
+    modules.retain(|module| module.fits);
+    let damaged = modules
+        .iter()
+        .filter_map(|module| cache.verify(module))
+        .count();
+    ensure!(
+        damaged == 0,
+        "{damaged} of {} compiled modules are unusable; run `configurator cache prune`",
+        modules.len()
+    );
+    Ok(format!("{} compiled modules", modules.len()))
+}
+
+async fn check_cluster(client: &Client) -> bool {
+    if !report("cluster", timely(check_server(client)).await) {
+        return false;
+    }
+    report("clock", timely(check_clock(client)).await)
+        & report("resources", timely(check_resources(client)).await)
+        & report("permissions", timely(check_permissions(client)).await)
+}
+
+async fn timely(check: impl Future<Output = Result<String>>) -> Result<String> {
+    let result = tokio::time::timeout(TIMEOUT, check).await;
+    result.map_err(|_| {
+        anyhow!("no response within {TIMEOUT:?}; check the server's address and your network")
+    })?
+}
+
+async fn check_server(client: &Client) -> Result<String> {
+    let version = client.apiserver_version().await.map_err(|error| {
+        anyhow!(
+            "{}; check the address and credentials in the kubeconfig",
+            objects::explained(&error)
+        )
+    })?;
+    Ok(format!("Kubernetes {}", version.git_version))
+}
+
+async fn check_clock(client: &Client) -> Result<String> {
+    let request = http::Request::get("/version").body(kube::client::Body::empty())?;
+    let sent = Timestamp::now();
+    let response = client.send(request).await?;
+    let date = response.headers().get(http::header::DATE);
+    let date = date.context("the response has no Date header; check whether a proxy removes it")?;
+    check_skew(
+        DateTimeParser::new().parse_timestamp(date)?,
+        sent,
+        Timestamp::now(),
+    )
+}
+
+/// Compares the server's time with the interval of the request, so that a slow response does not count as skew.
+fn check_skew(server: Timestamp, sent: Timestamp, received: Timestamp) -> Result<String> {
+    let skew = sent
+        .duration_since(server)
+        .max(server.duration_since(received));
+    ensure!(
+        skew <= MAX_SKEW,
+        "this machine and the API server differ by {} s; synchronize both with NTP",
+        skew.as_secs()
+    );
+    Ok(format!("within {} s of the API server", MAX_SKEW.as_secs()))
+}
+
+async fn check_resources(client: &Client) -> Result<String> {
+    let served = match client
+        .list_api_group_resources(&format!("{GROUP}/v1alpha1"))
+        .await
+    {
+        Ok(list) => list.resources,
+        Err(error) if objects::is_missing(&error) => Vec::new(),
+        Err(error) => return Err(anyhow!(objects::explained(&error))),
+    };
+    let definitions = configurator_host::resource::definitions();
+    let plurals = definitions
+        .iter()
+        .map(|crd| objects::text(crd, "/spec/names/plural"));
+    let missing = Vec::from_iter(plurals.filter(|name| served.iter().all(|one| one.name != *name)));
+    ensure!(
+        missing.is_empty(),
+        "the cluster does not serve {}; run `configurator crds | kubectl apply --server-side -f -`",
+        missing.join(", ")
+    );
+    Ok(format!("all kinds of {GROUP} are installed"))
+}
+
+async fn check_permissions(client: &Client) -> Result<String> {
+    let namespace = client.default_namespace();
+    let api: Api<SelfSubjectAccessReview> = Api::all(client.clone());
+    let mut denied = Vec::new();
+    for (verb, group, resource) in PERMISSIONS {
+        let attributes = ResourceAttributes {
+            namespace: Some(namespace.to_owned()),
+            verb: Some(verb.to_owned()),
+            group: Some(group.to_owned()),
+            resource: Some(resource.to_owned()),
+            ..ResourceAttributes::default()
+        };
+        let review = SelfSubjectAccessReview {
+            spec: SelfSubjectAccessReviewSpec {
+                resource_attributes: Some(attributes),
+                ..SelfSubjectAccessReviewSpec::default()
+            },
+            ..SelfSubjectAccessReview::default()
+        };
+        let review = api.create(&PostParams::default(), &review).await;
+        let review = review.map_err(|error| anyhow!(objects::explained(&error)))?;
+        if !review.status.is_some_and(|status| status.allowed) {
+            denied.push(format!("{verb} {resource}"));
+        }
+    }
+    ensure!(
+        denied.is_empty(),
+        "in the namespace {namespace:?} you may not {}; ask for a Role that allows this, or pass --namespace",
+        denied.join(", ")
+    );
+    Ok(format!(
+        "you can manage Configurators in the namespace {namespace:?}"
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use expect_test::expect;
+
+    use super::*;
+
+    #[test]
+    fn skew_counts_in_both_directions_but_a_slow_response_does_not() {
+        let lines = [
+            [100, 100, 101],
+            [130, 100, 160],
+            [40, 100, 101],
+            [161, 100, 101],
+        ]
+        .map(|times| {
+            let [server, sent, received] =
+                times.map(|second| Timestamp::from_second(second).unwrap());
+            check_skew(server, sent, received).unwrap_or_else(|error| error.to_string()) + "\n"
+        });
+        expect![[]].assert_eq(&lines.concat());
+    }
+}

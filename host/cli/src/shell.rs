@@ -1,0 +1,28 @@
+//! `configurator completion` and `configurator man`.
+
+use std::fs;
+use std::path::Path;
+use std::process::ExitCode;
+
+use anyhow::{Context as _, Result};
+use clap::Command;
+use clap_complete::Shell;
+
+/// Prints the completion script for a shell.
+pub fn completion(mut command: Command, shell: Shell) -> ExitCode {
+    let (name, mut script) = (command.get_name().to_owned(), Vec::new());
+    clap_complete::generate(shell, &mut command, name, &mut script);
+    anstream::print!("{}", String::from_utf8_lossy(&script));
+    ExitCode::SUCCESS
+}
+
+/// Writes one manual page per command to a folder, which it creates if needed.
+///
+/// # Errors
+/// Fails if a file cannot be written.
+pub fn man(command: Command, folder: &Path) -> Result<ExitCode> {
+    fs::create_dir_all(folder)
+        .and_then(|()| clap_mangen::generate_to(command, folder))
+        .with_context(|| format!("cannot write the manual pages to {}", folder.display()))?;
+    Ok(ExitCode::SUCCESS)
+}

@@ -1,0 +1,276 @@
+//! The commands that inspect and control Configurators, and how they find the cluster.
+
+use std::fs;
+use std::process::Command;
+
+use anyhow::Result;
+use configurator_tests::program::{PATIENCE, Program, beside_tests, until};
+use expect_test::expect;
+use kube::config::Kubeconfig;
+use regex::Regex;
+use serde_json::Value;
+
+use crate::kubectl::Cluster;
+use crate::place::Place;
+
+/// A ClusterConfigurator that reads the ConfigMap `source` for the Pod `web-1`. It fails until `source` exists.
+const READER: &str = r#"
+apiVersion: configurator.dev/v1alpha1
+kind: ClusterConfigurator
+metadata: {name: reader}
+spec:
+  watch: {apiVersion: v1, kind: Pod, fieldSelector: metadata.name=web-1}
+  module: {file: scripted.wasm}
+  chain: {phases: [{name: root}]}
+  retry: {threshold: 1}
+  parameters: {root: {requests: [{name: read, getConfigMap: source}]}}
+  capabilities: {kubernetes: [{apiGroups: [""], resources: [configmaps], namespaces: [shop], verbs: [get]}]}
+"#;
+
+/// A namespaced Configurator. It is suspended, because the tests only look it up.
+const TENANT: &str = r"
+apiVersion: configurator.dev/v1alpha1
+kind: Configurator
+metadata: {name: reader, namespace: shop}
+spec:
+  suspend: true
+  watch: {apiVersion: v1, kind: Pod}
+  module: {file: scripted.wasm}
+  chain: {phases: [{name: root}]}
+";
+
+fn start(manifests: &[&str]) -> Result<Cluster> {
+    let place = Place::new()?;
+    place.write("reader.yaml", &manifests.join("---"))?;
+    Cluster::at(place, "-f shop.yaml -f reader.yaml")
+}
+
+/// Returns the program with a home folder and a module cache of its own, and without an ambient cluster.
+fn isolated(place: &Place, line: &str) -> Program {
+    let (command, arguments) = line.split_once(' ').unwrap_or((line, ""));
+    let program = place
+        .program(command, arguments)
+        .env("HOME", place.folder());
+    let ambient = ["KUBECONFIG", "KUBERNETES_SERVICE_HOST", "XDG_CACHE_HOME"];
+    ambient.into_iter().fold(program, Program::without_env)
+}
+
+fn run(cluster: &Cluster, line: &str) -> Program {
+    isolated(&cluster.place, line).env("KUBECONFIG", "kubeconfig")
+}
+
+/// Runs a command until its output contains a text.
+fn until_printed(cluster: &Cluster, line: &str, part: &str) -> Result<String> {
+    until(part, PATIENCE, || {
+        let printed = run(cluster, line).succeeds()?;
+        anyhow::Ok(printed.contains(part).then_some(printed))
+    })
+}
+
+/// Masks times and digests, and removes the padding that depends on them.
+fn stable(text: &str) -> String {
+    let masks = [
+        (r"\d{4}-\S+Z", "TIME"),
+        (r"sha256:\w+|\b[0-9a-f]{12}\b", "DIGEST"),
+        (" {2,}", "  "),
+    ];
+    masks
+        .into_iter()
+        .fold(text.to_owned(), |text, (pattern, mask)| {
+            Regex::new(pattern)
+                .unwrap()
+                .replace_all(&text, mask)
+                .into_owned()
+        })
+}
+
+#[test]
+fn an_operator_finds_a_failed_object_and_retries_it() -> Result<()> {
+    let cluster = start(&[READER])?;
+    until_printed(&cluster, "status reader", "(1 failed")?;
+    let status = until_printed(&cluster, "status reader", "shop/web-1")?;
+    // The conditions change independently of the failure.
+    let sections = Vec::from_iter(
+        status
+            .split("\n\n")
+            .filter(|text| !text.starts_with("CONDITION")),
+    );
+    expect![[]].assert_eq(&stable(&sections.join("\n\n")));
+    expect![[]].assert_eq(&stable(&until_printed(
+        &cluster,
+        "events reader --warnings",
+        "web-1",
+    )?));
+
+    cluster.kubectl("create configmap source -n shop")?;
+    expect![[]].assert_eq(&run(&cluster, "retry reader").succeeds()?);
+    until_printed(&cluster, "status reader", "(0 failed")?;
+    Ok(())
+}
+
+#[test]
+fn suspend_and_resume_report_the_previous_state() -> Result<()> {
+    let cluster = start(&[READER])?;
+    let mut lines = run(&cluster, "suspend reader").succeeds()?;
+    lines += &stable(
+        &until_printed(&cluster, "get", "Suspended")?
+            .lines()
+            .map(|line| Vec::from_iter(line.split_whitespace().take(4)).join(" ") + "\n")
+            .collect::<String>(),
+    );
+    lines += &run(&cluster, "suspend reader").succeeds()?;
+    lines += &run(&cluster, "retry reader").fails()?;
+    lines += &run(&cluster, "resume reader").succeeds()?;
+    lines += &run(&cluster, "resume reader").succeeds()?;
+    expect![[]].assert_eq(&lines);
+    until_printed(&cluster, "status reader", "(1 failed")?;
+    Ok(())
+}
+
+#[test]
+fn namespaces_select_configurators_and_an_ambiguous_name_is_refused() -> Result<()> {
+    let cluster = start(&[READER, TENANT])?;
+    let mut lines = String::new();
+    for line in ["get -o name", "get -o name -n shop", "get -o name -A"] {
+        lines += &format!("{line}: {:?}\n", run(&cluster, line).succeeds()?);
+    }
+    for line in [
+        "status reader",
+        "status /reader -n shop",
+        "status shop/reader",
+    ] {
+        let printed = run(&cluster, line).succeeds()?;
+        lines += &format!("{line}: {}\n", printed.lines().next().unwrap());
+    }
+    for line in [
+        "resume reader -n shop",
+        "status other",
+        "status shop/other",
+        "status a/b/c",
+    ] {
+        lines += &format!("{line}: {}", run(&cluster, line).fails()?);
+    }
+    expect![[]].assert_eq(&lines);
+
+    let json: Value = serde_json::from_str(&run(&cluster, "get -A -o json").succeeds()?)?;
+    let yaml: Value = serde_saphyr::from_str(&run(&cluster, "get -A -o yaml").succeeds()?)?;
+    for list in [json, yaml] {
+        assert_eq!(list["items"][0]["kind"], "ClusterConfigurator");
+        assert_eq!(list["items"][1]["spec"]["suspend"], true);
+    }
+    Ok(())
+}
+
+#[test]
+fn the_kubeconfig_is_found_like_kubectl_finds_it() -> Result<()> {
+    let cluster = start(&[READER, TENANT])?;
+    let place = &cluster.place;
+    let get = |arguments: &str| isolated(place, "get -o name").args(arguments);
+    let mut lines = get("").fails()?;
+
+    // A second file adds a context for the cluster and the user of the first.
+    let mut shop = Kubeconfig::from_yaml(&place.read("kubeconfig")?)?;
+    (shop.clusters, shop.auth_infos) = (Vec::new(), Vec::new());
+    shop.current_context = Some("shop".into());
+    shop.contexts[0].name = "shop".into();
+    shop.contexts[0].context.as_mut().unwrap().namespace = Some("shop".into());
+    place.write("shop", &serde_json::to_string(&shop)?)?;
+    fs::create_dir_all(place.path(".kube"))?;
+    fs::copy(place.path("kubeconfig"), place.path(".kube/config"))?;
+    for (variable, arguments) in [
+        ("", ""),
+        ("missing:kubeconfig:shop", ""),
+        ("shop:kubeconfig", ""),
+        ("kubeconfig:shop", "--context shop"),
+        ("shop:kubeconfig", "--namespace default"),
+        ("shop", "--kubeconfig kubeconfig"),
+    ] {
+        let names = get(arguments).env("KUBECONFIG", variable).succeeds()?;
+        lines += &format!("KUBECONFIG={variable} {arguments}: {names:?}\n");
+    }
+    lines += &get("--context other").fails()?;
+    lines += &get("--kubeconfig missing").fails()?;
+    expect![[]].assert_eq(&lines);
+    Ok(())
+}
+
+#[test]
+fn doctor_explains_how_to_fix_each_problem() -> Result<()> {
+    let cluster = start(&[READER])?;
+    let doctor = |program: Program| {
+        let output = program.env("PATH", "").output()?;
+        anyhow::Ok(format!(
+            "{}{}\n",
+            String::from_utf8(output.stdout)?,
+            output.status
+        ))
+    };
+    expect![[]].assert_eq(&doctor(run(&cluster, "doctor"))?);
+    let problems = |program| {
+        let printed = doctor(program)?;
+        let lines = printed.split_inclusive('\n');
+        anyhow::Ok(String::from_iter(
+            lines.filter(|line| !line.starts_with(['✓', '!'])),
+        ))
+    };
+    let mut lines = problems(isolated(&cluster.place, "doctor"))?;
+    lines += &problems(isolated(&cluster.place, "doctor --no-cluster"))?;
+    cluster.kubectl("delete crd commands.configurator.dev")?;
+    lines += &problems(run(&cluster, "doctor"))?;
+    expect![[]].assert_eq(&lines);
+    let place = cluster.kill()?;
+    let printed = problems(isolated(&place, "doctor --kubeconfig kubeconfig"))?;
+    assert!(
+        printed.ends_with("check the address and credentials in the kubeconfig\nexit status: 1\n"),
+        "{printed}"
+    );
+    Ok(())
+}
+
+#[test]
+fn kubectl_runs_the_program_as_a_plugin() -> Result<()> {
+    let cluster = start(&[READER])?;
+    std::os::unix::fs::symlink(
+        beside_tests("configurator"),
+        cluster.place.path("kubectl-configurator"),
+    )?;
+    let path = format!(
+        "{}:{}",
+        cluster.place.folder().display(),
+        std::env::var("PATH")?
+    );
+    let printed = |arguments| {
+        let output = cluster
+            .command(arguments)
+            .env("PATH", &path)
+            .env("NO_COLOR", "1")
+            .output()?;
+        anyhow::Ok(String::from_utf8(output.stdout)?)
+    };
+    assert_eq!(printed("configurator get -o name")?, "reader\n");
+    assert!(printed("configurator get --help")?.contains("Usage: kubectl configurator get"));
+    Ok(())
+}
+
+#[test]
+fn bash_completes_commands_and_each_command_has_a_manual_page() -> Result<()> {
+    let place = Place::new()?;
+    place.write(
+        "completion",
+        &place.program("completion", "bash").succeeds()?,
+    )?;
+    let script = "source ./completion; COMP_WORDS=(configurator sus); COMP_CWORD=1; _configurator configurator sus configurator; echo $COMPREPLY";
+    let output = Command::new("bash")
+        .args(["-c", script])
+        .current_dir(place.folder())
+        .output()?;
+    assert_eq!(String::from_utf8(output.stdout)?, "suspend\n");
+
+    place.program("man", "man1").succeeds()?;
+    assert!(
+        place
+            .read("man1/configurator-flow-list.1")?
+            .contains("unfinished")
+    );
+    Ok(())
+}
