@@ -17,7 +17,7 @@ use expect_test::expect;
 use kube::Client;
 use kube::config::Kubeconfig;
 
-use crate::faults::{answered, spec, stale_read};
+use crate::faults::{HttpFaults, answered, spec, stale_read};
 use crate::program::{Folder, SUBJECT, check};
 use crate::scene::parse;
 
@@ -221,6 +221,14 @@ async fn the_same_files_pass_in_all_three_places_and_the_proxy_injects_faults() 
         cluster.folder.read("proxied"),
     ];
     assert!(shown.iter().all(|text| !text.contains(token)));
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_host_on_a_cluster_injects_http_faults() -> Result<()> {
+    let http = HttpFaults::new();
+    let cluster = Cluster::start(&[&http.host]).await?;
+    http.check(|program| cluster.runs(program));
     Ok(())
 }
 

@@ -6,6 +6,7 @@ use configurator_host::clock::VirtualClock;
 use configurator_host::objects::text;
 use configurator_host::testplane::{FaultMode, INTEGRATION_TEST, TestSupport};
 use configurator_tests::endpoint;
+use configurator_tests::program::Program;
 use expect_test::{Expect, expect};
 use serde_json::{Value, json};
 
@@ -176,48 +177,59 @@ fn a_creation_is_matched_by_the_name_in_its_body_and_by_its_namespace() {
     );
 }
 
+/// A suite that injects each effect into the requests for a local HTTP endpoint.
+pub struct HttpFaults {
+    /// The endpoint's host and port.
+    pub host: String,
+    folder: Folder,
+}
+
+impl HttpFaults {
+    pub fn new() -> Self {
+        let url = endpoint::plain(|_| {
+            Some(b"HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: 0\r\n\r\n".to_vec())
+        });
+        let host = url.trim_start_matches("http://").to_owned();
+        let mut subject = parse(SUBJECT);
+        subject["spec"]["parameters"]["root"]["requests"][0] =
+            json!({"name": "call", "http": {"method": "PUT", "url": url}});
+        subject["spec"]["capabilities"]["http"] = json!([{"hosts": [host], "methods": ["PUT"]}]);
+        let effects = [
+            ("conflict", 409),
+            ("error", 500),
+            ("lost-answer", 0),
+            ("throttle", 429),
+            ("timeout", 0),
+        ];
+        let specs = effects.map(|(effect, status)| {
+            let fault = format!("target: http, match: {{verb: PUT}}, do: {effect}");
+            format!("{effect}: {}\n", spec(&fault, &answered(status, 1)))
+        });
+        let folder = Folder::with_subject(&subject).with_tests("IntegrationTest", &specs.concat());
+        Self { host, folder }
+    }
+
+    /// Runs the suite in the place that `in_place` selects.
+    pub fn check(&self, in_place: impl FnOnce(Program) -> Program) {
+        check(
+            in_place(self.folder.test(". --allow-faults")),
+            expect![[r#"
+                ✓ conflict TIME
+                ✓ error TIME
+                ✓ lost-answer TIME
+                ✓ throttle TIME
+                ✓ timeout TIME
+                5 passed
+                exit status: 0
+            "#]],
+        );
+    }
+}
+
 #[test]
 fn faults_hit_the_requests_of_an_http_endpoint() {
-    let url = endpoint::plain(|_| {
-        Some(b"HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: 0\r\n\r\n".to_vec())
-    });
-    let host = url.trim_start_matches("http://");
-    let mut subject = parse(SUBJECT);
-    subject["spec"]["parameters"]["root"]["requests"][0] =
-        json!({"name": "call", "http": {"method": "PUT", "url": url}});
-    subject["spec"]["capabilities"]["http"] = json!([{"hosts": [host], "methods": ["PUT"]}]);
-    let specs = [
-        ("conflict", 409),
-        ("error", 500),
-        ("lost-answer", 0),
-        ("throttle", 429),
-        ("timeout", 0),
-    ]
-    .map(|(effect, status)| {
-        format!(
-            "{effect}: {}\n",
-            spec(
-                &format!("target: http, match: {{verb: PUT}}, do: {effect}"),
-                &answered(status, 1)
-            )
-        )
-    });
-    let folder = Folder::with_subject(&subject).with_tests("IntegrationTest", &specs.concat());
-    check(
-        folder
-            .test(". --no-workloads --allow-faults")
-            .arg("--inner-host")
-            .arg(host),
-        expect![[r#"
-            ✓ conflict TIME
-            ✓ error TIME
-            ✓ lost-answer TIME
-            ✓ throttle TIME
-            ✓ timeout TIME
-            5 passed
-            exit status: 0
-        "#]],
-    );
+    let http = HttpFaults::new();
+    http.check(|program| program.args("--no-workloads --inner-host").arg(&http.host));
 }
 
 #[test]
