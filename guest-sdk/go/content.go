@@ -1,12 +1,12 @@
 package configurator
 
-// Content is the member that an entry of a set stands for: a [KubernetesContent], a [ConfigContent] or a [SecretContent]. The functions
-// and methods called Content of the packages kubernetes, configstore and secretstore make it.
+// Content is the member that an entry of a set describes: a [KubernetesContent], a [ConfigContent] or a [SecretContent]. Create it with the
+// Content functions and methods of the packages kubernetes, configstore and secretstore.
 type Content interface{ isContent() }
 
 // KubernetesContent is a Kubernetes object.
 type KubernetesContent struct {
-	// Object has apiVersion, kind and metadata.name. It is a value that [JSONOf] can write; in a plan, a [JSON].
+	// Object must have apiVersion, kind and metadata.name. It is a value that [JSONOf] can serialize. In a plan, it is a [JSON].
 	Object any
 }
 
@@ -14,16 +14,16 @@ type KubernetesContent struct {
 type ConfigContent struct {
 	Key   ConfigKey
 	Value string
-	// Partition is as in a [Request].
+	// Partition has the same meaning as in a [Request].
 	Partition string
 }
 
 // SecretContent is a secret of the secret store.
 type SecretContent struct {
 	Name string
-	// Value is one that [JSONOf] can write; in a plan, a [JSON]. nil: the host generates a value once, and it stays.
+	// Value is a value that [JSONOf] can serialize. In a plan, it is a [JSON]. If it is nil, the host generates a value once and keeps it.
 	Value any
-	// Partition is as in a [Request].
+	// Partition has the same meaning as in a [Request].
 	Partition string
 }
 
@@ -39,24 +39,24 @@ func (c SecretContent) InPartition(namespace string) SecretContent {
 	return c
 }
 
-// ConfigKey is a leaf of the config store: a [ConfigResourceKey], an [AppConfKey], a [BasicKey] or a [TwoLayersKey]. The host keeps the
-// layers above it.
+// ConfigKey is a leaf of the config store: a [ConfigResourceKey], an [AppConfKey], a [BasicKey] or a [TwoLayersKey]. The host manages the
+// levels above it.
 type ConfigKey interface{ isConfigKey() }
 
 // ConfigResourceKey is the configuration of one cluster resource.
 type ConfigResourceKey struct {
 	Type ConfigType
 	Name string
-	// UID, if given, replaces an entry of another uid, with what hangs on it.
+	// UID is optional. If it is set, the host replaces an entry with another uid, including its dependent keys.
 	UID string
-	// Namespace is for pods and workloads, WorkloadKind for workloads: Deployment, StatefulSet and the like.
+	// Namespace applies to pods and workloads. WorkloadKind applies to workloads, such as Deployment or StatefulSet.
 	Namespace, WorkloadKind string
 }
 
 // AppConfKey is one key of the application configuration that belongs to a Pod.
 type AppConfKey struct {
 	Pod string
-	// Namespace is empty for that of the owner.
+	// Namespace defaults to the owner's namespace if it is empty.
 	Namespace, Key string
 }
 

@@ -2,34 +2,36 @@ package configurator
 
 import "time"
 
-// Context has facts about a call. Nothing here changes while it runs.
+// Context describes a call. It does not change during the call.
 type Context struct {
-	// Configurator is its name.
+	// Configurator is the name of the Configurator.
 	Configurator string
-	// Phase is its name.
+	// Phase is the name of the phase.
 	Phase string
-	// Node is the path of the handler's node in the phase's tree: `install/prepare/create-pods`; the phase's name where there is none.
+	// Node is the path of the handler's node in the phase's tree, such as `install/prepare/create-pods`. Without a tree, it is the phase's
+	// name.
 	Node string
-	// Entry counts from 1; the end of an [Again] or a [Wait] adds one, a retry does not.
+	// Entry counts from 1. The end of an [Again] or a [Wait] increments it, but a retry does not.
 	Entry uint32
-	// Attempt counts from 1 within an entry; a retry adds one.
+	// Attempt counts from 1 within an entry. A retry increments it.
 	Attempt uint32
-	// Cause is why the handler is called now.
+	// Cause is the reason for this call.
 	Cause Cause
-	// Now is when this entry began: the same on a retry. [time.Now] says the same in a module, and another thing in a test.
+	// Now is the time when this entry began. It is the same on a retry. [time.Now] returns the same time in a module, but not in a test.
 	Now Timestamp
-	// Seed is chance for the handler: made of the run, and the same on a retry. math/rand follows from it in a module, and not in a test.
+	// Seed is a random seed derived from the run. It is the same on a retry. It seeds math/rand in a module, but not in a test.
 	Seed uint64
-	// Parameters are spec.parameters of the Configurator, with those of the node laid over; an empty object where it has none.
+	// Parameters is the Configurator's spec.parameters, overlaid with the parameters of the node. Missing parameters count as an empty
+	// object.
 	Parameters JSON
-	// RunID is stable for one run of one object: usable in names that must not change on a retry.
+	// RunID is stable for one run of one object. Use it in names that must not change on a retry.
 	RunID string
 }
 
 // Timestamp is a time in RFC 3339, UTC, with milliseconds: 2026-01-31T08:00:00.000Z.
 type Timestamp string
 
-// Time is the time. It is a fatal [HandlerError] where the text is none.
+// Time parses the timestamp. It returns a fatal [HandlerError] if the text is invalid.
 func (t Timestamp) Time() (time.Time, error) {
 	at, err := time.Parse(time.RFC3339, string(t))
 	if err != nil {
@@ -38,39 +40,39 @@ func (t Timestamp) Time() (time.Time, error) {
 	return at, nil
 }
 
-// Cause is why the handler is called now.
+// Cause is the reason for this call.
 type Cause struct {
 	Kind CauseKind
-	// Signal is the one that has come, with CauseSignal.
+	// Signal is the signal that arrived, for CauseSignal.
 	Signal Signal
-	// Changed is the object that has changed, with CauseChanged.
+	// Changed is the object that changed, for CauseChanged.
 	Changed ObjectKey
 }
 
-// Signal is one that a handler waited for. Data is what came with it, or empty.
+// Signal is a signal that a handler waited for. Data is its payload, or empty.
 type Signal struct {
 	Name string
 	Data JSON
 }
 
-// CauseKind is why a handler is called.
+// CauseKind is the reason for a call.
 type CauseKind uint8
 
-// Why a handler is called.
+// The reasons for a call.
 const (
 	// CauseEntered is the first call in this phase.
 	CauseEntered CauseKind = iota
-	// CauseRetry: a request of the previous call failed, or the call itself did.
+	// CauseRetry means that the previous call or one of its requests failed.
 	CauseRetry
-	// CauseAgain: the previous call ended with [Again].
+	// CauseAgain means that the previous call ended with [Again].
 	CauseAgain
-	// CauseTimer: the time of a [Wait] has come.
+	// CauseTimer means that the delay of a [Wait] elapsed.
 	CauseTimer
-	// CauseSignal: a signal of a [Wait] has come.
+	// CauseSignal means that a signal of a [Wait] arrived.
 	CauseSignal
-	// CauseChanged: an object of a [Wait] has changed.
+	// CauseChanged means that an object of a [Wait] changed.
 	CauseChanged
-	// CauseRecovered: the host restarted or another took over. [Input.Last] is what was stored, without results.
+	// CauseRecovered means that the host restarted or another host took over. [Input.Last] is the stored state, without results.
 	CauseRecovered
 )
 
@@ -78,7 +80,7 @@ func (k CauseKind) String() string {
 	return word(k, "entered", "retry", "again", "timer", "signal", "changed", "recovered")
 }
 
-// The contract's word for one of its cases.
+// Returns the contract's name for an enum case.
 func word[K ~uint8](kind K, words ...string) string {
 	if int(kind) < len(words) {
 		return words[kind]

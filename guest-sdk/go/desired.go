@@ -2,57 +2,61 @@ package configurator
 
 import "time"
 
-// DesiredSet is all that the owner is to have: the object that the run is about. The host deletes what an earlier set had and this one lacks.
+// DesiredSet is all the members that should exist for the owner, which is the object of the run. The host deletes the members of an earlier
+// set that this set omits.
 //
 //	set := &configurator.DesiredSet{Entries: []configurator.DesiredEntry{
 //		{Name: "password", Content: secretstore.Secret("shop-db").Content(), OnDelete: configurator.OnDeleteRetain},
 //		{Name: "database", Content: kubernetes.Content(statefulSet), DependsOn: []string{"password"}},
 //	}}
 type DesiredSet struct {
-	// Entries are in any order: DependsOn and Orders decide.
+	// Entries can be in any order. DependsOn and Orders determine the order of execution.
 	Entries []DesiredEntry
 	// AllowEmpty deletes all members if there are no entries. Without it, a set without entries is an error.
 	AllowEmpty bool
-	// TerminationPolicy is what becomes of the members when the owner is deleted. Default: TerminationDelete.
+	// TerminationPolicy determines what happens to the members when the owner is deleted. Default: TerminationDelete.
 	TerminationPolicy TerminationPolicy
-	// TerminationPolicyAt is a path into the owner, such as `.spec.terminationPolicy`, to one of DoNotTerminate, KeepVolumes, Delete and
-	// WipeOut. The host reads it when the owner is deleted, without the handler. If given, it replaces TerminationPolicy.
+	// TerminationPolicyAt is a path into the owner, such as `.spec.terminationPolicy`. The field holds DoNotTerminate, KeepVolumes, Delete
+	// or WipeOut. The host reads it when the owner is deleted, without calling the handler. If set, it replaces TerminationPolicy.
 	TerminationPolicyAt string
-	// Orders say where the order of creation, update or deletion differs from DependsOn. Default: nowhere.
+	// Orders overrides DependsOn for the order of creation, update or deletion. Default: no overrides.
 	Orders *Orders
-	// PreTerminate are requests that the host executes when the owner is being deleted, before it deletes any member. Each waits for the
-	// requests that it names in DependsOn.
+	// PreTerminate lists requests that the host executes when the owner is being deleted, before it deletes any member. Each request waits
+	// for its dependencies in DependsOn.
 	PreTerminate []Request
 }
 
-// DesiredEntry is one member that the owner is to have. A field that is left out has the contract's default.
+// DesiredEntry describes one member of a desired set. An omitted field has the contract's default.
 type DesiredEntry struct {
-	// Name names the entry in DependsOn, in orders and in results. No two entries and requests of one output share a name.
+	// Name names the entry in DependsOn, in orders and in results. The name must be unique among the entries and requests of an output.
 	Name string
 	// Content is the member: see [Content].
 	Content Content
 	// DependsOn names entries that must be ready first.
 	DependsOn []string
-	// ReadyWhen is when the entry is ready. Default: WhenHealthy for a Kubernetes object, WhenExists for all else.
+	// ReadyWhen determines when the entry is ready. Default: WhenHealthy for a Kubernetes object, WhenExists for anything else.
 	ReadyWhen Readiness
-	// FailedWhen is an expression in CEL over `object`. The entry has failed while it is true.
+	// FailedWhen is a CEL expression over `object`. The entry has failed while it is true.
 	FailedWhen string
-	// Timeout is how long the entry may take to be ready after it was written, or after it was ready last. Default: no limit.
+	// Timeout is how long the entry may take to become ready, counted from its write or from the last time it was ready. Default: no limit.
 	Timeout time.Duration
-	// OnExisting is what happens if a member exists that belongs to no set. Default: OnExistingRefuse.
+	// OnExisting determines what happens if a member exists that belongs to no set. Default: OnExistingRefuse.
 	OnExisting OnExisting
-	// OnConflict is what happens if another field manager has a field that the entry sets to another value. Default: OnConflictFail.
+	// OnConflict determines what happens if another field manager owns a field that the entry sets to another value. Default:
+	// OnConflictFail.
 	OnConflict OnConflict
-	// OnImmutable is what happens if the server refuses a change because a field is immutable. Default: OnImmutableFail.
+	// OnImmutable determines what happens if the server refuses a change because a field is immutable. Default: OnImmutableFail.
 	OnImmutable OnImmutable
-	// IgnoredPaths are fields that the host does not set or correct once the object exists: `.spec.replicas`. For Kubernetes objects.
+	// IgnoredPaths lists fields, such as `.spec.replicas`, that the host does not set or correct once the object exists. Only for
+	// Kubernetes objects.
 	IgnoredPaths []string
-	// OnDelete is what becomes of the member if the owner is deleted, or if a later set has no such entry. Default: OnDeleteWithOwner.
+	// OnDelete determines what happens to the member if the owner is deleted, or if a later set has no such entry. Default:
+	// OnDeleteWithOwner.
 	OnDelete OnDelete
 }
 
-// Orders are lists of groups of entry names. A group comes after the one before it. An order replaces the dependencies between the entries
-// that it names; an empty one changes nothing.
+// Orders holds lists of groups of entry names. The host processes the groups in sequence. An order replaces the dependencies between the
+// entries that it names. An empty order changes nothing.
 type Orders struct {
 	// Provision is the order of creation.
 	Provision [][]string
@@ -62,36 +66,36 @@ type Orders struct {
 	Terminate [][]string
 }
 
-// OnExisting is what happens if a member exists that belongs to no set.
+// OnExisting determines what happens if a member exists that belongs to no set.
 type OnExisting uint8
 
-// What happens if a member exists that belongs to no set.
+// The policies for a member that exists and belongs to no set.
 const (
 	OnExistingDefault OnExisting = iota
 	// OnExistingRefuse: the entry fails.
 	OnExistingRefuse
-	// OnExistingAdopt: the set takes it over.
+	// OnExistingAdopt: the set adopts the member.
 	OnExistingAdopt
-	// OnExistingCreateOnly: the set creates the member if it is absent, and never changes it afterwards, whoever created it.
+	// OnExistingCreateOnly: the set creates the member if it is absent, and never changes it afterwards, regardless of who created it.
 	OnExistingCreateOnly
 )
 
-// OnConflict is what happens if another field manager has a field that the entry sets to another value.
+// OnConflict determines what happens if another field manager owns a field that the entry sets to another value.
 type OnConflict uint8
 
-// What happens if another field manager has a field.
+// The policies for a field that another field manager owns.
 const (
 	OnConflictDefault OnConflict = iota
 	// OnConflictFail: the entry fails.
 	OnConflictFail
-	// OnConflictForce: the set takes the field over.
+	// OnConflictForce: the set takes ownership of the field.
 	OnConflictForce
 )
 
-// OnImmutable is what happens if the server refuses a change because a field is immutable.
+// OnImmutable determines what happens if the server refuses a change because a field is immutable.
 type OnImmutable uint8
 
-// What happens if a field that changes is immutable.
+// The policies for a change to an immutable field.
 const (
 	OnImmutableDefault OnImmutable = iota
 	// OnImmutableFail: the entry fails.
@@ -100,33 +104,33 @@ const (
 	OnImmutableRecreate
 )
 
-// OnDelete is what becomes of a member if the owner is deleted, or if a later set has no such entry.
+// OnDelete determines what happens to a member if the owner is deleted, or if a later set has no such entry.
 type OnDelete uint8
 
-// What becomes of a member if the owner is deleted, or if a later set has no such entry.
+// The policies for a member whose owner is deleted, or that a later set omits.
 const (
 	OnDeleteDefault OnDelete = iota
 	// OnDeleteWithOwner: the member is deleted.
 	OnDeleteWithOwner
-	// OnDeleteRetain: the member stays, and belongs to no set any more.
+	// OnDeleteRetain: the member is kept, and no longer belongs to a set.
 	OnDeleteRetain
-	// OnDeleteOnlyUnderWipeOut: the member is deleted with TerminationWipeOut, and stays otherwise.
+	// OnDeleteOnlyUnderWipeOut: the member is deleted with TerminationWipeOut, and kept otherwise.
 	OnDeleteOnlyUnderWipeOut
 )
 
-// TerminationPolicy is what becomes of the members when the owner is deleted.
+// TerminationPolicy determines what happens to the members when the owner is deleted.
 type TerminationPolicy uint8
 
-// What becomes of the members when the owner is deleted.
+// What happens to the members when the owner is deleted.
 const (
 	TerminationDefault TerminationPolicy = iota
-	// TerminationDoNotTerminate: owner and members stay.
+	// TerminationDoNotTerminate: owner and members are kept.
 	TerminationDoNotTerminate
-	// TerminationKeepVolumes: all but volumes, volume claims and volume snapshots is deleted.
+	// TerminationKeepVolumes: deletes all members except volumes, volume claims and volume snapshots.
 	TerminationKeepVolumes
-	// TerminationDelete: all is deleted that OnDelete does not keep.
+	// TerminationDelete: deletes all members that OnDelete does not keep.
 	TerminationDelete
-	// TerminationWipeOut: as TerminationDelete, with what is kept under every other policy.
+	// TerminationWipeOut: like TerminationDelete, but also deletes the members that every other policy keeps.
 	TerminationWipeOut
 )
 

@@ -2,8 +2,8 @@ package configurator
 
 import "strings"
 
-// String has a line for each entry, one for the options of the set if it has any, and one for each request before a deletion. Not a stable
-// format.
+// String returns one line per entry, one for the options of the set if it has any, and one per pre-terminate request. The format is not
+// stable.
 func (s *DesiredSet) String() string {
 	var text strings.Builder
 	for _, entry := range s.Entries {
@@ -18,7 +18,7 @@ func (s *DesiredSet) String() string {
 	return text.String()
 }
 
-// String has name, content, and the options that differ from the defaults. Not a stable format.
+// String returns the name, the content, and the options that differ from the defaults. The format is not stable.
 func (e DesiredEntry) String() string {
 	line := &line{}
 	line.add(e.Name + ": ")

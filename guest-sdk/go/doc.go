@@ -1,7 +1,7 @@
-// Package configurator is for handlers in Go.
+// Package configurator is the SDK for writing handlers in Go.
 //
-// A handler is a function from an [Input] to an [Output]: requests that the host carries out, and arguments for the next phase. It talks
-// to no server and keeps nothing, and the same input gives the same output.
+// A handler is a function from an [Input] to an [Output]. The output contains requests for the host to execute, and arguments for the next
+// phase. A handler calls no server and keeps no state, and the same input gives the same output.
 //
 //	package hello
 //
@@ -33,21 +33,22 @@
 //		}), nil
 //	}
 //
-// A test calls it like any function, with an input of the package configuratortest. `configurator build` makes a module of the package at
-// the root of the Go module: an ordinary package, not main, whose init functions register the handlers.
+// A test calls a handler like any other function, with an input from the package configuratortest. `configurator build` builds a module
+// from the package at the root of the Go module. That is an ordinary package, not main, whose init functions register the handlers.
 //
 // # Two modes
 //
-// In a chain the phases of a Configurator follow one another, and the next phase gets the results of this one. In a machine a
-// handler is a leaf of a phase's tree and is entered until it is [Done]: it asks and ends with [Again], gets the answers by
-// [Input.Answer] and its own notes by [Input.Notes] when it is entered again, and leaves memory with [Wait].
+// In a chain, the phases of a Configurator run in order, and each phase receives the results of the previous one. In a machine, a handler
+// is a leaf of a phase's tree, and the host enters it until it returns [Done]. The handler returns requests and ends with [Again]. In its
+// next entry, it reads the results with [Input.Answer] and its own notes with [Input.Notes]. With [Wait], it waits without occupying memory
+// in the host.
 //
 // # What a host refuses
 //
-// An output that asks for any of this does nothing at all, and its run fails with UnsupportedResourceOperation: in a chain [Again],
-// [Wait] and Output.NextPhase; in a machine Output.Desired of a node with once, and of all but one of several nodes side by side;
-// outside a pipeline [Stop], [Output.Read] and [Output.RemoveFromPlan]; everywhere Request.Once. A step of a pipeline may
-// return [Again] in a chain too. In a chain without a pipeline,
-// Data, Progress, Output and Details of an output are checked and then left unread, and Last and Outputs of the input are empty.
-// Request.DependsOn and Request.ReadyWhen need the strategy [Graph], and make any other output invalid.
+// If an output uses an unsupported feature, the host executes none of it, and the run fails with UnsupportedResourceOperation. In a chain,
+// the host refuses [Again], [Wait] and Output.NextPhase. In a machine, it refuses Output.Desired from a node with once, and from all but
+// one of several parallel nodes. Outside a pipeline, it refuses [Stop], [Output.Read] and [Output.RemoveFromPlan]. It refuses Request.Once
+// everywhere. A step of a pipeline may return [Again] in a chain too. In a chain without a pipeline, the host validates and then ignores
+// Data, Progress, Output and Details of an output, and Last and Outputs of the input are empty. Request.DependsOn and Request.ReadyWhen
+// require the strategy [Graph], and make any other output invalid.
 package configurator

@@ -5,39 +5,39 @@ import (
 	"strings"
 )
 
-// Handler is a function that decides, under the name by which a Configurator's phases call it.
+// Handler is a handler function, with the name by which a Configurator's phases call it.
 type Handler struct {
 	Name string
-	// Run decides. It returns an output or an error.
+	// Run is the handler function. It returns an output or an error.
 	Run func(*Input) (*Output, error)
 	// Description is one sentence for `configurator inspect`.
 	Description string
-	// View is how a person sees its progress, in a machine.
+	// View determines how the handler's progress is displayed, in a machine.
 	View View
-	// Accepts is whether it takes one object, which is the default, a batch, or both.
+	// Accepts determines whether the handler takes one object (the default), a batch, or both.
 	Accepts Accepts
-	// ParametersSchema is the JSON Schema of spec.parameters, as a value that [JSONOf] can write; nil: none. `configurator inspect`
-	// shows it; the host does not hold the parameters to it, so the handler has to.
+	// ParametersSchema is the JSON Schema of spec.parameters, as a value that [JSONOf] can serialize, or nil. `configurator inspect` shows
+	// it. The host does not validate the parameters against it, so the handler must.
 	ParametersSchema any
-	// Capabilities is what the handler may ask for at most, in the form of the Configurator's spec.capabilities, as a value that
-	// [JSONOf] can write; nil: nothing is said. A host does not run the module where a Configurator grants less.
+	// Capabilities is the maximum that the handler needs, in the form of the Configurator's spec.capabilities. It is a value that [JSONOf]
+	// can serialize, or nil to declare nothing. The host refuses to run the module if a Configurator grants less.
 	Capabilities any
 }
 
-// View is what a person sees for a handler.
+// View determines how a handler's progress is displayed.
 type View uint8
 
-// What a person sees for a handler.
+// The views of a handler.
 const (
 	ViewNone View = iota
 	ViewCheckList
 	ViewObjectDetail
 )
 
-// Accepts is what a handler takes.
+// Accepts is the kind of input that a handler takes.
 type Accepts uint8
 
-// What a handler takes.
+// The kinds of input that a handler can take.
 const (
 	AcceptsOne Accepts = iota
 	AcceptsBatch
@@ -46,7 +46,7 @@ const (
 
 var registered []Handler
 
-// Register makes functions handlers of the module; to be called by init. It panics when a name is empty or taken.
+// Register adds handlers to the module. Call it from init. It panics if a name is empty or already registered.
 func Register(handlers ...Handler) {
 	for _, handler := range handlers {
 		if handler.Name == "" || handler.Run == nil {
@@ -59,10 +59,10 @@ func Register(handlers ...Handler) {
 	}
 }
 
-// Handlers of the module, in the order in which they were registered.
+// Handlers returns the handlers of the module, in the order of registration.
 func Handlers() []Handler { return registered }
 
-// Call calls the handler of this name, as the host does.
+// Call calls the handler with this name, as the host does.
 func Call(name string, input *Input) (*Output, error) {
 	handler := handlerOf(name)
 	if handler == nil {

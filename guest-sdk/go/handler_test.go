@@ -18,7 +18,7 @@ func init() {
 	)
 }
 
-// That the error is fatal, and says this.
+// Asserts that the error is fatal and has this message.
 func checkFatal(t *testing.T, err error, expected string) {
 	t.Helper()
 	var refusal *HandlerError

@@ -5,26 +5,26 @@ import (
 	"strings"
 )
 
-// Who leaves results and arguments.
+// The source of results and arguments, as error messages name it.
 const previous = "the previous phase"
 
-// Input is what a handler decides on. The same input is to give the same output.
+// Input is the input of a handler. The same input must produce the same output.
 type Input struct {
-	// Context has facts about this call.
+	// Context describes this call.
 	Context Context
-	// Objects of the run: one, or those of the batch, which is never empty.
+	// Objects holds the single object of the run, or the objects of the batch. It is never empty.
 	Objects []WatchedObject
-	// IsBatch says whether the run is of a batch.
+	// IsBatch reports whether the run handles a batch.
 	IsBatch bool
-	// Results are what became of the requests of the previous phase, in their order.
+	// Results holds the results of the previous phase, in the order of its requests.
 	Results Results
-	// Args are what the previous phase passed on, in its order.
+	// Args holds the arguments that the previous phase passed on, in order.
 	Args []Named
-	// Outputs are what earlier steps of the same flow have left, by path. In a machine.
+	// Outputs holds the outputs of earlier steps of the same flow, by path. Only in a machine.
 	Outputs []Named
-	// Last is what is known of the handler where it is entered again, and nil otherwise. In a machine.
+	// Last is the state of the handler's previous entry, or nil in the first entry. Only in a machine.
 	Last *HandlerState
-	// Plan is what the handlers before this one planned, and what this one has; nil outside of a pipeline.
+	// Plan is the plan that earlier handlers and this handler have built. It is nil outside a pipeline.
 	Plan *Plan
 }
 
@@ -36,16 +36,16 @@ type Named struct {
 
 // WatchedObject is an object of the run.
 type WatchedObject struct {
-	// Event is why it is in the run.
+	// Event is the event that put the object in the run.
 	Event WatchEvent
-	// JSON is the object, as it was watched.
+	// JSON is the object as the watch delivered it.
 	JSON JSON
 }
 
-// WatchEvent is why an object is in a run. Several changes since the last run are one WatchModified.
+// WatchEvent is the event that put an object in a run. Several changes since the last run count as one WatchModified.
 type WatchEvent uint8
 
-// Why an object is in a run.
+// The events that put an object in a run.
 const (
 	WatchAdded WatchEvent = iota
 	WatchModified
@@ -55,30 +55,31 @@ const (
 
 func (e WatchEvent) String() string { return word(e, "added", "modified", "deleted", "resync") }
 
-// HandlerState is what the previous entry of the same handler left behind.
+// HandlerState is the state that the previous entry of the same handler stored.
 type HandlerState struct {
-	// StartTime is when it was first entered, and EndTime when it ended; empty where that is not so yet.
+	// StartTime is the time of the first entry, and EndTime is the time when the handler ended. Each is empty until then.
 	StartTime, EndTime Timestamp
 	Done               bool
 	Failed             bool
 	Fatal              bool
-	// Error is how it failed, or nil.
+	// Error is the handler's failure, or nil.
 	Error *HandlerError
-	// Data are the handler's own notes; empty where it has left none.
+	// Data holds the handler's own notes. It is empty if the handler stored none.
 	Data JSON
-	// Results are what became of the requests of the previous entry.
+	// Results holds the results of the previous entry's requests.
 	Results Results
 }
 
-// Read reads the object into a value, as [JSON.Read] does.
+// Read parses the object into a value, like [JSON.Read].
 func (o *WatchedObject) Read(into any) error { return o.JSON.read(into, "the object") }
 
-// Object reads the object into a value: a struct with the fields that matter, a type of k8s.io/api, a map. Of a batch, it is the first.
+// Object parses the object into a value, such as a struct with the fields you need, a type of k8s.io/api, or a map. For a batch, it parses
+// the first object.
 //
-// It is a fatal [HandlerError] when the object does not fit; so are the errors of the methods below.
+// It returns a fatal [HandlerError] if the object does not fit the value. The errors of the methods below are also fatal.
 func (i *Input) Object(into any) error { return i.ObjectJSON().read(into, "the object") }
 
-// ObjectJSON is the object, as it was watched. Of a batch, the first.
+// ObjectJSON returns the object as the watch delivered it. For a batch, it returns the first object.
 func (i *Input) ObjectJSON() JSON {
 	if len(i.Objects) == 0 {
 		return "null"
@@ -86,7 +87,7 @@ func (i *Input) ObjectJSON() JSON {
 	return i.Objects[0].JSON
 }
 
-// Event is why the object is in the run. Of a batch, the first.
+// Event returns the event that caused the run. For a batch, it returns the event of the first object.
 func (i *Input) Event() WatchEvent {
 	if len(i.Objects) == 0 {
 		return WatchModified
@@ -94,8 +95,8 @@ func (i *Input) Event() WatchEvent {
 	return i.Objects[0].Event
 }
 
-// Result is the result of the request of this name. It is an error where there is none, which is so of a request that failed with
-// OnErrorDrop: use [Input.ResultOpt] for those.
+// Result returns the result of the request with this name, or an error if it is missing. A request that failed with OnErrorDrop has no
+// result, so use [Input.ResultOpt] for such requests.
 func (i *Input) Result(requestName string) (*RequestResult, error) {
 	entry := i.Results.find(requestName)
 	if entry == nil {
@@ -107,10 +108,10 @@ func (i *Input) Result(requestName string) (*RequestResult, error) {
 	return entry.one(), nil
 }
 
-// ResultOpt is the result of the request of this name, or nil: also where it is the key of a group.
+// ResultOpt returns the result of the request with this name. It returns nil if the result is missing or the name refers to a group.
 func (i *Input) ResultOpt(requestName string) *RequestResult { return i.Results.One(requestName) }
 
-// Group has the results of all requests with this GroupBy, in the order of the requests. It is an error where there are none.
+// Group returns the results of all requests with this GroupBy, in the order of the requests. It returns an error if the group is missing.
 func (i *Input) Group(groupBy string) ([]RequestResult, error) {
 	entry := i.Results.find(groupBy)
 	if entry == nil {
@@ -122,10 +123,10 @@ func (i *Input) Group(groupBy string) ([]RequestResult, error) {
 	return entry.Results, nil
 }
 
-// GroupOpt has the results of all requests with this GroupBy; none where no request had it.
+// GroupOpt returns the results of all requests with this GroupBy, or no results if no request had it.
 func (i *Input) GroupOpt(groupBy string) []RequestResult { return i.Results.Group(groupBy) }
 
-// Arg reads what the previous phase passed on under this name. It is an error where it has not.
+// Arg parses the argument that the previous phase passed under this name. It returns an error if the argument is missing.
 func (i *Input) Arg(name string, into any) error {
 	text := find(i.Args, name)
 	if text == "" {
@@ -134,11 +135,11 @@ func (i *Input) Arg(name string, into any) error {
 	return text.read(into, "the argument `"+name+"`")
 }
 
-// ArgJSON is what the previous phase passed on under this name, or empty.
+// ArgJSON returns the argument that the previous phase passed under this name. It is empty if the argument is missing.
 func (i *Input) ArgJSON(name string) JSON { return find(i.Args, name) }
 
-// Answer is, in a machine, the result of the request of this name that the entry before asked for. It is nil on the first entry, where
-// the request was not asked for, and where the host does not remember: then ask again.
+// Answer returns the result of the previous entry's request with this name, in a machine. It returns nil in the first entry, if the request
+// was not sent, or if the host no longer has the result. In that case, send the request again.
 func (i *Input) Answer(requestName string) *RequestResult {
 	if i.Last == nil {
 		return nil
@@ -146,7 +147,8 @@ func (i *Input) Answer(requestName string) *RequestResult {
 	return i.Last.Results.One(requestName)
 }
 
-// Answers are, in a machine, the results of all requests with this GroupBy that the entry before asked for; none where Answer is nil.
+// Answers returns the results of the previous entry's requests with this GroupBy, in a machine. It returns no results in the cases in which
+// Answer returns nil.
 func (i *Input) Answers(groupBy string) []RequestResult {
 	if i.Last == nil {
 		return nil
@@ -154,7 +156,7 @@ func (i *Input) Answers(groupBy string) []RequestResult {
 	return i.Last.Results.Group(groupBy)
 }
 
-// Notes reads, in a machine, what this handler has noted in [Output.Data], and says whether there is any.
+// Notes parses the notes that this handler stored in [Output.Data], in a machine. It reports whether there are any.
 func (i *Input) Notes(into any) (bool, error) {
 	if i.Last == nil || i.Last.Data == "" {
 		return false, nil
@@ -162,8 +164,8 @@ func (i *Input) Notes(into any) (bool, error) {
 	return true, i.Last.Data.read(into, "the notes")
 }
 
-// OutputOf reads, in a machine, what the step at this path has left in [Output.Output]. The path is that within the flow; outside a
-// flow it begins with the phase. It is an error where the step has left nothing.
+// OutputOf parses the value that the step at this path stored in [Output.Output], in a machine. The path is relative to the flow. Outside a
+// flow, it starts with the phase. OutputOf returns an error if the step has no output.
 func (i *Input) OutputOf(path string, into any) error {
 	text := find(i.Outputs, path)
 	if text == "" {
@@ -172,7 +174,7 @@ func (i *Input) OutputOf(path string, into any) error {
 	return text.read(into, "the output of `"+path+"`")
 }
 
-// Parameters reads the Configurator's spec.parameters, with those of the node laid over.
+// Parameters reads the Configurator's spec.parameters, overlaid with the parameters of the node.
 func (i *Input) Parameters(into any) error { return i.Context.Parameters.read(into, "the parameters") }
 
 func find(documents []Named, name string) JSON {
@@ -192,7 +194,7 @@ func names(documents []Named) []string {
 	return names
 }
 
-// What to say where who has left no what under this key.
+// Returns the error message for a missing key. who names the producer, and what names the kind of value.
 func missing(who, what, key string, known []string) *HandlerError {
 	if len(known) == 0 {
 		return Fatal(fmt.Sprintf("no %s `%s`: %s left no %ss", what, key, who, what))

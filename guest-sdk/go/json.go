@@ -6,18 +6,17 @@ import (
 	"strings"
 )
 
-// JSON is a document as JSON text. The empty text is no document.
+// JSON is a document as JSON text. The empty string means that there is no document.
 //
-// It is read in two ways. [JSON.Read] reads it into a value, as encoding/json does. [JSON.At] looks into the text where it lies, which takes
-// a small part of the time and is enough where few fields matter:
+// You can read it in two ways. [JSON.Read] parses it into a value, like encoding/json. [JSON.At] scans the text in place, which is much
+// faster and is enough if you need only a few fields:
 //
 //	name := object.At("metadata", "name").Text()
 type JSON string
 
-// Read reads the document into a value, as encoding/json does. Numbers that are read into an interface keep their digits, as
-// [json.Number].
+// Read parses the document into a value, like encoding/json. Numbers that are parsed into an interface keep their digits, as [json.Number].
 //
-// It is a fatal [HandlerError] when the document does not fit.
+// It returns a fatal [HandlerError] if the document does not fit the value.
 func (j JSON) Read(into any) error { return j.read(into, "the document") }
 
 func (j JSON) read(into any, what string) error {
@@ -29,20 +28,20 @@ func (j JSON) read(into any, what string) error {
 	return nil
 }
 
-// At is the value under these names, from the outermost object inwards, and that of the document itself without any. It is nothing where
-// one of them is missing. Where an object has a name more than once, the last counts, as it does for Read.
+// At returns the value at this path of names, starting from the outermost object. Without names, it returns the whole document. The value
+// is absent if a name is missing. If an object has duplicate names, the last one wins, as in Read.
 func (j JSON) At(path ...string) Value {
 	text := string(j)
 	return Value{text[skipSpace(text, 0):]}.At(path...)
 }
 
-// UnmarshalJSON keeps the text as it is, so that a field of a struct can be one.
+// UnmarshalJSON keeps the text unchanged, so that a struct field can have the type JSON.
 func (j *JSON) UnmarshalJSON(text []byte) error {
 	*j = JSON(text)
 	return nil
 }
 
-// MarshalJSON is the text; null where there is none.
+// MarshalJSON returns the text, or null if it is empty.
 func (j JSON) MarshalJSON() ([]byte, error) {
 	if j == "" {
 		return []byte("null"), nil

@@ -141,7 +141,7 @@ func TestWhatIsNoJSONIsNoPanic(t *testing.T) {
 	}
 }
 
-// What is read is what encoding/json reads.
+// Parsing gives the same result as encoding/json.
 func FuzzReading(f *testing.F) {
 	f.Add(string(document))
 	f.Add(`[{"a":{"b":[1,2,{"c":"\u0000"}]}},"x"]`)
@@ -165,7 +165,7 @@ func FuzzReading(f *testing.F) {
 	})
 }
 
-// The document, made anew of what the methods of JSON find.
+// Rebuilds the document from the values that the methods of JSON return.
 func rebuilt(t *testing.T, found Value) JSON {
 	var value any
 	switch found.Kind() {

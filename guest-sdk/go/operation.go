@@ -1,30 +1,31 @@
 package configurator
 
-// Operation is what a request does: one of the types below, which the packages kubernetes, configstore, secretstore, http and extension
-// make.
+// Operation is the action of a request. It is one of the types below, which the packages kubernetes, configstore, secretstore, http and
+// extension create.
 type Operation interface{ isOperation() }
 
-// KubernetesOperation is one at the Kubernetes API.
+// KubernetesOperation is an operation on the Kubernetes API.
 type KubernetesOperation struct {
 	// Group is empty for the core group. Namespace is empty for a cluster-scoped resource, or to list all namespaces.
 	Group, Version, Plural, Kind, Namespace, Name string
 	Verb                                          KubernetesVerb
 	Subresource, FieldSelector, LabelSelector     string
-	// Body is a value that [JSONOf] can write; nil: none.
+	// Body is a value that [JSONOf] can serialize, or nil for no body.
 	Body      any
 	PatchType PatchType
-	// MustNotExist: for create, an object that exists is a conflict. Default: it is success, and the result.
+	// MustNotExist makes a create fail with a conflict if the object exists. By default, the request succeeds and returns the existing
+	// object.
 	MustNotExist  bool
 	Force, Cached bool
 	Propagation   PropagationPolicy
-	// UID and ResourceVersion: where given, a conflict unless the stored object has them.
+	// UID and ResourceVersion are optional preconditions. A stored object that does not match is a conflict.
 	UID, ResourceVersion string
 }
 
-// KubernetesVerb is what is done with an object.
+// KubernetesVerb is an action on an object.
 type KubernetesVerb uint8
 
-// What is done with an object.
+// The actions on an object.
 const (
 	KubernetesGet KubernetesVerb = iota
 	KubernetesList
@@ -35,10 +36,10 @@ const (
 	KubernetesApply
 )
 
-// PatchType is how a patch is written.
+// PatchType is the format of a patch.
 type PatchType uint8
 
-// How a patch is written. The default is a merge patch.
+// The patch formats. The default is a merge patch.
 const (
 	PatchDefault PatchType = iota
 	PatchMerge
@@ -46,10 +47,10 @@ const (
 	PatchStrategic
 )
 
-// PropagationPolicy is what becomes of the objects that a deleted one owns.
+// PropagationPolicy determines what happens to the dependents of a deleted object.
 type PropagationPolicy uint8
 
-// What becomes of the objects that a deleted one owns. The default is that they are deleted in the background.
+// The policies for the dependents of a deleted object. By default, they are deleted in the background.
 const (
 	PropagationDefault PropagationPolicy = iota
 	PropagationBackground
@@ -57,16 +58,16 @@ const (
 	PropagationOrphan
 )
 
-// ConfigOperation is one of the config store that a transaction can have.
+// ConfigOperation is a config store operation that can be part of a transaction.
 type ConfigOperation interface {
 	Operation
 	isConfigOperation()
 }
 
-// ConfigVerb is what is done in the config store.
+// ConfigVerb is an action in the config store.
 type ConfigVerb uint8
 
-// What is done in the config store. Plain keys are put; all else is created and updated.
+// The actions in the config store. Plain keys use put. All other keys use create and update.
 const (
 	ConfigGet ConfigVerb = iota
 	ConfigDelete
@@ -75,22 +76,22 @@ const (
 	ConfigPut
 )
 
-// ConfigResourceOperation is one on the configuration of a cluster resource.
+// ConfigResourceOperation is an operation on the configuration of a cluster resource.
 type ConfigResourceOperation struct {
 	Type ConfigType
 	Verb ConfigVerb
 	Name string
-	// UID, where given: a write takes the place of an older uid's entry and what hangs on it; a get finds only this uid.
+	// UID is optional. If it is set, a write replaces the entry of an older uid and its dependent keys, and a get finds only this uid.
 	UID string
-	// Namespace is for pods and workloads, WorkloadKind for workloads.
+	// Namespace applies to pods and workloads. WorkloadKind applies to workloads.
 	Namespace, WorkloadKind string
 	Value                   *string
 }
 
-// ConfigType is the kind of resource that a configuration is of.
+// ConfigType is the kind of resource that a configuration belongs to.
 type ConfigType uint8
 
-// The kinds of resource that a configuration is of.
+// The kinds of resource that can have a configuration.
 const (
 	ConfigPod ConfigType = iota
 	ConfigNode
@@ -98,46 +99,46 @@ const (
 	ConfigWorkload
 )
 
-// AppConfOperation is one on a key of a Pod's application configuration, which goes with the Pod's entry.
+// AppConfOperation is an operation on a key of a Pod's application configuration. The key is deleted with the Pod's entry.
 type AppConfOperation struct {
 	Verb ConfigVerb
 	Pod  string
-	// Namespace is empty for that of the object being handled.
+	// Namespace defaults to the namespace of the object being handled if it is empty.
 	Namespace, Key string
 	Value          *string
 }
 
-// BasicOperation is one on a plain key.
+// BasicOperation is an operation on a plain key.
 type BasicOperation struct {
 	Verb  ConfigVerb
 	Key   string
 	Value *string
 }
 
-// TwoLayersOperation is one on a leaf under two levels of path.
+// TwoLayersOperation is an operation on a leaf under two levels of path.
 type TwoLayersOperation struct {
 	Verb          ConfigVerb
 	Second, Third string
 	Value         *string
 }
 
-// TransactionOperation is all of these operations, or none.
+// TransactionOperation applies these operations atomically.
 type TransactionOperation struct{ Operations []ConfigOperation }
 
-// SecretOperation is one at the secret store.
+// SecretOperation is an operation on the secret store.
 type SecretOperation struct {
 	Name string
 	Verb SecretVerb
-	// Value is one that [JSONOf] can write, for create and update; nil: the host generates one.
+	// Value is a value that [JSONOf] can serialize, for create and update. If it is nil, the host generates a value.
 	Value any
-	// Version is for update, where it is required: the version that is stored. Another one is a conflict. 0: there is none.
+	// Version is the stored version, which update requires. A different stored version is a conflict. Use 0 for an absent secret.
 	Version *uint64
 }
 
-// SecretVerb is what is done with a secret.
+// SecretVerb is an action on a secret.
 type SecretVerb uint8
 
-// What is done with a secret.
+// The actions on a secret.
 const (
 	SecretGet SecretVerb = iota
 	SecretCreate
@@ -148,19 +149,19 @@ const (
 // HTTPOperation is a request to an HTTP endpoint.
 type HTTPOperation struct {
 	Method, URL string
-	// Headers are names with their values, sent in this order.
+	// Headers holds names and values, which the host sends in this order.
 	Headers [][2]string
-	// Body is nil where there is none.
+	// Body is nil if the request has no body.
 	Body []byte
 }
 
-// ExtensionOperation is a request to a sink that the embedder of the host adds.
+// ExtensionOperation is a request to a sink that you add when you embed the host.
 type ExtensionOperation struct {
 	// Extension is the name of the extension.
 	Extension string
-	// Verb is what to do: a word of the extension. Target is what to do it to: an address within the extension.
+	// Verb is an action that the extension defines. Target is the address within the extension that the verb applies to.
 	Verb, Target string
-	// Body is a value that [JSONOf] can write; nil: none.
+	// Body is a value that [JSONOf] can serialize, or nil for no body.
 	Body any
 }
 

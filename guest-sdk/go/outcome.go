@@ -2,31 +2,30 @@ package configurator
 
 import "time"
 
-// Outcome is how a call ends: one of the types below. A chain knows only Done and Failed, and refuses the others.
+// Outcome is the way a call ends. It is one of the types below. A chain supports only Done and Failed, and refuses the others.
 type Outcome interface{ isOutcome() }
 
-// Done: the handler's work is complete.
+// Done means that the handler's work is complete.
 type Done struct{}
 
-// Again: enter the handler again with the requests' results; after this time, or at once where it is zero.
+// Again enters the handler again with the results of the requests, after this delay or immediately if it is zero.
 type Again struct{ After time.Duration }
 
-// Wait: leave memory, and enter the handler again at the first of these.
+// Wait waits without occupying memory in the host. The host enters the handler again at the first of these events.
 type Wait struct {
-	// After is a time. Zero is none, not one that is over at once: then only Signals and Objects count. To be entered at once, end with
-	// Again.
+	// After is a delay. Zero disables the timer, so only Signals and Objects apply. To be entered again immediately, end with Again.
 	After time.Duration
-	// Signals are their names.
+	// Signals lists the names of the signals to wait for.
 	Signals []string
-	// Objects are those whose change is waited for; the methods Key of the package kubernetes name them.
+	// Objects lists the objects to watch for a change. Create the keys with the Key methods of the package kubernetes.
 	Objects []ObjectKey
 }
 
-// Failed is as returning the error, but statuses, events, data and progress are kept. Requests and reads are dropped: the contract allows
-// none here.
+// Failed is like returning the error, but keeps statuses, events, data and progress. Requests and reads are dropped, because the contract
+// allows none in a failed output.
 type Failed struct{ Error *HandlerError }
 
-// Stop: in a pipeline, the handlers after this one are not called.
+// Stop stops a pipeline. The host skips the remaining handlers.
 type Stop struct{}
 
 func (Done) isOutcome()   {}

@@ -1,64 +1,67 @@
 package configurator
 
-// Output is what a handler returns. What is left out has the contract's default: nothing is asked for, nothing passed on, and the
-// handler's work is complete. Documents are values that [JSONOf] can write.
+// Output is the result of a handler. Omitted fields have the contract's defaults: no requests, no arguments, and the outcome Done.
+// Documents are values that [JSONOf] can serialize.
 type Output struct {
-	// Requests are what the host is to do.
+	// Requests lists the requests for the host to execute.
 	Requests []Request
-	// Strategy is in which order. Default: Parallel.
+	// Strategy determines the order of the requests. Default: Parallel.
 	Strategy ExecuteStrategy
-	// BatchErrorStrategy is what becomes of failed requests that have a GroupBy and no OnError. Default: they are caught.
+	// BatchErrorStrategy determines how the host handles failed requests that have a GroupBy and no OnError. Default: the failures are
+	// caught.
 	BatchErrorStrategy BatchErrorStrategy
 	// Args are arguments for the next phase, in order.
 	Args []Member
-	// Outcome says whether the handler's work is complete. nil: it is.
+	// Outcome reports whether the handler's work is complete. nil means that it is complete.
 	Outcome Outcome
-	// NextPhase is the one that follows, whatever the transitions say. Refused in a chain, where the phases follow one another.
+	// NextPhase is the phase to move to, regardless of the transitions. Refused in a chain, whose phases run in order.
 	NextPhase string
 	// Statuses are merged into the object's status by server-side apply, at the end of the run.
 	Statuses []StatusUpdate
 	// Events are Kubernetes Events about the object.
 	Events []Event
-	// Data are the handler's own notes, which it finds when it is entered again; nil: none. In a machine.
+	// Data holds the handler's own notes, which its next entry receives. It can be nil. Only in a machine.
 	Data any
-	// Output is for later steps of the same flow; nil: none. In a machine.
+	// Output is a value for later steps of the same flow, or nil. Only in a machine.
 	Output any
-	// Details are what a person sees under ViewObjectDetail; nil: none. In a machine.
+	// Details is the value that ViewObjectDetail displays, or nil. Only in a machine.
 	Details any
-	// Progress is how far the handler is; nil: it does not say. In a machine.
+	// Progress is the handler's progress, or nil to report none. Only in a machine.
 	Progress *Progress
-	// Desired is all that the owner is to have; the host deletes what is missing here. nil: nothing is said about it. In a pipeline, its
-	// entries join the plan. In a chain, one phase may return a set, if the Configurator has spec.sets. Refused in a machine.
+	// Desired is the complete desired set of the owner, or nil to return no set. The host deletes members that the set omits. In a
+	// pipeline, its entries are added to the plan. In a chain, one phase may return a set, if the Configurator has spec.sets. A machine
+	// refuses it from a node with once, and from all but one of several parallel nodes.
 	Desired *DesiredSet
-	// RemovedFromPlan are names of requests and entries that the plan of a pipeline loses.
+	// RemovedFromPlan names the requests and entries to remove from the plan of a pipeline.
 	RemovedFromPlan []string
-	// Reads are requests that only read. In a pipeline, with [Again], the host executes them at once, and [Input.Answer] has their results.
+	// Reads lists read-only requests. In a pipeline, with [Again], the host executes them immediately, and [Input.Answer] returns their
+	// results.
 	Reads []Request
 }
 
 // ExecuteStrategy is the order of requests.
 type ExecuteStrategy uint8
 
-// The orders of requests.
+// The execution strategies.
 const (
 	StrategyDefault ExecuteStrategy = iota
-	// Serial: one after another; the first failure that nothing catches stops the rest.
+	// Serial sends the requests in order. The first uncaught failure stops the rest.
 	Serial
-	// Parallel: side by side.
+	// Parallel sends the requests in parallel.
 	Parallel
-	// Graph: each when what it names in DependsOn is ready.
+	// Graph sends each request when its dependencies in DependsOn are ready.
 	Graph
 )
 
-// BatchErrorStrategy is what becomes of a failed request that has a GroupBy.
+// BatchErrorStrategy determines what happens to a failed request that has a GroupBy.
 type BatchErrorStrategy uint8
 
-// What becomes of a failed request that has a GroupBy.
+// The strategies for a failed request that has a GroupBy.
 const (
 	BatchDefault BatchErrorStrategy = iota
-	// BatchDropError: its result is left out of the group.
+	// BatchDropError omits the result from the group.
 	BatchDropError
-	// BatchCatchError: its result joins the group with Error set.
+	// BatchCatchError adds the result to the group, with Error set.
 	BatchCatchError
 )
 
@@ -75,22 +78,22 @@ type Event struct {
 	Reason, Message string
 }
 
-// EventType is how serious an Event is.
+// EventType is the severity of an Event.
 type EventType uint8
 
-// How serious an Event is.
+// The severities of an Event.
 const (
 	EventNormal EventType = iota
 	EventWarning
 )
 
-// Progress is how far a handler is: 0 to 100 percent.
+// Progress is the progress of a handler, from 0 to 100 percent.
 type Progress struct {
 	Percent uint8
 	Message string
 }
 
-// NewOutput is an output with these requests.
+// NewOutput returns an output with these requests.
 func NewOutput(requests ...Request) *Output { return &Output{Requests: requests} }
 
 // Request adds requests.
@@ -105,13 +108,13 @@ func (o *Output) Pass(name string, value any) *Output {
 	return o
 }
 
-// Status adds fields of the object's status.
+// Status adds fields to the object's status.
 func (o *Output) Status(status any) *Output {
 	o.Statuses = append(o.Statuses, StatusUpdate{Status: status})
 	return o
 }
 
-// StatusOf adds fields of the status of one object of the batch.
+// StatusOf adds fields to the status of one object of the batch.
 func (o *Output) StatusOf(of ObjectRef, status any) *Output {
 	o.Statuses = append(o.Statuses, StatusUpdate{Of: &of, Status: status})
 	return o
@@ -129,20 +132,20 @@ func (o *Output) EventOf(of ObjectRef, kind EventType, reason, message string) *
 	return o
 }
 
-// RemoveFromPlan removes the requests and entries of these names from the plan of a pipeline.
+// RemoveFromPlan removes the requests and entries with these names from the plan of a pipeline.
 func (o *Output) RemoveFromPlan(names ...string) *Output {
 	o.RemovedFromPlan = append(o.RemovedFromPlan, names...)
 	return o
 }
 
-// Read adds requests that only read, and ends with [Again]: the host enters this handler again with their results, by [Input.Answer]. In a
-// pipeline.
+// Read adds read-only requests in a pipeline, and ends with [Again]. The host enters this handler again with the results, which
+// [Input.Answer] returns.
 func (o *Output) Read(requests ...Request) *Output {
 	o.Reads = append(o.Reads, requests...)
 	return o.End(Again{})
 }
 
-// End says how the call ends: with one of [Done], [Again], [Wait], [Failed] and [Stop].
+// End sets the outcome of the call: [Done], [Again], [Wait], [Failed] or [Stop].
 func (o *Output) End(outcome Outcome) *Output {
 	o.Outcome = outcome
 	return o

@@ -1,14 +1,15 @@
 package configurator
 
-// Plan is what the handlers of a pipeline have planned so far. The host carries it out when the last one has returned. Its requests and
-// entries can be changed and put into an output, where they replace those of the same names. Documents in them are [JSON].
+// Plan holds the requests and the set that the handlers of a pipeline have planned so far. The host executes it after the last handler
+// returns. You can change its requests and entries and add them to an output, where they replace those with the same names. Their documents
+// are [JSON].
 type Plan struct {
-	// Requests are those that the handlers have asked for.
+	// Requests lists the requests that the handlers have planned.
 	Requests []Request
 	// Strategy is the order in which the host executes the requests.
 	Strategy ExecuteStrategy
-	// BatchErrorStrategy is what becomes of failed requests that have a GroupBy and no OnError.
+	// BatchErrorStrategy determines how the host handles failed requests that have a GroupBy and no OnError.
 	BatchErrorStrategy BatchErrorStrategy
-	// Desired is all that the owner is to have, or nil.
+	// Desired is the desired set of the owner, or nil.
 	Desired *DesiredSet
 }

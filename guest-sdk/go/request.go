@@ -2,69 +2,71 @@ package configurator
 
 import "time"
 
-// Request is a wish: what the host is asked to do. What is left out has the contract's default.
+// Request is a change or a read that a handler asks the host to execute. An omitted field has the contract's default.
 type Request struct {
-	// Name is that of the request and of its result; no two requests of one output share it, and no GroupBy equals it.
+	// Name names the request and its result. It must be unique within the output and must differ from every GroupBy.
 	Name string
-	// Operation is what to do: see the packages kubernetes, configstore, secretstore, http and extension.
+	// Operation is the action to execute. See the packages kubernetes, configstore, secretstore, http and extension.
 	Operation Operation
-	// Declarative: the phase does not wait for it, and the host retries it by itself until a later one for the same target takes its
-	// place. Only for requests that change something.
+	// Declarative means that the phase does not wait for the request, and the host retries it until a later request for the same target
+	// replaces it. Only for requests that change something.
 	Declarative bool
 	// GroupBy collects the results of all requests with this key under the key.
 	GroupBy string
-	// BootstrapDep: the host is not ready until it has succeeded for every object that existed at start.
+	// BootstrapDep means that the host is not ready until this request has succeeded for every object that existed at startup.
 	BootstrapDep bool
-	// Of is, in a batch, the object that it is for: a failure is charged to it alone.
+	// Of is, in a batch, the object that the request is for. A failure then affects only that object.
 	Of *ObjectRef
-	// OnError is what becomes of its failure. Default: the phase fails; with GroupBy, the output's BatchErrorStrategy.
+	// OnError determines how the host handles a failure of the request. By default, the phase fails. With GroupBy, the output's
+	// BatchErrorStrategy applies by default.
 	OnError OnError
 	// DependsOn names requests that must be ready first. Only with the strategy Graph.
 	DependsOn []string
-	// ReadyWhen is when what depends on it may go on. Default: WhenObserved. Only with the strategy Graph.
+	// ReadyWhen determines when dependent requests may proceed. Default: WhenObserved. Only with the strategy Graph.
 	ReadyWhen Readiness
-	// Once: never sent a second time, even where the answer was lost.
+	// Once means that the request is never sent twice, even if the response was lost.
 	Once bool
-	// Timeout is how long one attempt may take, in whole milliseconds; zero: the sink's, which is 30 s.
+	// Timeout limits one attempt, in whole milliseconds. Zero selects the sink's timeout, which is 30 s.
 	Timeout time.Duration
-	// Partition is the namespace whose partition of the config store or the secret store is meant. A Configurator may name its own namespace
-	// only, a ClusterConfigurator those that a rule of its capabilities names. Empty: the Configurator's own partition.
+	// Partition is the namespace that selects the partition of the config store or the secret store. A Configurator may name only its own
+	// namespace. A ClusterConfigurator may name the namespaces that a rule of its capabilities lists. Empty: the Configurator's own
+	// partition.
 	Partition string
 }
 
-// OnError is what becomes of a failed request.
+// OnError determines how the host handles a failed request.
 type OnError uint8
 
-// What becomes of a failed request. An outage of the Kubernetes API or of a store is neither caught nor dropped: nothing was answered,
-// and the run waits.
+// The ways to handle a failed request. An outage of the Kubernetes API or of a store is neither caught nor dropped, because the server sent
+// no response. The run waits instead.
 const (
 	OnErrorDefault OnError = iota
-	// OnErrorFail: the phase fails with it.
+	// OnErrorFail fails the phase.
 	OnErrorFail
-	// OnErrorCatch: the next handler gets its result with Error set. In the last phase a caught failure fails the run.
+	// OnErrorCatch passes the failure to the next handler as a result with Error set. In the last phase, a caught failure fails the run.
 	OnErrorCatch
-	// OnErrorDrop: the next handler gets no result.
+	// OnErrorDrop ignores the failure, so the next handler gets no result.
 	OnErrorDrop
 )
 
-// ObjectRef is one object of a batch. Namespace is empty where it has none.
+// ObjectRef identifies one object of a batch. Namespace is empty for a cluster-scoped object.
 type ObjectRef struct{ Namespace, Name string }
 
-// ObjectKey is any object of the cluster.
+// ObjectKey identifies any object in the cluster.
 type ObjectKey struct{ Group, Version, Plural, Namespace, Name string }
 
-// Readiness is when a thing is ready, so that what depends on it may go on: made by [WhenExists], [WhenObserved], [WhenHealthy] and [When].
-// The zero value leaves it to the host.
+// Readiness is the condition that a request or an entry must meet before its dependents proceed. Create it with [WhenExists],
+// [WhenObserved], [WhenHealthy] or [When]. The zero value selects the host's default.
 type Readiness struct {
 	Kind ReadinessKind
-	// Expression is one in CEL over `object`, with ReadinessExpression.
+	// Expression is a CEL expression over `object`, for ReadinessExpression.
 	Expression string
 }
 
-// ReadinessKind is how the host tells that a thing is ready.
+// ReadinessKind is the way the host checks readiness.
 type ReadinessKind uint8
 
-// How the host tells that a thing is ready.
+// The readiness checks.
 const (
 	ReadinessDefault ReadinessKind = iota
 	ReadinessExists
@@ -73,17 +75,17 @@ const (
 	ReadinessExpression
 )
 
-// WhenExists is when the object exists.
+// WhenExists is met when the object exists.
 func WhenExists() Readiness { return Readiness{Kind: ReadinessExists} }
 
-// WhenObserved is when the object exists, and status.observedGeneration, where present, is its generation.
+// WhenObserved is met when the object exists and status.observedGeneration, if present, equals its generation.
 func WhenObserved() Readiness { return Readiness{Kind: ReadinessObserved} }
 
-// WhenHealthy is when the object is observed, and healthy by the rules of its kind: a Deployment has its replicas, a Job is complete, a
-// volume claim is bound.
+// WhenHealthy is met when the object is observed, and healthy by the rules of its kind. For example, a Deployment has its replicas, a Job
+// is complete, a volume claim is bound.
 func WhenHealthy() Readiness { return Readiness{Kind: ReadinessHealthy} }
 
-// When is when this expression in CEL over `object` is true.
+// When is met when this CEL expression over `object` is true.
 func When(expression string) Readiness {
 	return Readiness{Kind: ReadinessExpression, Expression: expression}
 }

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// String has one line for each request and each read, then the set, the names that the plan loses, and the arguments: made for tests that
-// compare a whole output. Not a stable format.
+// String returns one line per request and read, then the set, the names removed from the plan, and the arguments. It is intended for tests
+// that compare a whole output. The format is not stable.
 func (o *Output) String() string {
 	var text strings.Builder
 	for _, request := range o.Requests {
@@ -29,7 +29,7 @@ func (o *Output) String() string {
 	return text.String()
 }
 
-// String has name, operation, target, body, and the options that differ from the defaults. Not a stable format.
+// String returns the name, operation, target, body, and the options that differ from the defaults. The format is not stable.
 func (r Request) String() string {
 	line := &line{}
 	line.add(r.Name + ": ")
@@ -167,7 +167,7 @@ func (l *line) config(operation ConfigOperation) {
 	}
 }
 
-// A document, or why it is none.
+// Returns the document, or the reason why it cannot be serialized.
 func shown(document any) string {
 	text, err := JSONOf(document)
 	if err != nil {

@@ -6,33 +6,35 @@ import (
 	"unicode/utf8"
 )
 
-// Results are what became of requests, in their order.
+// Results holds the results of requests, in the order of the requests.
 type Results []ResultEntry
 
-// ResultEntry is the result of a request under its name, or those of a group under its GroupBy.
+// ResultEntry is the result of a request under its name, or the results of a group under its GroupBy.
 type ResultEntry struct {
 	Key     string
 	IsGroup bool
-	// Results are those of the group, or the one.
+	// Results holds the results of the group, or the single result.
 	Results []RequestResult
 }
 
-// RequestResult is what became of a request.
+// RequestResult is the response to a request, or the request's failure.
 type RequestResult struct {
-	// RequestName is the name of the request that this answers, or of the entry of a set. It tells the results of a group apart.
+	// RequestName is the name of the request that this answers, or of the entry of a set. It distinguishes the results of a group.
 	RequestName string
 	// Sink is the server that the request went to.
 	Sink RequestSink
-	// Declarative is as in the request.
+	// Declarative is copied from the request.
 	Declarative bool
-	// QueryObjects are what the server returned: one document for a get or a write, one an item for a list, none for HTTP.
-	// Config store: {"key", "uid"?, "value"}. Secret store: {"name", "version", "value"}. Extension: what it says.
+	// QueryObjects holds the documents that the server returned: one for a get or a write, one per item for a list, and none for HTTP. The
+	// config store returns {"key", "uid"?, "value"}. The secret store returns {"name", "version", "value"}. An extension defines its own
+	// format.
 	QueryObjects []JSON
-	// Created is when the request was made, and Finished when it ended: empty for a declarative one that has not.
+	// Created is the time when the request was created, and Finished is the time when it ended. Finished is empty for a pending declarative
+	// request.
 	Created, Finished Timestamp
-	// Error is why it failed, where a failure is caught, and nil otherwise.
+	// Error is the caught failure of the request, or nil.
 	Error *RequestError
-	// HTTPResponse is the answer of an HTTP endpoint, and nil otherwise.
+	// HTTPResponse is the response to an HTTP request, or nil for other requests.
 	HTTPResponse *HTTPResponse
 }
 
@@ -52,28 +54,28 @@ func (s RequestSink) String() string {
 	return word(s, "kubernetes", "configstore", "secretstore", "http", "extension")
 }
 
-// RequestError is why a request failed.
+// RequestError describes why a request failed.
 type RequestError struct {
-	// Kind is what went wrong. A newer host gives an older module the nearest that it knows.
+	// Kind classifies the failure. A newer host gives an older module the closest kind that the module knows.
 	Kind      ErrorKind
 	Message   string
 	Retryable bool
-	// Status is the server's own: an HTTP status or a gRPC code; nil where it has none.
+	// Status is the server's HTTP status or gRPC code, or nil if there is none.
 	Status *uint16
 }
 
-// ErrorKind is what went wrong, in the words that every sink shares.
+// ErrorKind classifies a failure. All sinks use the same kinds.
 type ErrorKind uint8
 
-// What went wrong.
+// The kinds of failure.
 const (
-	// RetryExceedLimit: retried as often as its policy allows, and still failing.
+	// RetryExceedLimit: the request exhausted the retries that its policy allows.
 	RetryExceedLimit ErrorKind = iota
 	// ResourceGeneric: a failure that fits no other kind. Not retryable.
 	ResourceGeneric
 	// ResourceNotFound: the server has no such resource. Retryable.
 	ResourceNotFound
-	// ResourceConflict: another writer was first. Retryable.
+	// ResourceConflict: another writer changed the resource first. Retryable.
 	ResourceConflict
 	// ResourceMutation: the server refused or failed to make the change. Retryable.
 	ResourceMutation
@@ -91,7 +93,7 @@ const (
 	HTTPUnavailable
 	// ExtensionUnavailable: the server behind an extension of the host cannot be reached. Retryable.
 	ExtensionUnavailable
-	// OutcomeUnknown: a Once request was sent and its answer was lost. Not retryable; a person decides.
+	// OutcomeUnknown: a Once request was sent and its response was lost. Not retryable. A person must decide what to do.
 	OutcomeUnknown
 	// NotSent: not sent, because an earlier request or a dependency failed. Not retryable by itself.
 	NotSent
@@ -103,7 +105,7 @@ func (k ErrorKind) String() string {
 		"secretstore-unavailable", "http-unavailable", "extension-unavailable", "outcome-unknown", "not-sent")
 }
 
-// Retryable says whether the contract has errors of this kind retried.
+// Retryable reports whether the contract defines errors of this kind as retryable.
 func (k ErrorKind) Retryable() bool {
 	switch k {
 	case ResourceNotFound, ResourceConflict, ResourceMutation, APIServerUnavailable, ConfigstoreUnavailable, SecretstoreUnavailable,
@@ -113,15 +115,15 @@ func (k ErrorKind) Retryable() bool {
 	return false
 }
 
-// HTTPResponse is the answer of an HTTP endpoint.
+// HTTPResponse is the response of an HTTP endpoint.
 type HTTPResponse struct {
 	Status uint16
-	// Headers are names, in lower case, with their values.
+	// Headers holds lower-case names and their values.
 	Headers [][2]string
 	Body    []byte
 }
 
-// One is the result of the request of this name, or nil: also where it is the key of a group.
+// One returns the result of the request with this name. It returns nil if the result is missing or the name refers to a group.
 func (r Results) One(requestName string) *RequestResult {
 	if entry := r.find(requestName); entry != nil && !entry.IsGroup {
 		return entry.one()
@@ -129,7 +131,7 @@ func (r Results) One(requestName string) *RequestResult {
 	return nil
 }
 
-// Group has the results of all requests with this GroupBy; none where no request had it.
+// Group returns the results of all requests with this GroupBy, or no results if no request had it.
 func (r Results) Group(groupBy string) []RequestResult {
 	if entry := r.find(groupBy); entry != nil && entry.IsGroup {
 		return entry.Results
@@ -161,7 +163,7 @@ func (e *ResultEntry) one() *RequestResult {
 	return &e.Results[0]
 }
 
-// Succeeded is an error where the request failed: with its name, and fatal unless a retry may help.
+// Succeeded returns an error with the request's name if the request failed. The error is fatal unless a retry may help.
 func (r *RequestResult) Succeeded() error {
 	if r.Error == nil {
 		return nil
@@ -172,8 +174,8 @@ func (r *RequestResult) Succeeded() error {
 	}
 }
 
-// Object reads the first document of the answer. It is an error where the request failed, or where there is none. Where absence is an
-// ordinary answer, use [RequestResult.Found].
+// Object parses the first document of the response. It returns an error if the request failed or the response has no document. If the
+// object may be absent, use [RequestResult.Found].
 func (r *RequestResult) Object(into any) error {
 	text, err := r.ObjectJSON()
 	if err != nil {
@@ -182,7 +184,7 @@ func (r *RequestResult) Object(into any) error {
 	return text.read(into, "the result `"+r.RequestName+"`")
 }
 
-// ObjectJSON is the first document of the answer. Its errors are those of [RequestResult.Object].
+// ObjectJSON returns the first document of the response. It fails like [RequestResult.Object].
 func (r *RequestResult) ObjectJSON() (JSON, error) {
 	if err := r.Succeeded(); err != nil {
 		return "", err
@@ -193,7 +195,7 @@ func (r *RequestResult) ObjectJSON() (JSON, error) {
 	return r.QueryObjects[0], nil
 }
 
-// Objects are all documents of the answer: one for each item of a list. It is an error where the request failed.
+// Objects returns all documents of the response, one per item of a list. It returns an error if the request failed.
 func (r *RequestResult) Objects() ([]JSON, error) {
 	if err := r.Succeeded(); err != nil {
 		return nil, err
@@ -201,8 +203,8 @@ func (r *RequestResult) Objects() ([]JSON, error) {
 	return r.QueryObjects, nil
 }
 
-// Found is the first document of a get, or empty where the server has no such object. It is for requests with OnErrorCatch, whose target
-// may be absent. Any other failure is an error.
+// Found returns the first document of a get, or an empty document if the object does not exist. Use it for requests with OnErrorCatch whose
+// target may be absent. Any other failure is an error.
 func (r *RequestResult) Found() (JSON, error) {
 	if r.Error != nil && r.Error.Kind == ResourceNotFound {
 		return "", nil
@@ -216,7 +218,7 @@ func (r *RequestResult) Found() (JSON, error) {
 	return r.QueryObjects[0], nil
 }
 
-// Response is what an HTTP endpoint answered, whatever its status. It is an error where the request failed, or was none to an endpoint.
+// Response returns the HTTP response, regardless of its status. It returns an error if the request failed or was not an HTTP request.
 func (r *RequestResult) Response() (*HTTPResponse, error) {
 	if err := r.Succeeded(); err != nil {
 		return nil, err
@@ -227,7 +229,7 @@ func (r *RequestResult) Response() (*HTTPResponse, error) {
 	return r.HTTPResponse, nil
 }
 
-// Header is the value of the header of this name, in lower case; empty where there is none.
+// Header returns the value of the header with this lower-case name, or an empty string if it is missing.
 func (r *HTTPResponse) Header(name string) string {
 	for _, header := range r.Headers {
 		if header[0] == name {
@@ -237,7 +239,7 @@ func (r *HTTPResponse) Header(name string) string {
 	return ""
 }
 
-// Read reads the body, as [JSON.Read] does. It is a fatal error where it is no JSON.
+// Read parses the body, like [JSON.Read]. It returns a fatal error if the body is invalid JSON.
 func (r *HTTPResponse) Read(into any) error {
 	if !utf8.Valid(r.Body) || !json.Valid(r.Body) {
 		return Fatal("the body of the answer is no JSON")

@@ -13,7 +13,7 @@ import (
 	"unicode/utf8"
 )
 
-// Object is a JSON object whose members stay in their order. Those of a map are written in the order of their names.
+// Object is a JSON object that keeps the order of its members. The members of a map are sorted by name instead.
 //
 //	configurator.Object{}.With("replicas", 2).With("image", image)
 type Object []Member
@@ -24,16 +24,17 @@ type Member struct {
 	Value any
 }
 
-// With is the object with one more member.
+// With returns the object with one more member.
 func (o Object) With(name string, value any) Object { return append(o, Member{name, value}) }
 
 // MarshalJSON writes the members in their order.
 func (o Object) MarshalJSON() ([]byte, error) { return appendObject(nil, o) }
 
-// JSONOf writes a value as JSON: a [JSON] or a [Value] as it is; maps, lists, texts, numbers and an [Object] without reflection; all else as
-// encoding/json does, which takes the spaces out of a JSON within. A nil list is an empty one. The signs <, > and & stay themselves.
+// JSONOf serializes a value as JSON. It copies a [JSON] or a [Value] unchanged. It writes maps, slices, strings, numbers and an [Object]
+// without reflection. It writes anything else like encoding/json, which removes the whitespace from a nested JSON. A nil slice becomes an
+// empty array. The characters <, > and & are not escaped.
 //
-// It is a fatal [HandlerError] when the value has no form in JSON.
+// It returns a fatal [HandlerError] if JSON cannot represent the value.
 func JSONOf(value any) (JSON, error) {
 	if text, is := value.(JSON); is && text != "" {
 		return text, nil
@@ -143,7 +144,7 @@ func appendBoxed[T any](text []byte, value T) ([]byte, error) { return appendJSO
 
 func appendString(text []byte, value string) ([]byte, error) { return appendText(text, value), nil }
 
-// Bytes that are no UTF-8 become the sign that stands for such.
+// Invalid UTF-8 bytes become the replacement character.
 func appendText(text []byte, value string) []byte {
 	if !utf8.ValidString(value) {
 		value = strings.ToValidUTF8(value, "\ufffd")

@@ -8,20 +8,20 @@ import (
 	"unicode/utf8"
 )
 
-// Value is a part of a document, where it lies in the text; [JSON.At] finds it. Nothing is read before it is asked for.
+// Value is a position in the text of a document. [JSON.At] returns it. It is parsed only on access.
 //
-// What the host gives is JSON; of text that is none, these methods find nothing or anything, and never panic.
+// The host always sends valid JSON. On invalid JSON, the results of these methods are unspecified, but they never panic.
 type Value struct {
-	// The text of the document from where the value begins.
+	// The text of the document, from the start of the value.
 	text string
 }
 
-// Kind is what a value is.
+// Kind is the JSON type of a value.
 type Kind uint8
 
-// What a value is.
+// The JSON types.
 const (
-	// KindNothing is that of a value that is not there.
+	// KindNothing is the kind of an absent value.
 	KindNothing Kind = iota
 	KindNull
 	KindBool
@@ -31,7 +31,7 @@ const (
 	KindObject
 )
 
-// Kind says what it is.
+// Kind returns the JSON type of the value.
 func (v Value) Kind() Kind {
 	if v.text == "" {
 		return KindNothing
@@ -52,8 +52,8 @@ func (v Value) Kind() Kind {
 	}
 }
 
-// At is the value under these names, from the outermost object inwards; nothing where one of them is missing. Where an object has a name more
-// than once, the last counts, as it does for Read.
+// At returns the value at this path of names, starting from the outermost object. The value is absent if a name is missing. If an object
+// has duplicate names, the last one wins, as in Read.
 func (v Value) At(path ...string) Value {
 	at := 0
 	for _, name := range path {
@@ -64,13 +64,13 @@ func (v Value) At(path ...string) Value {
 	return Value{v.text[at:]}
 }
 
-// JSON is its text, as it stands in the document; empty where there is none.
+// JSON returns the value's text as it appears in the document. It is empty for an absent value.
 func (v Value) JSON() JSON { return JSON(v.text[:skipValue(v.text, 0)]) }
 
-// Read reads it into a value, as [JSON.Read] does.
+// Read parses the JSON into a Go value, like [JSON.Read].
 func (v Value) Read(into any) error { return v.JSON().Read(into) }
 
-// Text is the text that it is; empty where it is none.
+// Text returns the value as a string, or an empty string for any other type.
 func (v Value) Text() string {
 	if v.Kind() != KindText {
 		return ""
@@ -79,7 +79,8 @@ func (v Value) Text() string {
 	return unquoted(v.text[1:max(1, end-1)])
 }
 
-// Int is the integer that it is; zero where it is none of 64 bits with a sign: for what is beyond 2^63-1 there is [Value.Uint].
+// Int returns the value as a signed 64-bit integer, or zero if it has another type or does not fit. Use [Value.Uint] for integers above
+// 2^63-1.
 func (v Value) Int() int64 {
 	number, err := strconv.ParseInt(v.number(), 10, 64)
 	if err != nil {
@@ -88,7 +89,7 @@ func (v Value) Int() int64 {
 	return number
 }
 
-// Uint is the integer that it is; zero where it is none of 64 bits, or below zero.
+// Uint returns the value as an unsigned 64-bit integer, or zero if it has another type, is negative or does not fit.
 func (v Value) Uint() uint64 {
 	number, err := strconv.ParseUint(v.number(), 10, 64)
 	if err != nil {
@@ -97,7 +98,7 @@ func (v Value) Uint() uint64 {
 	return number
 }
 
-// Float is the number that it is; zero where it is none.
+// Float returns the value as a number, or zero for any other type.
 func (v Value) Float() float64 {
 	number, err := strconv.ParseFloat(v.number(), 64)
 	if err != nil {
@@ -113,10 +114,10 @@ func (v Value) number() string {
 	return v.text[:skipValue(v.text, 0)]
 }
 
-// Bool says whether it is true.
+// Bool reports whether the value is true.
 func (v Value) Bool() bool { return strings.HasPrefix(v.text, "true") }
 
-// Items are those of a list; none where it is none.
+// Items returns the items of an array, or no items for any other type.
 func (v Value) Items() iter.Seq[Value] {
 	return func(yield func(Value) bool) {
 		text := v.text
@@ -127,7 +128,7 @@ func (v Value) Items() iter.Seq[Value] {
 	}
 }
 
-// Members are the names and values of an object, as they stand in the text; none where it is none.
+// Members returns the names and values of an object in document order, or no members for any other type.
 func (v Value) Members() iter.Seq2[string, Value] {
 	return func(yield func(string, Value) bool) {
 		at := begin(v.text, 0, '{')
@@ -141,7 +142,8 @@ func (v Value) Members() iter.Seq2[string, Value] {
 	}
 }
 
-// Where the first item or member is, of the list or object that begins here with this sign; the end of the text where none does.
+// Returns the offset of the first item or member of the array or object that starts here with this character. Returns the end of the text
+// if none starts here.
 func begin(text string, at int, sign byte) int {
 	if at == len(text) || text[at] != sign {
 		return len(text)
@@ -149,7 +151,7 @@ func begin(text string, at int, sign byte) int {
 	return skipSpace(text, at+1)
 }
 
-// The name of the member that begins here, as it is between its quotes, and where its value begins; -1 where there is none.
+// Returns the raw name of the member that starts here, without quotes, and the offset of its value. The offset is -1 if there is no member.
 func member(text string, at int) (string, int) {
 	if at == len(text) || text[at] != '"' {
 		return "", -1
@@ -162,7 +164,7 @@ func member(text string, at int) (string, int) {
 	return text[at+1 : end-1], skipSpace(text, colon+1)
 }
 
-// Where the value of this member begins, of the object that begins here, or of the last where there are several; -1 where there is none.
+// Returns the offset of this member's value in the object that starts here, or -1 if it is missing. The last duplicate wins.
 func memberOf(text string, at int, wanted string) int {
 	found := -1
 	for at = begin(text, at, '{'); ; {
@@ -188,7 +190,7 @@ func isSpace(sign byte) bool {
 	return sign <= ' ' && (sign == ' ' || sign == '\n' || sign == '\t' || sign == '\r')
 }
 
-// From the end of an item to the next one, or to the end of the list or object.
+// Advances from the end of an item to the next item, or to the end of the array or object.
 func skipComma(text string, at int) int {
 	at = skipSpace(text, at)
 	if at < len(text) && text[at] == ',' {
@@ -197,7 +199,7 @@ func skipComma(text string, at int) int {
 	return at
 }
 
-// From the quote that begins a text to behind the one that ends it.
+// Advances from the opening quote of a string past its closing quote.
 func skipText(text string, at int) int {
 	for at++; at < len(text); at++ {
 		switch text[at] {
@@ -210,10 +212,10 @@ func skipText(text string, at int) int {
 	return len(text)
 }
 
-// Signs at which something begins or ends.
+// The characters that start or end a token.
 var marks = [256]bool{'"': true, '{': true, '[': true, '}': true, ']': true}
 
-// From the beginning of a value to behind it. It goes on at least by one byte, unless the text is at its end.
+// Advances past a value. It advances at least one byte, except at the end of the text.
 func skipValue(text string, at int) int {
 	if at < len(text) && !marks[text[at]] {
 		for at++; at < len(text) && !ends(text[at]); at++ {
@@ -243,7 +245,7 @@ func skipValue(text string, at int) int {
 	return at
 }
 
-// Whether a number or word ends before this sign.
+// Reports whether this character ends a number or a literal.
 func ends(sign byte) bool {
 	switch sign {
 	case ',', '}', ']', ' ', '\n', '\t', '\r', ':':
@@ -252,7 +254,7 @@ func ends(sign byte) bool {
 	return false
 }
 
-// Whether the text between quotes stands for this one. It is never shorter than what it stands for.
+// Reports whether the raw string decodes to this string. A raw string is never shorter than its decoded form.
 func isText(quoted, text string) bool {
 	if len(quoted) <= len(text) {
 		return quoted == text && strings.IndexByte(quoted, '\\') < 0
@@ -260,7 +262,7 @@ func isText(quoted, text string) bool {
 	return strings.IndexByte(quoted, '\\') >= 0 && unquoted(quoted) == text
 }
 
-// What the text between quotes stands for.
+// Decodes the raw string between the quotes.
 func unquoted(quoted string) string {
 	escape := strings.IndexByte(quoted, '\\')
 	if escape < 0 {
@@ -298,7 +300,7 @@ func unquoted(quoted string) string {
 	return string(append(text, quoted...))
 }
 
-// The code point of the digits behind \u, with those of the escape that follows where they are halves of one; and the rest.
+// Returns the code point of the digits after \u, and the remaining text. It combines a surrogate pair with the escape that follows.
 func codePoint(quoted string) (rune, string) {
 	first, rest := codeUnit(quoted)
 	if !utf16.IsSurrogate(first) {

@@ -2,7 +2,7 @@ package workloadconfig
 
 import configurator "configurator.dev/sdk"
 
-// Deletes the entry of each Deployment of the batch. That of a newer Deployment of the same name has another uid, and stays.
+// Deletes the entry of each Deployment of the batch. The entry of a newer Deployment with the same name has another uid, and is kept.
 func cleanup(input *configurator.Input) (*configurator.Output, error) {
 	output := configurator.NewOutput()
 	for _, watched := range input.Objects {

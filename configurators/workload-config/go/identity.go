@@ -7,7 +7,7 @@ import (
 	"configurator.dev/sdk/configstore"
 )
 
-// What every object has, also one of which nothing else is known.
+// The fields that every object has, even if only its identity is known.
 type identity struct{ namespace, name, uid string }
 
 func identityOf(object configurator.JSON) (identity, error) {
@@ -22,7 +22,7 @@ func identityOf(object configurator.JSON) (identity, error) {
 	return identity{texts[0], texts[1], texts[2]}, nil
 }
 
-// A text that must be there.
+// A required string.
 func text(object configurator.Value, what, field string) (string, error) {
 	found := object.At(field)
 	if found.Kind() != configurator.KindText {
@@ -35,12 +35,12 @@ func (i identity) ref() *configurator.ObjectRef {
 	return &configurator.ObjectRef{Namespace: i.namespace, Name: i.name}
 }
 
-// Its entry in the config store.
+// Returns the object's entry in the config store.
 func (i identity) entry() configstore.Entry {
 	return configstore.Workload(i.namespace, "Deployment", i.name).UID(i.uid)
 }
 
-// The name of a request about it: no two of a batch share one, because no two objects share namespace and name.
+// Returns the name of a request about the object. It is unique in a batch, because no two objects share a namespace and a name.
 func (i identity) request(what string) string {
 	return strings.Join([]string{what, i.namespace, i.name}, "/")
 }

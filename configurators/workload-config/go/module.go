@@ -1,5 +1,5 @@
-// Package workloadconfig configures Deployments in batches. It is the configurator of the folder above in Go: the same requests of the same
-// objects.
+// Package workloadconfig configures Deployments in batches. It is the Go version of the configurator in the parent folder, and returns the
+// same requests for the same objects.
 //
 //	phase       handler   does, for a whole batch
 //	root        root      asks for each Namespace once, and for the entry of each Deployment

@@ -19,8 +19,8 @@ const (
 // The name of the request for a Namespace.
 func namespaceRequest(name string) string { return "namespace/" + name }
 
-// Asks for each Namespace of the batch once, and for the entry of each Deployment. Failures join their groups: an entry that is absent is
-// the ordinary case of a new Deployment.
+// Reads each Namespace of the batch once, and the entry of each Deployment. Failures are added to their groups, because an absent entry is
+// normal for a new Deployment.
 func root(input *configurator.Input) (*configurator.Output, error) {
 	seen := map[string]bool{}
 	asked := make([]configurator.Request, 0, len(input.Objects))

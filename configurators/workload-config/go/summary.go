@@ -6,10 +6,11 @@ import (
 	configurator "configurator.dev/sdk"
 )
 
-// What the key of an annotation begins with, to be configuration.
+// The key prefix of annotations that hold configuration.
 const prefix = "config.configurator.dev/"
 
-// What is stored of a Deployment, over the annotations of its Namespace. The same Deployment and Namespace give the same text.
+// Builds the stored summary of a Deployment, on top of the annotations of its Namespace. The same Deployment and Namespace give the same
+// text.
 func summaryOf(deployment configurator.JSON, namespaceAnnotations configurator.Value) (configurator.JSON, error) {
 	pod := deployment.At("spec", "template", "spec")
 	if pod.Kind() != configurator.KindObject {
@@ -46,7 +47,7 @@ func summaryOf(deployment configurator.JSON, namespaceAnnotations configurator.V
 		With("config", config))
 }
 
-// Of the environment only the names: values may be secrets.
+// Keeps only the names of environment variables, because values may be secrets.
 func containerOf(container configurator.Value) (configurator.Object, error) {
 	name, err := text(container, "container", "name")
 	if err != nil {

@@ -2,9 +2,9 @@ package workloadconfig
 
 import configurator "configurator.dev/sdk"
 
-// Writes the entry of each Deployment of the batch whose summary is not what is stored.
+// Writes the entry of each Deployment of the batch whose summary differs from the stored one.
 //
-// That a Namespace could not be read is an error, which a retry may cure: without it a Deployment would lose a layer.
+// An unreadable Namespace is an error, because a Deployment would lose a layer without it. A retry may help.
 func write(input *configurator.Input) (*configurator.Output, error) {
 	annotations := map[string]configurator.Value{}
 	for _, result := range input.GroupOpt(namespaces) {
@@ -16,7 +16,7 @@ func write(input *configurator.Input) (*configurator.Output, error) {
 	}
 	stored := map[string]string{}
 	for _, result := range input.GroupOpt(entries) {
-		// One that cannot be read is written anew.
+		// An unreadable entry is written again.
 		if entry, err := result.ObjectJSON(); err == nil {
 			stored[result.RequestName] = entry.At("value").Text()
 		}

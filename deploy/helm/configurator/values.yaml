@@ -1,17 +1,17 @@
 image:
   repository: configurator
-  # The version of the chart unless it is given.
+  # Defaults to the version of the chart.
   tag: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
 replicas: 2
 
-# Replicas share the objects, which are split into this many parts (1: one replica works and the others stand by). This needs
-# etcd.endpoints and settings.vault. 0: every replica has every object, so replicas must be 1. docs/scale.md has more.
+# The number of shards that the replicas split the objects into. With 1, one replica works and the others stand by. Sharding needs
+# etcd.endpoints and settings.vault. With 0, every replica handles every object, so replicas must be 1. See docs/scale.md.
 shards: 16
 
-# The config store. Without endpoints it is in the memory of the replica, which is for trying things out alone: with
+# The config store. Without endpoints, it is kept in the replica's memory. Use that only for experiments, with
 # replicas: 1 and shards: 0.
 etcd:
   endpoints: []
@@ -19,36 +19,36 @@ etcd:
   # A Secret with ca.crt, tls.crt and tls.key, as cert-manager writes it.
   tlsSecret: ""
 
-# Tables and fields of the settings file that nothing else here sets; docs/program.md has all of them:
+# Tables and fields of the settings file that no other value sets. docs/program.md lists all of them. For example:
 #   log: info,configurator=debug
 #   vault: {addresses: ["https://vault.vault.svc:8200"], auth: {method: kubernetes, role: configurator}}
-# The secret store is Vault, or without it in the memory of the replica, which is for trying things out alone.
+# The secret store is Vault. Without Vault, secrets are kept in the replica's memory. Use that only for experiments.
 settings:
-  # They add up to less than resources.limits.memory; docs/program.md has the sum.
+  # These must add up to less than resources.limits.memory. See docs/program.md for the formula.
   guest_memory: 256Mi
   answer_memory: 128Mi
   parallel_compilations: 2
   compile_memory: 640Mi
 
-# Where modules are: a ConfigMap with them as files, or any other volume.
+# The location of modules: a ConfigMap that contains them as files, or any other volume.
 #   kubectl create configmap configurator-modules --from-file=pod_config.wasm
 modules:
   configMap: configurator-modules
   volume: {}
 
-# Where modules are kept that were compiled, and copies of them: by default a volume that goes with the Pod. Another one has 2.5Gi at least.
+# The cache for compiled modules and copies of modules. The default volume is deleted with the Pod. Any other volume needs at least 2.5Gi.
 cache:
   volume: {}
 
-# The rights that the Configurators need: what this prints.
+# The permissions that the Configurators need. This command prints them:
 #   configurator rbac --output values --name NAME --namespace NAMESPACE --filename configurators/pod-config
-# NAME is what everything here is called: RELEASE-configurator, or RELEASE where that has `configurator` in it.
+# NAME is the name of the chart's resources: RELEASE-configurator, or RELEASE if it already contains `configurator`.
 rbac:
-  # Whether roles are made. Without it, apply what `configurator rbac` prints.
+  # Whether to create the roles. If false, apply the output of `configurator rbac` yourself.
   create: true
-  # Rules that hold everywhere.
+  # Cluster-wide rules.
   cluster: []
-  # Rules of a namespace, by its name.
+  # Rules for each namespace, by name.
   namespaces: {}
   # Rules of the ServiceAccounts that Configurators act as, by namespace, then by name.
   serviceAccounts: {}
@@ -61,7 +61,7 @@ serviceAccount:
 metrics:
   port: 9090
 serviceMonitor:
-  # Needs the operator of Prometheus.
+  # Requires the Prometheus Operator.
   enabled: false
   interval: 30s
   labels: {}
@@ -72,14 +72,14 @@ podDisruptionBudget:
 
 networkPolicy:
   enabled: true
-  # Who may read metrics.
+  # The peers that may read metrics.
   metricsFrom:
     - namespaceSelector:
         matchLabels:
           kubernetes.io/metadata.name: monitoring
   # The Kubernetes API, etcd and Vault.
   egressPorts: [443, 6443, 2379, 8200]
-  # More rules, such as for the hosts of the http sink.
+  # Additional egress rules, such as for the hosts of the http sink.
   extraEgress: []
 
 resources:
@@ -91,11 +91,11 @@ resources:
 
 nodeSelector: {}
 tolerations: []
-# Replicas keep away from one another unless this says otherwise.
+# Overrides the default anti-affinity, which keeps replicas apart.
 affinity: {}
 podAnnotations: {}
 
-# Secrets of stores come this way: CONFIGURATOR_ETCD__PASSWORD, or a file that a setting names.
+# Use these to pass the credentials of stores, such as CONFIGURATOR_ETCD__PASSWORD or a file that a setting names.
 extraEnv: []
 extraEnvFrom: []
 extraVolumes: []

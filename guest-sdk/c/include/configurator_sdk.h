@@ -1,8 +1,8 @@
 /*
  * Write configurator handlers in C.
  *
- * A handler is a plain function. It reads an input, decides, and fills an output: requests that the host carries out, and arguments
- * for the next phase. It talks to no server, reads no clock and keeps nothing.
+ * A handler is a plain function. It reads an input and fills an output, which contains requests for the host to execute and arguments for
+ * the next phase. It calls no server, reads no clock and keeps no state.
  *
  *     #include <configurator_sdk.h>
  *
@@ -24,16 +24,16 @@
  *
  * Four rules hold everywhere:
  *
- * - What must be said is a parameter. What may be said follows by name, as the fields of a struct are initialised:
- *   `cfgr_output_request(output, "about", apply, .on_error = CFGR_CATCH_ERROR, .timeout_ms = 1500)`. What is not said is the default.
- * - What the SDK is given it copies, and what it gives lives until the call ends. There is nothing to free.
- * - A function that can fail returns an error or NULL, and the compiler warns when that is not looked at. CFGR_TRY hands it on.
- * - Texts are in UTF-8 and end with a zero byte. The character U+0000, which JSON can hold, is written "\xC0\x80".
+ * - Required values are parameters. Options follow by name, as in a struct initializer: `cfgr_output_request(output, "about", apply,
+ *   .on_error = CFGR_CATCH_ERROR, .timeout_ms = 1500)`. An omitted option has its default.
+ * - The SDK copies its arguments, and its results live until the call ends. You never need to free anything.
+ * - A function that can fail returns an error or NULL, and the compiler warns if you ignore it. CFGR_TRY propagates the error.
+ * - Strings are in UTF-8 and end with a zero byte. The character U+0000, which JSON can hold, is written "\xC0\x80".
  */
 #ifndef CONFIGURATOR_SDK_H
 #define CONFIGURATOR_SDK_H
 
-/* Of this SDK. */
+/* The version of this SDK. */
 #define CONFIGURATOR_SDK_VERSION "0.1.0"
 
 #include "configurator/error.h"

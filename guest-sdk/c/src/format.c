@@ -1,4 +1,4 @@
-/* In a file of its own, so that a module which does not format has no code for it. */
+/* This is a separate file, so that a module that formats nothing does not link this code. */
 #include <stdarg.h>
 #include <stdio.h>
 

@@ -34,13 +34,13 @@ static cfgr_results find_group(cfgr_result_entries entries, const char *key) {
     return entry == NULL || !entry->is_group ? (cfgr_results){0} : entry->results;
 }
 
-/* What there is, as far as it was told, in a sentence about what is missing. */
+/* Adds an available name to the error message about a missing key. */
 static void known(cfgr_buffer *sentence, const char *name, bool is_first) {
     cfgr_buffer_text(sentence, is_first ? "" : ", ");
     cfgr_buffer_text(sentence, name);
 }
 
-/* The begin of that sentence: `who` has left no `what` under this key. */
+/* Starts that error message. `who` names the producer, and `what` the kind of value. */
 static cfgr_buffer missing(const char *who, const char *what, const char *key, bool is_empty) {
     cfgr_buffer sentence = {0};
     cfgr_buffer_text(&sentence, cfgr_concat("no ", what, " `", key, "`: ", who, " left "));

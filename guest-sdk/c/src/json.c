@@ -18,7 +18,7 @@ cfgr_json cfgr_get(cfgr_json object, const char *key) {
     return (cfgr_json){0};
 }
 
-/* Whether the token of a pointer stands for this key. */
+/* Returns whether the token of a JSON pointer matches this key. */
 static bool stands_for(const char *token, size_t size, const char *key) {
     const char *end = token + size;
     for (; token < end; token++, key++) {
@@ -87,7 +87,7 @@ bool cfgr_as_bool(cfgr_json value, bool *result) {
     return true;
 }
 
-/* The digits of an integer; false where it is none, or does not fit. */
+/* Parses the digits of an integer. Returns false if it is not an integer or does not fit. */
 static bool magnitude(const char *digits, const char *end, uint64_t *result) {
     uint64_t number = 0;
     for (; digits < end; digits++) {
@@ -188,7 +188,7 @@ static const char *key_of(const char *key) {
     return cfgr_copy(key);
 }
 
-/* What is absent is left out. The keys are copied before. */
+/* Omits absent values. The keys are already copied. */
 static cfgr_json object(const cfgr_member *members, size_t count) {
     cfgr_member *copy = cfgr_place(count * sizeof *copy, _Alignof(cfgr_member));
     size_t kept = 0;
@@ -206,7 +206,7 @@ cfgr_json cfgr_object_of(const cfgr_member *members) {
         count++;
     }
     cfgr_json made = object(members, count);
-    /* The copy is ours alone so far. */
+    /* Nothing else refers to the copy yet. */
     cfgr_member *copies = (cfgr_member *)made.members;
     for (size_t i = 0; i < made.count; i++) {
         copies[i].key = key_of(copies[i].key);

@@ -1,4 +1,4 @@
-/* In a file of its own, so that a module which has no fractions has no code for them. */
+/* This is a separate file, so that a module without floating-point numbers does not link this code. */
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /*
- * The parser. It works in a copy of the text, in which strings are ended where their quote was and escapes are replaced by what they stand
- * for, which is never longer. So a string costs no memory of its own.
+ * The parser. It works in a copy of the text. It terminates each string at its closing quote and decodes escapes in place, which never
+ * makes a string longer. A string therefore needs no allocation.
  */
 #include <string.h>
 
@@ -8,17 +8,17 @@
 #include "configurator/text.h"
 #include "internal.h"
 
-/* Zeros behind the copy, so that a step of this many bytes needs no look at the end. A zero byte ends everything. */
+/* Zero padding after the copy, so that a read of this many bytes needs no bounds check. A zero byte ends every token. */
 #define STRIDE 8
 
-/* Room for the members of objects that are being read. */
+/* The capacity for members of objects that are being parsed. */
 #define OPEN_MEMBERS 64
 
 typedef struct parser {
     char *at;
     const char *copy;
     const char *text;
-    /* Members and items of what is not closed yet. */
+    /* The members and items of unclosed objects and arrays. */
     cfgr_member *open;
     size_t count;
     size_t capacity;
@@ -36,7 +36,7 @@ static inline bool is_digit(char byte) {
     return byte >= '0' && byte <= '9';
 }
 
-/* Past the bytes that stand for themselves in a string. */
+/* Skips the bytes of a string that need no decoding. */
 static inline char *past_plain(char *at) {
     unsigned plain;
     do {
@@ -46,7 +46,7 @@ static inline char *past_plain(char *at) {
     return at;
 }
 
-/* The four digits of an escape, or -1. */
+/* Parses the four digits of an escape, or returns -1. */
 static int32_t code_unit(const char *digits) {
     int32_t unit = 0;
     for (int i = 0; i < 4; i++) {
@@ -84,7 +84,7 @@ static char *put_point(char *to, uint32_t point) {
     return to;
 }
 
-/* What stands after `\u`; half of a pair is U+FFFD. */
+/* Decodes the escape after `\u`. An unpaired surrogate becomes U+FFFD. */
 static bool escaped_point(parser *p, char **to) {
     int32_t unit = code_unit(p->at);
     if (unit < 0) {
@@ -105,7 +105,7 @@ static bool escaped_point(parser *p, char **to) {
     return true;
 }
 
-/* A string, from its quote. */
+/* Parses a string, starting at its quote. */
 static bool string(parser *p, const char **result) {
     char *start = ++p->at;
     char *to = p->at = past_plain(start);
@@ -203,7 +203,7 @@ static void keep(parser *p, cfgr_member member) {
     p->open[p->count++] = member;
 }
 
-/* An array or object, from behind its bracket. */
+/* Parses an array or object, starting after its opening bracket. */
 static bool list(parser *p, cfgr_json *result, unsigned depth) {
     bool is_object = result->type == CFGR_TYPE_OBJECT;
     char close = is_object ? '}' : ']';
@@ -256,7 +256,7 @@ static bool list(parser *p, cfgr_json *result, unsigned depth) {
     return true;
 }
 
-/* A value without spaces around it; `depth` levels are around it. */
+/* Parses a value without surrounding whitespace, nested in `depth` levels. */
 static bool value(parser *p, cfgr_json *result, unsigned depth) {
     char *start = p->at;
     bool is_good;
@@ -339,7 +339,7 @@ bool cfgr_is_utf8(const unsigned char *bytes, size_t size) {
         if (more == 0 || end - bytes < more) {
             return false;
         }
-        /* What is too long, a surrogate, or past U+10FFFF shows in the second byte. */
+        /* The second byte reveals an overlong encoding, a surrogate, or a code point above U+10FFFF. */
         unsigned char least = first == 0xe0 ? 0xa0 : first == 0xf0 ? 0x90 : 0x80;
         unsigned char most = first == 0xed ? 0x9f : first == 0xf4 ? 0x8f : 0xbf;
         if (bytes[0] < least || bytes[0] > most) {

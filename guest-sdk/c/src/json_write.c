@@ -19,7 +19,7 @@ static void escape(cfgr_buffer *buffer, unsigned char byte) {
     }
 }
 
-/* The bytes of a string that holds no U+0000. */
+/* Writes the bytes of a string that contains no U+0000. */
 static void characters(cfgr_buffer *buffer, const char *text, const char *end) {
     while (text < end) {
         const char *plain = text;
@@ -89,7 +89,7 @@ static void value(cfgr_buffer *buffer, const cfgr_json *json, unsigned depth) {
         }
         cfgr_buffer_byte(buffer, '}');
         break;
-    /* Numbers and texts that were not read have a source. */
+    /* Numbers and unparsed text have a source. */
     default:
         cfgr_buffer_text(buffer, "null");
     }

@@ -43,7 +43,7 @@ static cfgr_kubernetes request(cfgr_verb verb, cfgr_resource resource, const cha
     };
 }
 
-/* One that changes or deletes what is stored, where that has this uid and version. */
+/* Creates a request that changes or deletes the stored object, if it has this uid and version. */
 static cfgr_kubernetes change(cfgr_kubernetes request, const char *uid, const char *resource_version) {
     request.uid = cfgr_copy(uid);
     request.resource_version = cfgr_copy(resource_version);

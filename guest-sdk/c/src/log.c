@@ -4,7 +4,7 @@
 
 #include <stdio.h>
 
-/* In a module, the line goes to the host: this is for tests. */
+/* This version is for tests. In a module, the line goes to the host. */
 void cfgr_log_line(cfgr_log_level level, const char *message, const cfgr_log_field *fields) {
     static const char *const names[] = {"TRACE", "DEBUG", "INFO", "WARN", "ERROR"};
     fprintf(stderr, "%s %s", names[level], message);

@@ -17,15 +17,15 @@ static void *or_panic(void *block) {
 #ifdef __wasm__
 
 /*
- * Memory is handed out upwards. The first blocks come from an array, which costs nothing where it is not touched, so that a common call has
- * no need to grow the memory; the host would have to undo that.
+ * Memory is allocated upwards. The first blocks come from an array, whose untouched parts cost nothing. A typical call therefore does not
+ * grow the memory, which the host would have to undo.
  */
 #define PAGE ((size_t)64 * 1024)
 static _Alignas(max_align_t) char first[3 * PAGE];
 static char *next = first;
 static char *end = first + sizeof first;
 
-/* Pages to grow by at least. */
+/* The minimum number of pages to grow by. */
 #define STEP ((size_t)16)
 
 static bool grow(size_t missing) {
@@ -41,7 +41,7 @@ static bool grow(size_t missing) {
     }
     char *start = (char *)(before * PAGE);
     if (start != end) {
-        /* What is left below is lost: once of the array, and where someone else has grown the memory. */
+        /* The remaining space below is lost. This happens once for the array, and whenever other code has grown the memory. */
         next = start;
     }
     end = start + wanted * PAGE;
@@ -84,7 +84,7 @@ void cfgr_free_all(void) {}
 
 #else
 
-/* Each block by itself, so that the tools which look for mistakes with memory see all of them. */
+/* Allocates each block separately, so that memory checkers see all of them. */
 typedef struct block {
     struct block *previous;
     struct block *next;

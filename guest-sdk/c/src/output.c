@@ -4,7 +4,7 @@
 #include "configurator/text.h"
 #include "internal.h"
 
-/* Room for one more item in a list of an output. */
+/* Makes room for one more item in a list of an output. */
 #define ROOM(list) ((list).items = cfgr_room((list).items, (list).count, &(list).capacity, sizeof *(list).items))
 
 void cfgr_output_add_request(cfgr_output *output, cfgr_request request) {

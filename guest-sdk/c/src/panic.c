@@ -20,7 +20,7 @@ void cfgr_panic_at(const char *message, const char *file, int line) {
         message = "without a message";
     }
     if (is_panicking) {
-        /* There is no memory for what is said below. */
+        /* There is no memory to format the message below. */
         cfgr_log(CFGR_ERROR, message);
         end();
     }

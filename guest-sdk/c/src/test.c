@@ -22,7 +22,7 @@ cfgr_json cfgr_test_json(const char *text) {
     return value;
 }
 
-/* As a document of an input: what is absent is null. */
+/* Serializes a document for an input. An absent value becomes null. */
 static const char *document(cfgr_json value) {
     const char *text = cfgr_json_text(value);
     return text == NULL ? "null" : text;

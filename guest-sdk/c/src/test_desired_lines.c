@@ -1,4 +1,4 @@
-/* A set in lines, for tests. An entry has one line: name, content, and the options that differ from the defaults. */
+/* Prints a set as lines, for tests. An entry has one line: name, content, and the options that differ from the defaults. */
 #ifndef __wasm__
 
 #include "test_lines.h"

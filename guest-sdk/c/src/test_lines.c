@@ -1,4 +1,7 @@
-/* An output in lines, for tests. A request has one line: name, operation, target, body, and the options that differ from the defaults. */
+/*
+ * Prints an output as lines, for tests. A request has one line: name, operation, target, body, and the options that differ from the
+ * defaults.
+ */
 #ifndef __wasm__
 
 #include "test_lines.h"
@@ -17,7 +20,7 @@ static void flag(cfgr_buffer *line, bool is_set, const char *name) {
     cfgr_line_text(line, ", ", is_set ? name : NULL, "");
 }
 
-/* Not where it is empty. */
+/* Returns the string, or NULL if it is empty. */
 static const char *some(const char *text) {
     return text == NULL || *text == '\0' ? NULL : text;
 }

@@ -9,7 +9,7 @@ const char cfgr_end_of_texts[] = "";
 
 size_t cfgr_size(const char *text) {
 #ifdef __wasm__
-    /* Eight bytes at a time, from where they lie side by side: these are never partly outside of the memory. */
+    /* Reads eight aligned bytes at a time. An aligned read never crosses the end of the memory. */
     const uint64_t each = 0x0101010101010101;
     size_t before = (uintptr_t)text % sizeof(uint64_t);
     typedef uint64_t __attribute__((may_alias)) any;

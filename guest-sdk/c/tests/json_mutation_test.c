@@ -1,4 +1,4 @@
-/* Documents with mistakes in them, by chance: none may crash the parser, and what it takes, it takes again when it has written it. */
+/* Randomly corrupted documents. None may crash the parser, and any document that it accepts must parse again after it is written. */
 #include <stdio.h>
 #include <string.h>
 

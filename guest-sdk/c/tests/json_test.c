@@ -4,7 +4,7 @@
 #include "internal.h"
 #include "tests.h"
 
-/* What is read and written again, value by value. */
+/* Rebuilds a parsed document, value by value. */
 static cfgr_json made_anew(cfgr_json value) {
     cfgr_items items = {0};
     cfgr_members members = {0};
@@ -47,7 +47,7 @@ static void what_is_read_can_be_asked(void) {
     CFGR_EXPECT_TEXT(cfgr_member_at(pod, 1).key, "spec");
     CFGR_EXPECT(cfgr_member_at(pod, 6).key == NULL);
 
-    /* What is not there can be asked as well. */
+    /* Absent values support queries too. */
     const char *nowhere[] = {"/no", "/kind/no", "/spec/containers/2", "/spec/containers/-", "/spec/containers/01x", "/spec/containers/",
                              "kind", "/spec/containers/99999999999999999999"};
     for (size_t i = 0; i < sizeof nowhere / sizeof *nowhere; i++) {
@@ -72,12 +72,12 @@ static void texts_are_read_and_written(void) {
     check_anew("\"\\u00e9 \\u6c49 \\ud834\\udd1e \\u007f é 汉 𝄞\"", "\"é 汉 𝄞 \x7f é 汉 𝄞\"");
     check_anew("{\"a long key with \\\"quotes\\\" in it\": \"and a longer value, \\n of several lines\"}",
                "{\"a long key with \\\"quotes\\\" in it\":\"and a longer value, \\n of several lines\"}");
-    /* U+0000 does not end a text, also not in a key. */
+    /* U+0000 does not end a string, even in a key. */
     check_anew("{\"a\\u0000b\": \"\\u0000\"}", "{\"a\\u0000b\":\"\\u0000\"}");
     CFGR_EXPECT(cfgr_is_absent(cfgr_get(cfgr_parse("{\"a\\u0000b\": 1}"), "a")));
     CFGR_EXPECT_TEXT(cfgr_as_string(cfgr_parse("\"\\u0000x\"")), "\xc0\x80x");
     CFGR_EXPECT_TEXT(cfgr_json_text(cfgr_string("\xc0")), "\"\\u0000\"");
-    /* Halves of pairs. */
+    /* Unpaired surrogates. */
     check_anew("\"\\ud834\"", "\"\xef\xbf\xbd\"");
     check_anew("\"\\udd1e\\ud834x\"", "\"\xef\xbf\xbd\xef\xbf\xbdx\"");
     check_anew("\"\\ud834\\u0041\"", "\"\xef\xbf\xbd" "A\"");

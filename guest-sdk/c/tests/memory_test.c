@@ -12,7 +12,7 @@ void test_memory(void) {
     CFGR_EXPECT((uintptr_t)block % _Alignof(max_align_t) == 0);
     CFGR_EXPECT(cfgr_alloc(0) != NULL && cfgr_alloc_items(0, 8) != NULL);
 
-    /* One that is not the newest grows as well. */
+    /* A block other than the newest can grow too. */
     char *first = cfgr_resize(NULL, 0, 4);
     memcpy(first, "abc", 4);
     cfgr_alloc(1);

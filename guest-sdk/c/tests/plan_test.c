@@ -1,7 +1,7 @@
 #include "configurator_test.h"
 #include "tests.h"
 
-/* The plan that one output makes. */
+/* Returns the plan that one output produces. */
 static cfgr_plan plan_of(const cfgr_output *output) {
     return (cfgr_plan){.requests = output->requests, .desired = output->desired};
 }

@@ -91,7 +91,7 @@ static void extensions_are_asked(void) {
     check(cfgr_extension_request("dns", "delete", "example.org/www"), "r: extension dns delete example.org/www");
 }
 
-/* Each makes a secret with a value that is absent. */
+/* Each creates a secret with an absent value. */
 static void create_without_value(void) {
     cfgr_secret_create_with("db", cfgr_get(CFGR_OBJECT(), "password"));
 }

@@ -1,4 +1,4 @@
-/* The SDK's tests: one function a file. */
+/* The SDK's tests, with one function per file. */
 #ifndef TESTS_H
 #define TESTS_H
 

@@ -1,5 +1,5 @@
-// Package configstore makes requests to the config store. A request names only the leaf: the host keeps the layers above it. Deleting
-// what is absent is success.
+// Package configstore makes requests to the config store. A request names only the leaf, and the host manages the levels above it. Deleting
+// an absent key succeeds.
 //
 //	pod := configstore.Pod("shop", "web-1").UID("6e2d")
 //	write := configstore.Transaction(
@@ -16,29 +16,30 @@ type Entry struct {
 	operation configurator.ConfigResourceOperation
 }
 
-// Pod is the entry of a Pod.
+// Pod refers to the entry of a Pod.
 func Pod(namespace, name string) Entry {
 	return Entry{configurator.ConfigResourceOperation{Type: configurator.ConfigPod, Namespace: namespace, Name: name}}
 }
 
-// Node is the entry of a Node.
+// Node refers to the entry of a Node.
 func Node(name string) Entry {
 	return Entry{configurator.ConfigResourceOperation{Type: configurator.ConfigNode, Name: name}}
 }
 
-// Namespace is the entry of a Namespace.
+// Namespace refers to the entry of a Namespace.
 func Namespace(name string) Entry {
 	return Entry{configurator.ConfigResourceOperation{Type: configurator.ConfigNamespace, Name: name}}
 }
 
-// Workload is the entry of a workload of this kind: Deployment, StatefulSet and the like.
+// Workload refers to the entry of a workload of this kind, such as Deployment or StatefulSet.
 func Workload(namespace, kind, name string) Entry {
 	return Entry{configurator.ConfigResourceOperation{
 		Type: configurator.ConfigWorkload, Namespace: namespace, WorkloadKind: kind, Name: name,
 	}}
 }
 
-// UID is the resource's. A write then replaces the entry of an older uid and what hangs on it; Get finds only this uid.
+// UID sets the resource's uid. A write then replaces the entry of an older uid and its dependent keys. Get finds only an entry with this
+// uid.
 func (e Entry) UID(uid string) Entry {
 	e.operation.UID = uid
 	return e
@@ -47,7 +48,7 @@ func (e Entry) UID(uid string) Entry {
 // Get reads the entry: {"key", "uid"?, "value"}.
 func (e Entry) Get() configurator.ConfigOperation { return e.with(configurator.ConfigGet, nil) }
 
-// Create writes the entry unless it exists; one that exists is success.
+// Create writes the entry unless it exists. The request also succeeds if it exists.
 func (e Entry) Create(value string) configurator.ConfigOperation {
 	return e.with(configurator.ConfigCreate, &value)
 }
@@ -57,10 +58,10 @@ func (e Entry) Update(value string) configurator.ConfigOperation {
 	return e.with(configurator.ConfigUpdate, &value)
 }
 
-// Delete removes the entry and what hangs on it.
+// Delete removes the entry and its dependent keys.
 func (e Entry) Delete() configurator.ConfigOperation { return e.with(configurator.ConfigDelete, nil) }
 
-// Content is the entry as an entry of a set, with this value.
+// Content returns the content for an entry of a desired set, with this value.
 func (e Entry) Content(value string) configurator.ConfigContent {
 	return configurator.ConfigContent{Value: value, Key: configurator.ConfigResourceKey{
 		Type: e.operation.Type, Name: e.operation.Name, UID: e.operation.UID,
@@ -76,18 +77,18 @@ func (e Entry) with(verb configurator.ConfigVerb, value *string) configurator.Co
 // AppConfKey is one key of the application configuration that belongs to a Pod and is deleted with its entry.
 type AppConfKey struct{ operation configurator.AppConfOperation }
 
-// AppConf is a key of this Pod, in the namespace of the object being handled.
+// AppConf refers to a key of this Pod, in the namespace of the object being handled.
 func AppConf(pod, key string) AppConfKey {
 	return AppConfKey{configurator.AppConfOperation{Pod: pod, Key: key}}
 }
 
-// Namespace is the Pod's namespace, where it is not that of the object being handled.
+// Namespace sets the Pod's namespace, if it differs from the namespace of the object being handled.
 func (a AppConfKey) Namespace(namespace string) AppConfKey {
 	a.operation.Namespace = namespace
 	return a
 }
 
-// Create writes the key unless it exists; one that exists is success.
+// Create writes the key unless it exists. The request also succeeds if it exists.
 func (a AppConfKey) Create(value string) configurator.ConfigOperation {
 	return a.with(configurator.ConfigCreate, &value)
 }
@@ -102,7 +103,7 @@ func (a AppConfKey) Delete() configurator.ConfigOperation {
 	return a.with(configurator.ConfigDelete, nil)
 }
 
-// Content is the key as an entry of a set, with this value.
+// Content returns the content for an entry of a desired set, with this value.
 func (a AppConfKey) Content(value string) configurator.ConfigContent {
 	return configurator.ConfigContent{Value: value, Key: configurator.AppConfKey{
 		Pod: a.operation.Pod, Namespace: a.operation.Namespace, Key: a.operation.Key,
@@ -114,7 +115,7 @@ func (a AppConfKey) with(verb configurator.ConfigVerb, value *string) configurat
 	return a.operation
 }
 
-// Basic is a key by itself.
+// Basic is a standalone key.
 type Basic string
 
 // Get reads the key: {"key", "value"}.
@@ -128,7 +129,7 @@ func (b Basic) Put(value string) configurator.ConfigOperation {
 // Delete removes the key.
 func (b Basic) Delete() configurator.ConfigOperation { return b.with(configurator.ConfigDelete, nil) }
 
-// Content is the key as an entry of a set, with this value.
+// Content returns the content for an entry of a desired set, with this value.
 func (b Basic) Content(value string) configurator.ConfigContent {
 	return configurator.ConfigContent{Value: value, Key: configurator.BasicKey(b)}
 }
@@ -137,12 +138,12 @@ func (b Basic) with(verb configurator.ConfigVerb, value *string) configurator.Co
 	return configurator.BasicOperation{Verb: verb, Key: string(b), Value: value}
 }
 
-// Leaf is one under two levels of path, which the host makes and removes.
+// Leaf is a key under two levels of path. The host creates and removes the levels.
 type Leaf struct {
 	operation configurator.TwoLayersOperation
 }
 
-// TwoLayers is the leaf third under second.
+// TwoLayers refers to the leaf third under second.
 func TwoLayers(second, third string) Leaf {
 	return Leaf{configurator.TwoLayersOperation{Second: second, Third: third}}
 }
@@ -150,7 +151,7 @@ func TwoLayers(second, third string) Leaf {
 // Get reads the leaf: {"key", "value"}.
 func (l Leaf) Get() configurator.ConfigOperation { return l.with(configurator.ConfigGet, nil) }
 
-// Create writes the leaf unless it exists; one that exists is success.
+// Create writes the leaf unless it exists. The request also succeeds if it exists.
 func (l Leaf) Create(value string) configurator.ConfigOperation {
 	return l.with(configurator.ConfigCreate, &value)
 }
@@ -163,7 +164,7 @@ func (l Leaf) Update(value string) configurator.ConfigOperation {
 // Delete removes the leaf.
 func (l Leaf) Delete() configurator.ConfigOperation { return l.with(configurator.ConfigDelete, nil) }
 
-// Content is the leaf as an entry of a set, with this value.
+// Content returns the content for an entry of a desired set, with this value.
 func (l Leaf) Content(value string) configurator.ConfigContent {
 	return configurator.ConfigContent{Value: value, Key: configurator.TwoLayersKey{
 		Second: l.operation.Second, Third: l.operation.Third,
@@ -175,7 +176,7 @@ func (l Leaf) with(verb configurator.ConfigVerb, value *string) configurator.Con
 	return l.operation
 }
 
-// Transaction is all of these operations, or none.
+// Transaction applies these operations atomically.
 func Transaction(operations ...configurator.ConfigOperation) configurator.Operation {
 	return configurator.TransactionOperation{Operations: operations}
 }

@@ -1,4 +1,4 @@
-// Package configuratortest makes inputs as the host does, so that `go test` can call a handler.
+// Package configuratortest builds inputs as the host does, so that `go test` can call a handler.
 //
 //	input := configuratortest.Input(map[string]any{"kind": "Pod"})
 //	input.Results = configuratortest.Results(
@@ -6,7 +6,7 @@
 //	)
 //	output, err := configurator.Call("write", input)
 //
-// Documents are values that [configurator.JSONOf] can write; one that it cannot is a panic.
+// Documents are values that [configurator.JSONOf] can serialize. Any other value causes a panic.
 package configuratortest
 
 import (
@@ -15,18 +15,18 @@ import (
 	configurator "configurator.dev/sdk"
 )
 
-// What results are dated by.
+// The timestamp of test results.
 const start = "2026-01-01T00:00:00.000Z"
 
-// Input is of one object that has changed: in the root phase, the first entry, the first attempt, at the start of 2026. All else is for
-// the test to set.
+// Input returns an input for one modified object: the root phase, the first entry, the first attempt, at the start of 2026. The test can
+// set all other fields.
 func Input(object any) *configurator.Input {
 	input := Batch(object)
 	input.IsBatch = false
 	return input
 }
 
-// Batch is an input of these objects, which have changed.
+// Batch returns an input for a batch of these modified objects.
 func Batch(objects ...any) *configurator.Input {
 	input := &configurator.Input{
 		Context: configurator.Context{
@@ -42,7 +42,7 @@ func Batch(objects ...any) *configurator.Input {
 	return input
 }
 
-// Args are what the output of the previous phase passed on.
+// Args returns the arguments that the output of the previous phase passed on.
 func Args(previous *configurator.Output) []configurator.Named {
 	args := make([]configurator.Named, 0, len(previous.Args))
 	for _, arg := range previous.Args {
@@ -51,7 +51,7 @@ func Args(previous *configurator.Output) []configurator.Named {
 	return args
 }
 
-// Again is the input with which a handler is entered again after an output: with its notes, and these answers to what it asked for.
+// Again returns the input for the handler's next entry after an output. It contains the output's notes and these results of its requests.
 func Again(input *configurator.Input, previous *configurator.Output, answers ...configurator.RequestResult) *configurator.Input {
 	next := *input
 	next.Context.Entry++
@@ -63,7 +63,7 @@ func Again(input *configurator.Input, previous *configurator.Output, answers ...
 	return &next
 }
 
-// JSON is a value as JSON text.
+// JSON serializes a value as JSON text.
 func JSON(value any) configurator.JSON {
 	text, err := configurator.JSONOf(value)
 	if err != nil {
@@ -72,7 +72,7 @@ func JSON(value any) configurator.JSON {
 	return text
 }
 
-// Results are these, each under the name of its request.
+// Results returns these results, each under the name of its request.
 func Results(results ...configurator.RequestResult) configurator.Results {
 	entries := make(configurator.Results, 0, len(results))
 	for _, result := range results {
@@ -82,12 +82,12 @@ func Results(results ...configurator.RequestResult) configurator.Results {
 	return entries
 }
 
-// Group has results that share a GroupBy.
+// Group returns a group of results that share a GroupBy.
 func Group(groupBy string, results ...configurator.RequestResult) configurator.ResultEntry {
 	return configurator.ResultEntry{Key: groupBy, IsGroup: true, Results: slices.Clone(results)}
 }
 
-// Answered is the result of a request that succeeded.
+// Answered returns the result of a request that succeeded.
 func Answered(requestName string, sink configurator.RequestSink, objects ...any) configurator.RequestResult {
 	result := configurator.RequestResult{RequestName: requestName, Sink: sink, Created: start, Finished: start}
 	for _, object := range objects {
@@ -96,14 +96,14 @@ func Answered(requestName string, sink configurator.RequestSink, objects ...any)
 	return result
 }
 
-// Responded is the result of an HTTP request, with a body of JSON.
+// Responded returns the result of an HTTP request, with a JSON body.
 func Responded(requestName string, status uint16, body any) configurator.RequestResult {
 	result := Answered(requestName, configurator.SinkHTTP)
 	result.HTTPResponse = &configurator.HTTPResponse{Status: status, Body: []byte(JSON(body))}
 	return result
 }
 
-// Failed is the result of a request that failed and was caught.
+// Failed returns the result of a request that failed and was caught.
 func Failed(requestName string, sink configurator.RequestSink, kind configurator.ErrorKind, message string) configurator.RequestResult {
 	result := Answered(requestName, sink)
 	result.Error = &configurator.RequestError{Kind: kind, Message: message, Retryable: kind.Retryable()}

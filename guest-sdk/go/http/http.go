@@ -1,5 +1,5 @@
-// Package http makes requests to HTTP endpoints. Any answer is a success, whatever its status; only a transport that fails is a failure.
-// Redirects are not followed. Addresses that are not public are refused unless the operator of the host lists the name.
+// Package http makes requests to HTTP endpoints. Any response counts as a success, regardless of its status. Only a transport error is a
+// failure. The host does not follow redirects. It refuses non-public addresses unless its operator lists the name.
 //
 //	http.Post("https://hooks.example.com/deployed",
 //		http.Header("content-type", "application/json"), http.Body([]byte(`{"app":"web"}`)))
@@ -7,26 +7,26 @@ package http
 
 import configurator "configurator.dev/sdk"
 
-// Option is what a request has beside method and address.
+// Option sets a part of a request other than its method and URL.
 type Option func(*configurator.HTTPOperation)
 
-// Header adds a header. `host` is refused, since it follows from the URL; `content-length` must be that of the body.
+// Header adds a header. `host` is refused, because the URL determines it. `content-length` must match the body.
 func Header(name, value string) Option {
 	return func(o *configurator.HTTPOperation) { o.Headers = append(o.Headers, [2]string{name, value}) }
 }
 
-// Body is what is sent.
+// Body sets the request body.
 func Body(body []byte) Option { return func(o *configurator.HTTPOperation) { o.Body = body } }
 
-// Get is a GET.
+// Get creates a GET request.
 func Get(url string, options ...Option) configurator.Operation { return New("GET", url, options...) }
 
-// Post is a POST.
+// Post creates a POST request.
 func Post(url string, options ...Option) configurator.Operation { return New("POST", url, options...) }
 
-// New is a request of any method, in upper case. The URL holds no credentials, and writes its host plainly.
+// New creates a request with any method, written in upper case. The URL must not contain credentials, and must spell its host plainly.
 //
-// The host adds an Idempotency-Key unless there is one: the same on every attempt of the request, also after a restart of the host.
+// The host adds an Idempotency-Key header unless the request has one. The key is the same on every attempt, even after the host restarts.
 func New(method, url string, options ...Option) configurator.Operation {
 	operation := configurator.HTTPOperation{Method: method, URL: url}
 	for _, option := range options {

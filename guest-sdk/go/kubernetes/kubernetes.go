@@ -9,8 +9,8 @@ package kubernetes
 
 import configurator "configurator.dev/sdk"
 
-// Resource is a kind of object, and where the API serves it. Group is empty for the core group. The namespace of an object of a
-// cluster-scoped resource is empty.
+// Resource is a kind of object and its location in the API. Group is empty for the core group. The namespace is empty for a cluster-scoped
+// object.
 type Resource struct{ Group, Version, Plural, Kind string }
 
 // Resources that most clusters have.
@@ -29,55 +29,55 @@ var (
 	CronJob     = Resource{"batch", "v1", "cronjobs", "CronJob"}
 )
 
-// Option is something that differs from an operation's defaults.
+// Option overrides a default of an operation.
 type Option func(*configurator.KubernetesOperation)
 
-// Subresource is status, scale and the like.
+// Subresource selects a subresource, such as status or scale.
 func Subresource(name string) Option {
 	return func(o *configurator.KubernetesOperation) { o.Subresource = name }
 }
 
-// Cached, with Get and List: may be answered from the host's watch cache, which can be a moment behind. Default: read at the server. A
-// host of this version reads at the server all the same.
+// Cached lets the host answer Get and List from its watch cache, which can be slightly stale. Default: read from the server. This version
+// of the host always reads from the server.
 func Cached() Option { return func(o *configurator.KubernetesOperation) { o.Cached = true } }
 
-// Labels, with List: only objects whose labels match.
+// Labels restricts List to objects whose labels match.
 func Labels(selector string) Option {
 	return func(o *configurator.KubernetesOperation) { o.LabelSelector = selector }
 }
 
-// Fields, with List: only objects whose fields match.
+// Fields restricts List to objects whose fields match.
 func Fields(selector string) Option {
 	return func(o *configurator.KubernetesOperation) { o.FieldSelector = selector }
 }
 
-// Force, with Apply: takes fields from other managers. Default: a field of another manager is a conflict.
+// Force makes Apply take ownership of fields from other managers. By default, a field that another manager owns is a conflict.
 func Force() Option { return func(o *configurator.KubernetesOperation) { o.Force = true } }
 
-// MustNotExist, with Create: an object that exists is a conflict. Default: it is success, and is the result.
+// MustNotExist makes Create fail with a conflict if the object exists. By default, the request succeeds and returns the existing object.
 func MustNotExist() Option {
 	return func(o *configurator.KubernetesOperation) { o.MustNotExist = true }
 }
 
-// UID, with Patch, Replace, Apply and Delete: a conflict unless the stored object has this uid.
+// UID makes Patch, Replace, Apply and Delete fail with a conflict unless the stored object has this uid.
 func UID(uid string) Option { return func(o *configurator.KubernetesOperation) { o.UID = uid } }
 
-// ResourceVersion, with Patch, Replace, Apply and Delete: a conflict unless the stored object has this resource version.
+// ResourceVersion makes Patch, Replace, Apply and Delete fail with a conflict unless the stored object has this resource version.
 func ResourceVersion(version string) Option {
 	return func(o *configurator.KubernetesOperation) { o.ResourceVersion = version }
 }
 
-// PatchType, with Patch: how it is written. Default: as a merge patch.
+// PatchType sets the patch format for Patch. Default: a merge patch.
 func PatchType(kind configurator.PatchType) Option {
 	return func(o *configurator.KubernetesOperation) { o.PatchType = kind }
 }
 
-// Propagation, with Delete: what becomes of the objects that it owns. Default: they are deleted in the background.
+// Propagation sets what Delete does with the object's dependents. Default: they are deleted in the background.
 func Propagation(policy configurator.PropagationPolicy) Option {
 	return func(o *configurator.KubernetesOperation) { o.Propagation = policy }
 }
 
-// APIVersion is what an object says in apiVersion: group and version, or only the version in the core group.
+// APIVersion returns the apiVersion of an object: the group and version, or only the version in the core group.
 func (r Resource) APIVersion() string {
 	if r.Group == "" {
 		return r.Version
@@ -85,12 +85,13 @@ func (r Resource) APIVersion() string {
 	return r.Group + "/" + r.Version
 }
 
-// Key names an object for [configurator.Wait], to wait until it changes.
+// Key identifies an object, so that [configurator.Wait] can wait until it changes.
 func (r Resource) Key(namespace, name string) configurator.ObjectKey {
 	return configurator.ObjectKey{Group: r.Group, Version: r.Version, Plural: r.Plural, Namespace: namespace, Name: name}
 }
 
-// Content is an object as an entry of a set: a value with apiVersion, kind and metadata.name that [configurator.JSONOf] can write.
+// Content returns an object as the content for an entry of a desired set. The object is a value that [configurator.JSONOf] can serialize,
+// with apiVersion, kind and metadata.name.
 func Content(object any) configurator.KubernetesContent {
 	return configurator.KubernetesContent{Object: object}
 }
@@ -100,22 +101,24 @@ func (r Resource) Get(namespace, name string, options ...Option) configurator.Op
 	return r.operation(configurator.KubernetesGet, namespace, name, nil, options)
 }
 
-// List reads the objects of a namespace; of the whole cluster where it is empty.
+// List reads the objects of a namespace, or of the whole cluster if the namespace is empty.
 func (r Resource) List(namespace string, options ...Option) configurator.Operation {
 	return r.operation(configurator.KubernetesList, namespace, "", nil, options)
 }
 
-// Create makes an object. One that exists is success, unless MustNotExist is said. A body is a value that [configurator.JSONOf] can write.
+// Create creates an object. The request also succeeds if the object exists, unless MustNotExist is set. A body is a value that
+// [configurator.JSONOf] can serialize.
 func (r Resource) Create(namespace, name string, body any, options ...Option) configurator.Operation {
 	return r.operation(configurator.KubernetesCreate, namespace, name, body, options)
 }
 
-// Apply is server-side apply: the fields of the body become ours, and those that we had applied before and that are missing now go.
+// Apply performs a server-side apply. It takes ownership of the fields in the body, and removes previously applied fields that the body
+// omits.
 func (r Resource) Apply(namespace, name string, body any, options ...Option) configurator.Operation {
 	return r.operation(configurator.KubernetesApply, namespace, name, body, options)
 }
 
-// Replace replaces an object as a whole. A custom resource needs its version: in the body, or by ResourceVersion.
+// Replace replaces an entire object. A custom resource needs its resource version, either in the body or from ResourceVersion.
 func (r Resource) Replace(namespace, name string, body any, options ...Option) configurator.Operation {
 	return r.operation(configurator.KubernetesReplace, namespace, name, body, options)
 }
@@ -125,7 +128,7 @@ func (r Resource) Patch(namespace, name string, body any, options ...Option) con
 	return r.operation(configurator.KubernetesPatch, namespace, name, body, options)
 }
 
-// Delete deletes an object. One that is absent is success.
+// Delete deletes an object. The request also succeeds if it is absent.
 func (r Resource) Delete(namespace, name string, options ...Option) configurator.Operation {
 	return r.operation(configurator.KubernetesDelete, namespace, name, nil, options)
 }

@@ -1,5 +1,5 @@
-// Package log writes lines of the host's log. The host adds the Configurator, the phase and the run's id to each, and drops lines past
-// its limit: 1,000 lines and 64 KiB a call, 4 KiB a line. Outside of a module they go to standard error.
+// Package log writes lines to the host's log. The host adds the Configurator, the phase and the run's id to each line. It drops lines that
+// exceed its limits: 1,000 lines and 64 KiB per call, and 4 KiB per line. Outside a module, lines go to standard error.
 package log
 
 import (
@@ -8,10 +8,10 @@ import (
 	"strings"
 )
 
-// Level is how much a line matters.
+// Level is the severity of a log line.
 type Level uint8
 
-// How much a line matters.
+// The log levels.
 const (
 	LevelTrace Level = iota
 	LevelDebug
@@ -33,10 +33,10 @@ var send = func(level Level, message string, fields [][2]string) {
 	fmt.Fprintln(os.Stderr, text(level, message, fields))
 }
 
-// Connect says where lines go; for the entry of a module, and for tests.
+// Connect sets the destination of log lines. It is for the module's entry point and for tests.
 func Connect(to func(level Level, message string, fields [][2]string)) { send = to }
 
-// Line is a line with fields, which stay apart from the message in structured logs: names and values by turns.
+// Line logs a line with fields, given as alternating names and values. Fields stay separate from the message in structured logs.
 //
 //	log.Line(log.LevelInfo, "composed", "layers", "3", "keys", "12")
 func Line(level Level, message string, fields ...string) {
@@ -50,19 +50,19 @@ func Line(level Level, message string, fields ...string) {
 	send(level, message, pairs)
 }
 
-// Trace is for a person who follows every step.
+// Trace logs a line for following every step.
 func Trace(message string, fields ...string) { Line(LevelTrace, message, fields...) }
 
-// Debug is for a person who looks for a fault.
+// Debug logs a line for troubleshooting.
 func Debug(message string, fields ...string) { Line(LevelDebug, message, fields...) }
 
-// Info is worth knowing when all is well.
+// Info logs a line about normal operation.
 func Info(message string, fields ...string) { Line(LevelInfo, message, fields...) }
 
-// Warn is odd and does no harm yet.
+// Warn logs a line about something unexpected but harmless so far.
 func Warn(message string, fields ...string) { Line(LevelWarn, message, fields...) }
 
-// Error is what went wrong.
+// Error logs a line about a failure.
 func Error(message string, fields ...string) { Line(LevelError, message, fields...) }
 
 func text(level Level, message string, fields [][2]string) string {

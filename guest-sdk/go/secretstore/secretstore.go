@@ -5,53 +5,54 @@ package secretstore
 
 import configurator "configurator.dev/sdk"
 
-// Secret is a secret, by its name.
+// Secret is a secret, identified by name.
 type Secret string
 
-// Get reads it: {"name", "version", "value"}. Keep the value out of log lines, Events and statuses; the host redacts it there, and in
-// messages of faults, as a second line of defence.
+// Get reads the secret: {"name", "version", "value"}. Keep the value out of log lines, Events and statuses. The host redacts it there, and
+// in fault messages, as a second line of defence.
 func (s Secret) Get() configurator.Operation { return s.operation(configurator.SecretGet, nil) }
 
-// Create makes it with a value that the host generates; one that exists is success.
+// Create creates the secret with a value that the host generates. The request also succeeds if it exists.
 func (s Secret) Create() configurator.Operation { return s.operation(configurator.SecretCreate, nil) }
 
-// CreateWith makes it with this value; one that exists is success and keeps its value. The value nil is null.
+// CreateWith creates the secret with this value. If the secret exists, the request succeeds and the secret keeps its value. A nil value is
+// stored as null.
 func (s Secret) CreateWith(value any) configurator.Operation {
 	return s.operation(configurator.SecretCreate, given(value))
 }
 
-// Update writes a value that the host generates in the place of this version; 0 stands for a secret that is absent. Another version is a
+// Update replaces this version with a value that the host generates. Use version 0 for an absent secret. A different stored version is a
 // conflict.
 func (s Secret) Update(version uint64) configurator.Operation {
 	return configurator.SecretOperation{Name: string(s), Verb: configurator.SecretUpdate, Version: &version}
 }
 
-// UpdateWith writes this value in the place of this version; 0 stands for a secret that is absent. Another version is a conflict, unless it
-// has the value already. The value nil is null.
+// UpdateWith replaces this version with this value. Use version 0 for an absent secret. A different stored version is a conflict, unless it
+// already has this value. A nil value is stored as null.
 func (s Secret) UpdateWith(version uint64, value any) configurator.Operation {
 	return configurator.SecretOperation{
 		Name: string(s), Verb: configurator.SecretUpdate, Value: given(value), Version: &version,
 	}
 }
 
-// Content is the secret as an entry of a set, with a value that the host generates once.
+// Content returns the content for an entry of a desired set, with a value that the host generates once.
 func (s Secret) Content() configurator.SecretContent {
 	return configurator.SecretContent{Name: string(s)}
 }
 
-// ContentWith is the secret as an entry of a set, with this value. The value nil is null.
+// ContentWith returns the content for an entry of a desired set, with this value. A nil value is stored as null.
 func (s Secret) ContentWith(value any) configurator.SecretContent {
 	return configurator.SecretContent{Name: string(s), Value: given(value)}
 }
 
-// Delete removes it. One that is absent is success.
+// Delete deletes the secret. The request also succeeds if it is absent.
 func (s Secret) Delete() configurator.Operation { return s.operation(configurator.SecretDelete, nil) }
 
 func (s Secret) operation(verb configurator.SecretVerb, value any) configurator.Operation {
 	return configurator.SecretOperation{Name: string(s), Verb: verb, Value: value}
 }
 
-// A value that is there: without one the host would generate it.
+// Returns a non-nil value, because the host generates a value if it is missing.
 func given(value any) any {
 	if value == nil {
 		return configurator.JSON("null")

@@ -1,4 +1,4 @@
-// The module as the host calls it. `configurator build` makes it the component's entry.
+// The interface through which the host calls the module. `configurator build` makes it the component's entry point.
 
 import { complete, reseed } from './engine.js';
 import { failure } from './error.js';
@@ -9,7 +9,7 @@ export { connect };
 
 complete();
 
-/** What the contract has modules export, for what `handlers` has declared. */
+/** Returns the exports that the contract requires, for the handlers that `handlers` declared. */
 export function component(declared) {
   return {
     describe: () => declared.describe(),

@@ -1,7 +1,7 @@
 import type { Content, Partition } from './desired.js';
 import type { Operation } from './request.js';
 
-/** The resource's uid: a write then replaces the entry of an older one and what hangs on it, and a `get` finds only this one. */
+/** The resource's uid. A write then replaces the entry of an older uid and its dependent keys, and a `get` finds only this uid. */
 export interface Uid {
   uid?: string;
 }
@@ -9,44 +9,44 @@ export interface Uid {
 /** The configuration of one cluster resource. */
 export class Entry {
   private constructor();
-  /** Of a Pod. */
+  /** Refers to the entry of a Pod. */
   static pod(namespace: string, name: string, options?: Uid): Entry;
-  /** Of a Node. */
+  /** Refers to the entry of a Node. */
   static node(name: string, options?: Uid): Entry;
-  /** Of a Namespace. */
+  /** Refers to the entry of a Namespace. */
   static namespace(name: string, options?: Uid): Entry;
-  /** Of a workload of this kind: `Deployment`, `StatefulSet` and the like. */
+  /** Refers to the entry of a workload of this kind, such as `Deployment` or `StatefulSet`. */
   static workload(namespace: string, kind: string, name: string, options?: Uid): Entry;
   /** Reads the entry: `{"key", "uid"?, "value"}`. */
   get(): Operation;
-  /** Writes the entry unless it exists; one that exists is success. */
+  /** Writes the entry unless it exists. The request also succeeds if it exists. */
   create(value: string): Operation;
   /** Writes the entry. */
   update(value: string): Operation;
-  /** Deletes the entry and what hangs on it. */
+  /** Deletes the entry and its dependent keys. */
   delete(): Operation;
-  /** Describes an entry of a set, with this value. */
+  /** Returns the content for an entry of a desired set, with this value. */
   content(value: string, options?: Partition): Content;
 }
 
 /**
  * One key of the application configuration that belongs to a Pod and is deleted with its entry.
  *
- * The Pod's namespace is that of the object being handled, unless another is given.
+ * The Pod's namespace defaults to the namespace of the object being handled.
  */
 export class AppConf {
   constructor(pod: string, key: string, options?: { namespace?: string });
-  /** Writes the key unless it exists; one that exists is success. */
+  /** Writes the key unless it exists. The request also succeeds if it exists. */
   create(value: string): Operation;
   /** Writes the key. */
   update(value: string): Operation;
   /** Deletes the key. */
   delete(): Operation;
-  /** Describes an entry of a set, with this value. */
+  /** Returns the content for an entry of a desired set, with this value. */
   content(value: string, options?: Partition): Content;
 }
 
-/** A key by itself. */
+/** A standalone key. */
 export class Basic {
   constructor(key: string);
   /** Reads the key: `{"key", "value"}`. */
@@ -55,7 +55,7 @@ export class Basic {
   put(value: string): Operation;
   /** Deletes the key. */
   delete(): Operation;
-  /** Describes an entry of a set, with this value. */
+  /** Returns the content for an entry of a desired set, with this value. */
   content(value: string, options?: Partition): Content;
 }
 
@@ -64,15 +64,15 @@ export class TwoLayers {
   constructor(second: string, third: string);
   /** Reads the leaf: `{"key", "value"}`. */
   get(): Operation;
-  /** Writes the leaf unless it exists; one that exists is success. */
+  /** Writes the leaf unless it exists. The request also succeeds if it exists. */
   create(value: string): Operation;
   /** Writes the leaf. */
   update(value: string): Operation;
   /** Deletes the leaf. */
   delete(): Operation;
-  /** Describes an entry of a set, with this value. */
+  /** Returns the content for an entry of a desired set, with this value. */
   content(value: string, options?: Partition): Content;
 }
 
-/** All of these operations of the config store, or none. */
+/** Applies these config store operations atomically. */
 export function transaction(...operations: Operation[]): Operation;

@@ -1,11 +1,11 @@
 // Requests to the config store, and its keys as entries of a set.
 //
-// They name only the leaf: the host keeps the layers above it. Deleting what is absent is success.
+// A request names only the leaf, and the host manages the levels above it. Deleting an absent key succeeds.
 
 /**
  * The configuration of one cluster resource.
  *
- * With the resource's `uid`, a write replaces the entry of an older uid and what hangs on it, and a `get` finds only this uid.
+ * With the resource's `uid`, a write replaces the entry of an older uid and its dependent keys, and a `get` finds only this uid.
  */
 export class Entry {
   #fields;
@@ -14,22 +14,22 @@ export class Entry {
     this.#fields = { configType, resourceName, resourceUid: uid, namespace, workloadKind };
   }
 
-  /** Of a Pod. */
+  /** Refers to the entry of a Pod. */
   static pod(namespace, name, { uid } = {}) {
     return new Entry('pod', name, { uid, namespace });
   }
 
-  /** Of a Node. */
+  /** Refers to the entry of a Node. */
   static node(name, { uid } = {}) {
     return new Entry('node', name, { uid });
   }
 
-  /** Of a Namespace. */
+  /** Refers to the entry of a Namespace. */
   static namespace(name, { uid } = {}) {
     return new Entry('namespace', name, { uid });
   }
 
-  /** Of a workload of this kind: `Deployment`, `StatefulSet` and the like. */
+  /** Refers to the entry of a workload of this kind, such as `Deployment` or `StatefulSet`. */
   static workload(namespace, kind, name, { uid } = {}) {
     return new Entry('workload', name, { uid, namespace, workloadKind: kind });
   }
@@ -39,7 +39,7 @@ export class Entry {
     return this.#operation('get');
   }
 
-  /** Writes the entry unless it exists; one that exists is success. */
+  /** Writes the entry unless it exists. The request also succeeds if it exists. */
   create(value) {
     return this.#operation('create', value);
   }
@@ -49,12 +49,12 @@ export class Entry {
     return this.#operation('update', value);
   }
 
-  /** Deletes the entry and what hangs on it. */
+  /** Deletes the entry and its dependent keys. */
   delete() {
     return this.#operation('delete');
   }
 
-  /** Describes an entry of a set, with this value. `partition`: as in a request. */
+  /** Returns the content for an entry of a desired set, with this value. `partition`: as in a request. */
   content(value, { partition } = {}) {
     return contentOf({ tag: 'resource', val: this.#fields }, value, partition);
   }
@@ -67,7 +67,7 @@ export class Entry {
 /**
  * One key of the application configuration that belongs to a Pod and is deleted with its entry.
  *
- * The Pod's namespace is that of the object being handled, unless another is given.
+ * The Pod's namespace defaults to the namespace of the object being handled.
  */
 export class AppConf {
   #fields;
@@ -76,7 +76,7 @@ export class AppConf {
     this.#fields = { podName: pod, namespace, key };
   }
 
-  /** Writes the key unless it exists; one that exists is success. */
+  /** Writes the key unless it exists. The request also succeeds if it exists. */
   create(value) {
     return this.#operation('create', value);
   }
@@ -91,7 +91,7 @@ export class AppConf {
     return this.#operation('delete');
   }
 
-  /** Describes an entry of a set, with this value. `partition`: as in a request. */
+  /** Returns the content for an entry of a desired set, with this value. `partition`: as in a request. */
   content(value, { partition } = {}) {
     return contentOf({ tag: 'app-conf', val: this.#fields }, value, partition);
   }
@@ -101,7 +101,7 @@ export class AppConf {
   }
 }
 
-/** A key by itself. */
+/** A standalone key. */
 export class Basic {
   #key;
 
@@ -124,7 +124,7 @@ export class Basic {
     return this.#operation('delete');
   }
 
-  /** Describes an entry of a set, with this value. `partition`: as in a request. */
+  /** Returns the content for an entry of a desired set, with this value. `partition`: as in a request. */
   content(value, { partition } = {}) {
     return contentOf({ tag: 'basic', val: this.#key }, value, partition);
   }
@@ -147,7 +147,7 @@ export class TwoLayers {
     return this.#operation('get');
   }
 
-  /** Writes the leaf unless it exists; one that exists is success. */
+  /** Writes the leaf unless it exists. The request also succeeds if it exists. */
   create(value) {
     return this.#operation('create', value);
   }
@@ -162,7 +162,7 @@ export class TwoLayers {
     return this.#operation('delete');
   }
 
-  /** Describes an entry of a set, with this value. `partition`: as in a request. */
+  /** Returns the content for an entry of a desired set, with this value. `partition`: as in a request. */
   content(value, { partition } = {}) {
     return contentOf({ tag: 'two-layers', val: this.#fields }, value, partition);
   }
@@ -176,7 +176,7 @@ function contentOf(key, value, partition) {
   return { tag: 'config', val: { key, value, partition } };
 }
 
-/** All of these operations of the config store, or none. */
+/** Applies these config store operations atomically. */
 export function transaction(...operations) {
   const parts = operations.map(({ tag, val }) => {
     const part = PARTS[tag];
@@ -188,7 +188,7 @@ export function transaction(...operations) {
   return { tag: 'config-transaction', val: { operations: parts } };
 }
 
-/** What an operation is called within a transaction. */
+/** The names of operations within a transaction. */
 const PARTS = {
   'config-resource': 'resource',
   'config-app-conf': 'app-conf',

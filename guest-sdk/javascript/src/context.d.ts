@@ -1,37 +1,37 @@
 import type { Json } from './document.js';
 import type { ObjectKey } from './kubernetes.js';
 
-/** Facts about a call. Nothing here changes while it runs. */
+/** Information about a call. It does not change during the call. */
 export class Context {
   private constructor();
   /** The name of the Configurator. */
   readonly configurator: string;
   readonly phase: string;
-  /** The path of the handler's node in the phase's tree: `install/prepare/create-pods`. The phase's name where there is no tree. */
+  /** The path of the handler's node in the phase's tree, such as `install/prepare/create-pods`. Without a tree, it is the phase's name. */
   readonly node: string;
-  /** Counts from 1; `again` and the end of a `wait` add one, a retry does not. */
+  /** Counts from 1. `again` and the end of a `wait` increment it, but a retry does not. */
   readonly entry: number;
-  /** Counts from 1 within an entry; a retry adds one. */
+  /** Counts from 1 within an entry. A retry increments it. */
   readonly attempt: number;
-  /** When this entry began, as `2026-01-31T08:00:00.000Z`: the same on a retry. */
+  /** The time when this entry began, such as `2026-01-31T08:00:00.000Z`. It is the same on a retry. */
   readonly now: string;
-  /** Chance for the handler, an integer below 2^53: made of the run's id, node and entry, so the same on a retry. */
+  /** A random seed, an integer below 2^53. It is derived from the run's id, the node and the entry, so it is the same on a retry. */
   readonly seed: number;
-  /** Stable for one run of one object: usable in names that must not change on a retry. */
+  /** Stable for one run of one object. Use it in names that must not change on a retry. */
   readonly runId: string;
-  /** Why the handler is called now. */
+  /** The reason for this call. */
   readonly cause: Cause;
 }
 
 /**
- * Why a handler is called now:
+ * The reason for a call:
  *
  * - `entered`: the first call in this phase.
- * - `retry`: a request of the previous call failed, or the call itself did.
+ * - `retry`: the previous call or one of its requests failed.
  * - `again`: the previous call ended with `Output.again`.
- * - `timer`: the time named in `Output.wait` has come.
- * - `recovered`: the host restarted or another took over: `Input.last` is what was stored, without results.
- * - `signal`: it was told something.
+ * - `timer`: the time set in `Output.wait` has elapsed.
+ * - `recovered`: the host restarted or another host took over. `Input.last` is the stored state, without results.
+ * - `signal`: a signal arrived.
  * - `changed`: an object named in `Output.wait` has changed.
  */
 export type Cause =
@@ -39,12 +39,12 @@ export type Cause =
   | { kind: 'signal'; signal: Signal; changed?: undefined }
   | { kind: 'changed'; changed: ObjectKey; signal?: undefined };
 
-/** Something that a person or another program has told the run. */
+/** A signal that a person or another program sent to the run. */
 export class Signal {
   private constructor();
   readonly name: string;
-  /** What was told with it, or `undefined`. */
+  /** The signal's payload, or `undefined`. */
   readonly data: any;
-  /** What was told with it, as text, or `undefined`. */
+  /** The signal's payload as JSON text, or `undefined`. */
   readonly dataJson: Json | undefined;
 }

@@ -1,6 +1,6 @@
 import { Json, text } from './document.js';
 
-/** Facts about a call. Nothing here changes while it runs. */
+/** Information about a call. It does not change during the call. */
 export class Context {
   #cause;
 
@@ -9,7 +9,7 @@ export class Context {
     this.#cause = cause;
   }
 
-  /** Why the handler is called now: its `kind`, and the `signal` or the `changed` object that belongs to it. */
+  /** The reason for this call: its `kind`, and the related `signal` or `changed` object. */
   get cause() {
     const { tag, val } = this.#cause;
     switch (tag) {
@@ -22,7 +22,7 @@ export class Context {
     }
   }
 
-  /** As the host gives it to a test. */
+  /** Creates the wire form for a test, as the host would send it. */
   static wireOf({ parameters = {}, cause = 'entered', phase = 'root', ...facts } = {}) {
     return {
       configurator: 'test',
@@ -40,15 +40,15 @@ export class Context {
   }
 }
 
-/** Something that a person or another program has told the run. */
+/** A signal that a person or another program sent to the run. */
 export class Signal {
   constructor({ name, data }) {
     this.name = name;
-    // The host sends `null` where there is none.
+    // The host sends `null` if there is no payload.
     this.dataJson = data == null ? undefined : new Json(data);
   }
 
-  /** What was told with it, or `undefined`. */
+  /** The signal's payload, or `undefined`. */
   get data() {
     return this.dataJson?.value;
   }

@@ -1,6 +1,6 @@
 import type { Readiness, Request, WireReadiness } from './request.js';
 
-/** The content of an entry. Made by `content` of `kubernetes`, of a `Secret` and of a key of the config store. */
+/** The content of an entry. Create it with `content` on `kubernetes`, on a `Secret` or on a key of the config store. */
 export type Content =
   | { readonly tag: 'kubernetes'; readonly val: string }
   | { readonly tag: 'config'; readonly val: ConfigContent }
@@ -13,7 +13,7 @@ export interface ConfigContent {
   readonly partition?: string;
 }
 
-/** A leaf of the config store. The host keeps the layers above it. */
+/** A leaf of the config store. The host manages the levels above it. */
 export type ConfigKey =
   | { readonly tag: 'resource'; readonly val: ConfigResourceKey }
   | { readonly tag: 'app-conf'; readonly val: ConfigAppConfKey }
@@ -50,7 +50,7 @@ export interface SecretContent {
   readonly partition?: string;
 }
 
-/** The namespace whose partition of a store is meant, as in a request. */
+/** The namespace that selects the partition of a store, as in a request. */
 export interface Partition {
   partition?: string;
 }
@@ -59,16 +59,16 @@ export interface Partition {
  * Policy for a member that exists and belongs to no set:
  *
  * - `refuse`: the entry fails.
- * - `adopt`: the set takes it over.
- * - `create-only`: the set creates the member if it is absent, and never changes it afterwards, whoever created it.
+ * - `adopt`: the set adopts the member.
+ * - `create-only`: the set creates the member if it is absent, and never changes it afterwards, regardless of who created it.
  */
 export type OnExisting = 'refuse' | 'adopt' | 'create-only';
 
 /**
- * Policy for a field that another field manager has, and that the entry sets to another value:
+ * Policy for a field that another field manager owns, and that the entry sets to another value:
  *
  * - `fail`: the entry fails.
- * - `force`: the set takes the field over.
+ * - `force`: the set takes ownership of the field.
  */
 export type OnConflict = 'fail' | 'force';
 
@@ -84,44 +84,46 @@ export type OnImmutable = 'fail' | 'recreate';
  * Policy for a member when the owner is deleted, or a later set has no such entry:
  *
  * - `with-owner`: the member is deleted.
- * - `retain`: the member stays, and belongs to no set any more.
- * - `only-under-wipe-out`: the member is deleted with the policy `wipe-out`, and stays otherwise.
+ * - `retain`: the member is kept, and no longer belongs to a set.
+ * - `only-under-wipe-out`: the member is deleted with the policy `wipe-out`, and kept otherwise.
  */
 export type OnDelete = 'with-owner' | 'retain' | 'only-under-wipe-out';
 
 /**
  * Policy for the members when the owner is deleted:
  *
- * - `do-not-terminate`: owner and members stay.
- * - `keep-volumes`: all but volumes, volume claims and volume snapshots is deleted.
- * - `delete`: all is deleted that `onDelete` does not keep.
- * - `wipe-out`: as `delete`, with what is kept under every other policy.
+ * - `do-not-terminate`: owner and members are kept.
+ * - `keep-volumes`: deletes all members except volumes, volume claims and volume snapshots.
+ * - `delete`: deletes all members that `onDelete` does not keep.
+ * - `wipe-out`: like `delete`, but also deletes the members that every other policy keeps.
  */
 export type TerminationPolicy = 'do-not-terminate' | 'keep-volumes' | 'delete' | 'wipe-out';
 
 /** Options of an entry. */
 export interface DesiredEntryOptions {
-  /** The entries of these names must be ready first. */
+  /** The entries with these names must be ready first. */
   dependsOn?: string[];
-  /** When the entry is ready. By default `healthy` for a Kubernetes object, `exists` for all else. */
+  /** When the entry is ready. Default: `healthy` for a Kubernetes object, `exists` for anything else. */
   readyWhen?: Readiness;
   /** A CEL expression over `object`. The entry has failed while it is true. */
   failedWhen?: string;
-  /** How many milliseconds the entry may take to be ready after it was written, or after it was ready last. By default there is no limit. */
+  /**
+   * How many milliseconds the entry may take to become ready, counted from its write or from the last time it was ready. Default: no limit.
+   */
   timeout?: number;
-  /** Policy for a member that exists and belongs to no set. By default `refuse`. */
+  /** Policy for a member that exists and belongs to no set. Default: `refuse`. */
   onExisting?: OnExisting;
-  /** Policy for a field that another field manager has. By default `fail`. */
+  /** Policy for a field that another field manager owns. Default: `fail`. */
   onConflict?: OnConflict;
-  /** Policy for a change of an immutable field. By default `fail`. */
+  /** Policy for a change of an immutable field. Default: `fail`. */
   onImmutable?: OnImmutable;
-  /** Fields that the host leaves alone once the object exists: `.spec.replicas`. */
+  /** Fields that the host ignores once the object exists, such as `.spec.replicas`. */
   ignoredPaths?: string[];
-  /** Policy for the member when the owner is deleted. By default `with-owner`. */
+  /** Policy for the member when the owner is deleted. Default: `with-owner`. */
   onDelete?: OnDelete;
 }
 
-/** An entry, as the host sends and takes it. */
+/** An entry in wire format. */
 export interface DesiredEntry {
   readonly name: string;
   readonly content: Content;
@@ -140,16 +142,16 @@ export interface DesiredEntry {
 export interface DesiredSetOptions {
   /** Deletes all members if there are no entries. Without it, a set without entries is an error. */
   allowEmpty?: boolean;
-  /** Policy for the members when the owner is deleted. By default `delete`. */
+  /** Policy for the members when the owner is deleted. Default: `delete`. */
   terminationPolicy?: TerminationPolicy;
   /**
-   * The path of the owner that has the policy, such as `.spec.terminationPolicy`, in place of the policy itself. The host reads it when the
-   * owner is deleted.
+   * The path of the owner's field that holds the policy, such as `.spec.terminationPolicy`. Use it instead of a fixed policy. The host
+   * reads it when the owner is deleted.
    */
   terminationPolicyAt?: string;
   /**
-   * The order of creation, where it differs from `dependsOn`: groups of names, each after the one before it. An order replaces the
-   * dependencies between the entries that it names.
+   * The order of creation, where it differs from `dependsOn`: groups of names, processed in sequence. An order replaces the dependencies
+   * between the entries that it names.
    */
   provision?: string[][];
   /** The order of updates. */
@@ -157,12 +159,13 @@ export interface DesiredSetOptions {
   /** The order of deletion. The first group is deleted first. */
   terminate?: string[][];
   /**
-   * Requests that are executed when the owner is being deleted, before any member is. Each waits for what it names in `dependsOn`.
+   * Requests that the host executes when the owner is being deleted, before it deletes any member. Each request waits for its dependencies
+   * in `dependsOn`.
    */
   preTerminate?: Request[];
 }
 
-/** A set, as the host sends and takes it. */
+/** A set in wire format. */
 export interface DesiredSet {
   readonly entries: DesiredEntry[];
   readonly allowEmpty: boolean;
@@ -172,15 +175,15 @@ export interface DesiredSet {
 }
 
 /**
- * One member that the owner is to have. No two entries and requests of one output share a name.
+ * Describes one member of a desired set. The name must be unique among the entries and requests of an output.
  *
- * `content` is a Kubernetes object, or made by `content` of a `Secret` or of a key of the config store.
+ * `content` is a Kubernetes object, or the result of `content` on a `Secret` or on a key of the config store.
  */
 export function desiredEntry(name: string, content: unknown, options?: DesiredEntryOptions): DesiredEntry;
 
 /**
- * All that an owner is to have, for `Output.desired`. The host deletes what an earlier set had and this one lacks.
+ * Describes the desired set of an owner, for `Output.desired`. The host deletes the members of an earlier set that this set omits.
  *
- * `entries` are in any order. Those of `Input.plan` can be put back.
+ * `entries` can be in any order, and can include entries of `Input.plan`.
  */
 export function desiredSet(entries: DesiredEntry[], options?: DesiredSetOptions): DesiredSet;

@@ -1,4 +1,4 @@
-// Sets: all that an owner is to have.
+// Desired sets: all the members that should exist for an owner.
 //
 //   const password = desiredEntry('password', new Secret('shop-db').content(), { onDelete: 'retain' });
 //   const database = desiredEntry('database', statefulSet, { dependsOn: ['password'] });
@@ -9,20 +9,20 @@ import * as kubernetes from './kubernetes.js';
 import { readiness } from './request.js';
 
 /**
- * One member that the owner is to have. No two entries and requests of one output share a name.
+ * Describes one member of a desired set. The name must be unique among the entries and requests of an output.
  *
- * `content` is a Kubernetes object, or made by `content` of a `Secret` or of a key of the config store.
+ * `content` is a Kubernetes object, or the result of `content` on a `Secret` or on a key of the config store.
  *
  * - `dependsOn`: names of entries that must be ready first.
- * - `readyWhen`: when the entry is ready. By default `healthy` for a Kubernetes object, `exists` for all else.
+ * - `readyWhen`: when the entry is ready. Default: `healthy` for a Kubernetes object, `exists` for anything else.
  * - `failedWhen`: a CEL expression over `object`. The entry has failed while it is true.
- * - `timeout`: how many milliseconds the entry may take to be ready after it was written, or after it was ready last. By default there is no
- *   limit.
- * - `onExisting`: the policy for a member that exists and belongs to no set. By default `refuse`.
- * - `onConflict`: the policy for a field that another field manager has. By default `fail`.
- * - `onImmutable`: the policy for a change of an immutable field. By default `fail`.
- * - `ignoredPaths`: fields that the host leaves alone once the object exists: `.spec.replicas`.
- * - `onDelete`: the policy for the member when the owner is deleted. By default `with-owner`.
+ * - `timeout`: how many milliseconds the entry may take to become ready, counted from its write or from the last time it was ready.
+ *   Default: no limit.
+ * - `onExisting`: the policy for a member that exists and belongs to no set. Default: `refuse`.
+ * - `onConflict`: the policy for a field that another field manager owns. Default: `fail`.
+ * - `onImmutable`: the policy for a change of an immutable field. Default: `fail`.
+ * - `ignoredPaths`: fields that the host ignores once the object exists, such as `.spec.replicas`.
+ * - `onDelete`: the policy for the member when the owner is deleted. Default: `with-owner`.
  */
 export function desiredEntry(name, content, options = {}) {
   return {
@@ -41,19 +41,19 @@ export function desiredEntry(name, content, options = {}) {
 }
 
 /**
- * All that an owner is to have, for `Output.desired`. The host deletes what an earlier set had and this one lacks.
+ * Describes the desired set of an owner, for `Output.desired`. The host deletes the members of an earlier set that this set omits.
  *
- * `entries` are in any order. Those of `Input.plan` can be put back.
+ * `entries` can be in any order, and can include entries of `Input.plan`.
  *
  * - `allowEmpty`: deletes all members if there are no entries. Without it, a set without entries is an error.
- * - `terminationPolicy`: the policy for the members when the owner is deleted. By default `delete`.
- * - `terminationPolicyAt`: the path of the owner that has the policy, such as `.spec.terminationPolicy`. The host reads it when the owner is
- *   deleted.
- * - `provision`, `update`: the orders of creation and of updates, where they differ from `dependsOn`: groups of names, each after the one
- *   before it. An order replaces the dependencies between the entries that it names.
+ * - `terminationPolicy`: the policy for the members when the owner is deleted. Default: `delete`.
+ * - `terminationPolicyAt`: the path of the owner's field that holds the policy, such as `.spec.terminationPolicy`. The host reads it when
+ *   the owner is deleted.
+ * - `provision`, `update`: the orders of creation and of updates, if they differ from `dependsOn`: groups of names, processed in sequence.
+ *   An order replaces the dependencies between the entries that it names.
  * - `terminate`: the order of deletion. The first group is deleted first.
- * - `preTerminate`: requests that are executed when the owner is being deleted, before any member is. Each waits for what it names in
- *   `dependsOn`.
+ * - `preTerminate`: requests that the host executes when the owner is being deleted, before it deletes any member. Each request waits for
+ *   its dependencies in `dependsOn`.
  */
 export function desiredSet(entries, options = {}) {
   const { allowEmpty = false, provision = [], update = [], terminate = [], preTerminate = [] } = options;
@@ -77,7 +77,7 @@ function termination({ terminationPolicy, terminationPolicyAt }) {
   return terminationPolicyAt === undefined ? undefined : { tag: 'path', val: terminationPolicyAt };
 }
 
-/** Tells the content of an entry from an object, which has an `apiVersion`. */
+/** Distinguishes the content of an entry from an object, which has an `apiVersion`. */
 function isContent(value) {
   return CONTENTS.has(value?.tag) && value.apiVersion === undefined;
 }

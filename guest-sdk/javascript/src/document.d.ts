@@ -1,16 +1,16 @@
 /**
- * A document that is JSON text already. It is handed on as it is, byte for byte, by itself or within another document; any other string is a
- * JSON string.
+ * A document that is already serialized as JSON. It is passed on byte for byte, alone or inside another document. Any other string becomes
+ * a JSON string.
  */
 export class Json<T = any> {
   constructor(text: string);
   /** The text. */
   readonly text: string;
-  /** What it says. Integers beyond 2^53 lose digits. */
+  /** The parsed value. Integers beyond 2^53 lose digits. */
   readonly value: T;
-  /** What it says; integers beyond 2^53 are BigInts. Slower. */
+  /** The parsed value, with integers beyond 2^53 as BigInts. Slower than `value`. */
   readonly exact: any;
-  /** For a `JSON.stringify` of your own, which has no form for the text as it stands. */
+  /** Supports your own calls of `JSON.stringify`, which cannot embed the text verbatim. */
   toJSON(): unknown;
   toString(): string;
 }

@@ -1,28 +1,28 @@
-// JSON documents: what goes to the host and comes from it.
+// The JSON documents that a module exchanges with the host.
 
-/** Whether `text` has met a `Json` within the document that it writes; undefined where nothing is being written. */
+/** Whether `text` has found a `Json` in the document that it is writing. Undefined while nothing is being written. */
 let met;
 
 /**
- * A document that is JSON text already. It is handed on as it is, byte for byte, by itself or within another document; any other string is a
- * JSON string.
+ * A document that is already serialized as JSON. It is passed on byte for byte, alone or inside another document. Any other string becomes
+ * a JSON string.
  */
 export class Json {
   constructor(text) {
     this.text = String(text);
   }
 
-  /** What it says. Integers beyond 2^53 lose digits. */
+  /** The parsed value. Integers beyond 2^53 lose digits. */
   get value() {
     return JSON.parse(this.text);
   }
 
-  /** What it says; integers beyond 2^53 are BigInts. Slower. */
+  /** The parsed value, with integers beyond 2^53 as BigInts. Slower than `value`. */
   get exact() {
     return exact(this.text);
   }
 
-  /** For a `JSON.stringify` of your own, which has no form for the text as it stands. */
+  /** Supports your own calls of `JSON.stringify`, which cannot embed the text verbatim. */
   toJSON() {
     if (met === undefined) {
       return this.exact;
@@ -36,7 +36,7 @@ export class Json {
   }
 }
 
-/** The document as JSON text. A BigInt is written as an integer; what JSON has no form for is a TypeError. */
+/** Serializes the document. A BigInt is written as an integer. A value that JSON cannot represent causes a TypeError. */
 export function text(document) {
   if (document instanceof Json) {
     return document.text;
@@ -48,7 +48,7 @@ export function text(document) {
   return json;
 }
 
-/** By JSON.stringify, which is fast; undefined where something is in the document, or is not, that it does not write. */
+/** Serializes with JSON.stringify, which is fast. Returns undefined if JSON.stringify cannot write the document or a part of it. */
 function stringified(document) {
   const outer = met;
   met = false;
@@ -62,7 +62,7 @@ function stringified(document) {
   }
 }
 
-/** As JSON.stringify, but for what it has no form for: a Json as it stands, and a BigInt as an integer. */
+/** Like JSON.stringify, but writes a Json verbatim and a BigInt as an integer. */
 function written(value, key, around) {
   const document = typeof value?.toJSON === 'function' && !(value instanceof Json) ? value.toJSON(key) : value;
   if (document instanceof Json) {
@@ -92,7 +92,7 @@ const PRIVATE = '\uf8ff';
 const PRIVATE_RUN = /(?:\uf8ff|\\uf8ff)+/gi;
 
 function exact(json) {
-  // What no string of the document begins with: more of a private character than there are anywhere in it.
+  // A prefix that no string in the document starts with: more repetitions of a private-use character than the document contains.
   const lengths = (json.match(PRIVATE_RUN) ?? []).map((run) => run.replace(/\\uf8ff/gi, PRIVATE).length);
   const mark = PRIVATE.repeat(1 + lengths.reduce((most, length) => Math.max(most, length), 0));
   const marked = json.replace(STRING_OR_NUMBER, (token) => {

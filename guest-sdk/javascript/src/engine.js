@@ -1,18 +1,18 @@
-// What the engine of a module, QuickJS, lacks of what scripts and their packages expect: the console, texts as bytes; and chance that comes
-// from the run. `configurator-sdk/component` sets it up.
+// Polyfills for QuickJS, the engine of a module. Scripts and their packages expect the console and text encoding. This file also seeds
+// random numbers from the run. `configurator-sdk/component` installs the polyfills.
 
 import { log } from './log.js';
 
-/** Adds what is missing. Elsewhere, as in Node.js, nothing is. */
+/** Adds the missing globals. Other engines, such as Node.js, lack none of them. */
 export function complete(global = globalThis) {
   global.TextEncoder ??= Utf8Encoder;
   global.TextDecoder ??= Utf8Decoder;
   global.console ??= console();
 }
 
-/** Makes `Math.random` begin anew: the same numbers for the same seed. */
+/** Reseeds `Math.random`. The same seed gives the same numbers. */
 export function reseed(seed) {
-  // Mulberry32 by Tommy Ettinger: public domain. Small, and good enough for what is no secret.
+  // Mulberry32 by Tommy Ettinger: public domain. Small, and good enough for anything but secrets.
   let state = (seed ^ Math.imul(Math.floor(seed / 2 ** 32), 0x9e3779b1)) >>> 0;
   const next = () => {
     state = (state + 0x6d2b79f5) >>> 0;
@@ -24,7 +24,7 @@ export function reseed(seed) {
   Math.random = () => ((next() >>> 5) * 2 ** 26 + (next() >>> 6)) / 2 ** 53;
 }
 
-/** Lines of the host's log. */
+/** A console that writes to the host's log. */
 function console() {
   const at = (level) => (...values) => log.line(level, values.map(shown).join(' '));
   return { debug: at('debug'), log: at('info'), info: at('info'), warn: at('warn'), error: at('error'), trace: at('trace') };
@@ -41,7 +41,7 @@ function shown(value) {
   }
 }
 
-/** `TextEncoder`, as https://encoding.spec.whatwg.org has it. */
+/** `TextEncoder`, as specified by https://encoding.spec.whatwg.org. */
 export class Utf8Encoder {
   get encoding() {
     return 'utf-8';
@@ -75,7 +75,7 @@ export class Utf8Encoder {
   }
 }
 
-/** `TextDecoder` for UTF-8, as https://encoding.spec.whatwg.org has it, but for streams. */
+/** `TextDecoder` for UTF-8, as specified by https://encoding.spec.whatwg.org, without streaming. */
 export class Utf8Decoder {
   #fatal;
   #ignoreBOM;
@@ -115,7 +115,7 @@ export class Utf8Decoder {
   }
 }
 
-/** The character that begins here, with its length; below zero where there is none, with the length of what is to be replaced. */
+/** Returns the character that starts here, and its length. For invalid bytes, returns a negative value and the length to replace. */
 function character(bytes, at) {
   const first = bytes[at];
   if (first < 0x80) {
@@ -123,7 +123,7 @@ function character(bytes, at) {
   }
   const rest = first < 0xc2 || first > 0xf4 ? 0 : first < 0xe0 ? 1 : first < 0xf0 ? 2 : 3;
   let point = first & (0x3f >> rest);
-  // What would be too long a form, a surrogate or beyond Unicode is seen at the second byte.
+  // The second byte reveals an overlong encoding, a surrogate, or a code point beyond Unicode.
   let lowest = { 0xe0: 0xa0, 0xf0: 0x90 }[first] ?? 0x80;
   let highest = { 0xed: 0x9f, 0xf4: 0x8f }[first] ?? 0xbf;
   for (let n = 1; n <= rest; n++) {

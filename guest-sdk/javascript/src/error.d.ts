@@ -1,18 +1,18 @@
-/** What an error may say beside its message. */
+/** The options of an error, in addition to its message. */
 export interface HandlerErrorOptions {
-  /** Whether the same input will always give it. Then the phase fails at once. */
+  /** Whether the same input always causes the error. If so, the phase fails immediately. */
   fatal?: boolean;
-  /** When to call again, in milliseconds, in place of the Configurator's backoff. No use on a fatal error. */
+  /** The delay before the retry, in milliseconds, which replaces the Configurator's backoff. It has no effect on a fatal error. */
   retryAfter?: number;
-  /** Looked up in the Configurator's `errorCodes`, in a machine. */
+  /** In a machine, the host looks up this code in the Configurator's `errorCodes`. */
   code?: string;
 }
 
 /**
- * What a handler throws when it cannot decide.
+ * The error that a handler throws when it cannot produce an output.
  *
- * Unless it is fatal, the handler is called again. Anything else that a handler throws is taken for one that is not fatal, with its name and
- * message.
+ * Unless the error is fatal, the host calls the handler again. Anything else that a handler throws counts as a retryable error, with its
+ * name and message.
  */
 export class HandlerError extends Error {
   constructor(message: string, options?: HandlerErrorOptions);

@@ -1,12 +1,13 @@
 import { log } from './log.js';
 
 /**
- * What a handler throws when it cannot decide.
+ * The error that a handler throws when it cannot produce an output.
  *
- * Unless it is `fatal`, the handler is called again: after `retryAfter` milliseconds, or the Configurator's backoff. A fatal error is one
- * that the same input will always give: the phase fails at once. `code` is looked up in the Configurator's `errorCodes`, in a machine.
+ * Unless the error is `fatal`, the host calls the handler again after `retryAfter` milliseconds, or the Configurator's backoff. Use a fatal
+ * error for a failure that the same input always causes. The phase then fails immediately. In a machine, the host looks up `code` in the
+ * Configurator's `errorCodes`.
  *
- * Anything else that a handler throws is taken for one that is not fatal, with its name and message.
+ * Anything else that a handler throws counts as a retryable error, with its name and message.
  */
 export class HandlerError extends Error {
   constructor(message, { fatal = false, retryAfter, code } = {}) {
@@ -17,20 +18,20 @@ export class HandlerError extends Error {
     this.code = code;
   }
 
-  /** As the host gives it, with `null` for an option that is absent. */
+  /** Converts from the wire format, in which an absent option is `null`. */
   static ofWire({ message, fatal, retryAfter, code }) {
     const wait = retryAfter == null ? undefined : Number(retryAfter);
     return new HandlerError(message, { fatal, retryAfter: wait, code: code ?? undefined });
   }
 
-  /** As the host takes it. */
+  /** Converts to the wire format. */
   toWire() {
     const { message, fatal, retryAfter, code } = this;
     return { message, fatal, retryAfter: milliseconds(retryAfter), code };
   }
 }
 
-/** What was thrown, as the error that a handler may throw. The stack of any other goes to the log. */
+/** Converts a thrown value to a `HandlerError`. Logs the stack of any other kind of error. */
 export function failure(thrown) {
   if (thrown instanceof HandlerError) {
     return thrown;
@@ -39,7 +40,7 @@ export function failure(thrown) {
   return new HandlerError(String(thrown));
 }
 
-/** A span as the contract has it: whole milliseconds, and never fewer than none. */
+/** Converts a duration to the contract's format: whole milliseconds, never negative. */
 export function milliseconds(span) {
   return span === undefined ? undefined : Math.max(0, Math.trunc(span));
 }

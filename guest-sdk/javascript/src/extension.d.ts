@@ -1,10 +1,10 @@
 import type { Operation } from './request.js';
 
-/** An extension by its name. A host without it refuses its requests with `unsupported-resource-operation`. */
+/** An extension, identified by name. A host without the extension refuses its requests with `unsupported-resource-operation`. */
 export class Extension {
   constructor(name: string);
-  /** Does what the verb of the extension says to this target. */
+  /** Applies a verb of the extension to this target. */
   request(verb: string, target: string): Operation;
-  /** Does what the verb says to this target, with a body. */
+  /** Applies a verb to this target, with a body. */
   requestWith(verb: string, target: string, body: unknown): Operation;
 }

@@ -1,11 +1,11 @@
-// Requests to sinks that the embedder of the host adds.
+// Requests to sinks that you add when you embed the host.
 //
 //   const address = new Extension('dns').requestWith('upsert', 'example.org/www', { a: '192.0.2.1' });
 //   return new Output(request('address', address));
 
 import { text } from './document.js';
 
-/** An extension by its name. A host without it refuses its requests with `unsupported-resource-operation`. */
+/** An extension, identified by name. A host without the extension refuses its requests with `unsupported-resource-operation`. */
 export class Extension {
   #name;
 
@@ -13,12 +13,12 @@ export class Extension {
     this.#name = name;
   }
 
-  /** Does what the verb of the extension says to this target. */
+  /** Applies a verb of the extension to this target. */
   request(verb, target) {
     return this.#operation(verb, target);
   }
 
-  /** Does what the verb says to this target, with a body. */
+  /** Applies a verb to this target, with a body. */
   requestWith(verb, target, body) {
     return this.#operation(verb, target, text(body));
   }

@@ -4,28 +4,28 @@ import type { Output } from './output.js';
 /** A handler: a plain function, which is not async. */
 export type Run = (input: Input) => Output;
 
-/** A handler, and what is said of it. */
+/** A handler and its metadata. */
 export interface HandlerDeclaration {
   run: Run;
   /** One sentence for `configurator inspect`. */
   description?: string;
-  /** How a person sees its progress, in a machine. By default `none`. */
+  /** How the handler's progress is displayed, in a machine. Default: `none`. */
   view?: 'none' | 'check-list' | 'object-detail';
-  /** Whether it takes one object, a batch, or both. By default `one`. */
+  /** Whether the handler accepts one object, a batch, or both. Default: `one`. */
   accepts?: 'one' | 'batch' | 'either';
   /**
-   * The JSON Schema that the Configurator's `spec.parameters` must meet. `configurator inspect` shows it; the host does not hold the
-   * parameters to it, so the handler has to.
+   * The JSON Schema that the Configurator's `spec.parameters` must meet. `configurator inspect` shows it. The host does not validate the
+   * parameters against it, so the handler must.
    */
   parametersSchema?: unknown;
   /**
-   * What it may ask for at most, in the form of the Configurator's `spec.capabilities`. A host does not run the module where a
-   * Configurator grants less. Without it nothing is said.
+   * The maximum capabilities that the handler needs, in the form of the Configurator's `spec.capabilities`. The host refuses to run the
+   * module if a Configurator grants less. If omitted, the handler declares no capabilities.
    */
   capabilities?: unknown;
 }
 
-/** A handler as the host is told of it, with its documents as JSON texts. */
+/** The description of a handler that the host receives, with its documents as JSON text. */
 export interface HandlerDescription {
   name: string;
   description: string;
@@ -38,11 +38,11 @@ export interface HandlerDescription {
 /** The handlers of a module. */
 export class Handlers {
   constructor(declared: Record<string, Run | HandlerDeclaration>);
-  /** What the module has, in the order of declaration. */
+  /** Describes the module's handlers, in the order of declaration. */
   describe(): { handlers: HandlerDescription[] };
-  /** Calls the handler of this name as the host does: whatever it throws is a `HandlerError`. */
+  /** Calls the handler with this name, as the host does. Anything that it throws becomes a `HandlerError`. */
   call(name: string, input: Input): Output;
 }
 
-/** Declares the handlers of a module, by name: its default export. */
+/** Declares the handlers of a module, by name. Use the result as the module's default export. */
 export function handlers(declared: Record<string, Run | HandlerDeclaration>): Handlers;

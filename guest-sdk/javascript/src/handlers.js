@@ -3,15 +3,16 @@ import { failure, HandlerError } from './error.js';
 import { Output } from './output.js';
 
 /**
- * Declares the handlers of a module, by name: its default export. Each is a function, or a function as `run` with what is said of it:
+ * Declares the handlers of a module, by name. Use the result as the module's default export. Each handler is a function, or an object with
+ * the function as `run` and this metadata:
  *
  * - `description`: one sentence for `configurator inspect`.
- * - `view`: how a person sees its progress, in a machine: `none`, `check-list`, `object-detail`.
- * - `accepts`: whether it takes one object, a batch, or both: `one`, `batch`, `either`.
- * - `parametersSchema`: the JSON Schema that the Configurator's `spec.parameters` must meet. `configurator inspect` shows it; the host does
- *   not hold the parameters to it, so the handler has to.
- * - `capabilities`: what it may ask for at most, in the form of the Configurator's `spec.capabilities`. A host does not run the module
- *   where a Configurator grants less. Without it nothing is said.
+ * - `view`: how its progress is displayed, in a machine: `none`, `check-list`, `object-detail`.
+ * - `accepts`: whether the handler accepts one object, a batch, or both: `one`, `batch`, `either`.
+ * - `parametersSchema`: the JSON Schema that the Configurator's `spec.parameters` must meet. `configurator inspect` shows it. The host does
+ *   not validate the parameters against it, so the handler must.
+ * - `capabilities`: the maximum capabilities that the handler needs, in the form of the Configurator's `spec.capabilities`. The host
+ *   refuses to run the module if a Configurator grants less. If omitted, the handler declares no capabilities.
  */
 export function handlers(declared) {
   return new Handlers(declared);
@@ -36,12 +37,12 @@ export class Handlers {
     }
   }
 
-  /** What the module has, in the order of declaration. */
+  /** Describes the module's handlers, in the order of declaration. */
   describe() {
     return { handlers: [...this.#all.values()].map(({ said }) => said) };
   }
 
-  /** Calls the handler of this name as the host does: whatever it throws is a `HandlerError`. */
+  /** Calls the handler with this name, as the host does. Anything that it throws becomes a `HandlerError`. */
   call(name, input) {
     const found = this.#all.get(name);
     if (!found) {

@@ -1,23 +1,23 @@
 import type { Operation } from './request.js';
 
 /**
- * Values by name; or pairs of both, in which a name may come again.
+ * Values by name, or name-value pairs, in which a name may repeat.
  *
- * The header `host` is refused, since it follows from the URL; `content-length` must be that of the body. The host adds an
- * `Idempotency-Key` unless there is one: the same on every attempt of the request, also after a restart of the host.
+ * The header `host` is refused, because the URL determines it. `content-length` must match the body. The host adds an `Idempotency-Key`
+ * header unless the request has one. The key is the same on every attempt, even after the host restarts.
  */
 export interface Headers {
   headers?: Record<string, string> | Iterable<readonly [string, string]>;
 }
 
-/** A body that is a string is sent in UTF-8. */
+/** A string body is sent as UTF-8. */
 export interface Body {
   body?: string | Uint8Array;
 }
 
-/** A request of any method, in upper case. The URL holds no credentials. */
+/** Creates a request with any method, written in upper case. The URL must not contain credentials. */
 export function send(method: string, url: string, options?: Headers & Body): Operation;
-/** A GET. */
+/** Creates a GET request. */
 export function get(url: string, options?: Headers): Operation;
-/** A POST. */
+/** Creates a POST request. */
 export function post(url: string, options?: Headers & Body): Operation;

@@ -1,14 +1,14 @@
 // Requests to HTTP endpoints.
 //
-// Any answer is a success, whatever its status; only a transport that fails is a fault. Redirects are not followed. Addresses that are not
-// public are refused unless the operator of the host lists the name.
+// Any response counts as a success, regardless of its status. Only a transport error is a fault. The host does not follow redirects. It
+// refuses non-public addresses unless its operator lists the name.
 
 /**
- * A request of any method, in upper case. The URL holds no credentials. A body that is a string is sent in UTF-8.
+ * Creates a request with any method, written in upper case. The URL must not contain credentials. A string body is sent as UTF-8.
  *
- * The header `host` is refused, since it follows from the URL; `content-length` must be that of the body. The host adds an
- * `Idempotency-Key` unless there is one: the same on every attempt of the request, also after a restart of the host. `headers` are values by
- * name, or pairs of both, in which a name may come again.
+ * The header `host` is refused, because the URL determines it. `content-length` must match the body. The host adds an `Idempotency-Key`
+ * header unless the request has one. The key is the same on every attempt, even after the host restarts. `headers` are values by name, or
+ * name-value pairs, in which a name may repeat.
  */
 export function send(method, url, { headers = {}, body } = {}) {
   const sent = typeof body === 'string' ? new TextEncoder().encode(body) : body;
@@ -16,12 +16,12 @@ export function send(method, url, { headers = {}, body } = {}) {
   return { tag: 'http', val: { method, url, headers: pairs, body: sent } };
 }
 
-/** A GET. */
+/** Creates a GET request. */
 export function get(url, { headers } = {}) {
   return send('GET', url, { headers });
 }
 
-/** A POST. */
+/** Creates a POST request. */
 export function post(url, { headers, body } = {}) {
   return send('POST', url, { headers, body });
 }

@@ -1,8 +1,8 @@
 /**
  * Write configurator handlers in JavaScript and TypeScript.
  *
- * A handler is a plain function. It reads an `Input`, decides, and returns an `Output`: requests that the host carries out, and arguments
- * for the next phase. It talks to no server, reads no clock and keeps nothing.
+ * A handler is a plain function. It reads an `Input` and returns an `Output`, which contains requests for the host to execute and arguments
+ * for the next phase. It calls no server, reads no clock and keeps no state.
  */
 export * as configstore from './configstore.js';
 export { type Cause, Context, Signal } from './context.js';

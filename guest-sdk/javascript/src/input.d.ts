@@ -8,7 +8,7 @@ import type { Result } from './result.js';
 import type { Results } from './results.js';
 import type { State } from './state.js';
 
-/** Why an object is in the run. Several changes since the last run are one `modified`. */
+/** Why an object is in the run. Several changes since the last run count as one `modified`. */
 export type WatchEvent = 'added' | 'modified' | 'deleted' | 'resync';
 
 /** An object of the run. */
@@ -16,7 +16,7 @@ export class WatchedObject<T = any> {
   private constructor();
   readonly event: WatchEvent;
   readonly object: T;
-  /** The object as text, as it was watched. */
+  /** The object as JSON text, as the watch delivered it. */
   readonly objectJson: Json<T>;
 }
 
@@ -26,25 +26,25 @@ export interface Plan {
   readonly desired?: DesiredSet;
 }
 
-/** What an input for a test is made of. */
+/** The fields of a test input. */
 export interface InputFacts<T = any> {
-  /** The object that the run is about. By default `{}`. */
+  /** The object of the run. Default: `{}`. */
   object?: T;
   /** The objects of a batch, in place of one object. */
   objects?: T[];
-  /** Why each is in the run. By default `modified`. */
+  /** The event of each object. Default: `modified`. */
   event?: WatchEvent;
   parameters?: unknown;
   /** Results of the previous phase. */
   results?: Result[];
   /** Results of the previous phase that share a `groupBy`. */
   groups?: Record<string, Result[]>;
-  /** What the previous phase passed on. */
+  /** The arguments that the previous phase passed on. */
   args?: Record<string, unknown>;
   /** The output of the previous phase, whose arguments are passed on. */
   argsOf?: Output;
   last?: State;
-  /** What earlier steps have left, by their path. */
+  /** The outputs of earlier steps of the same flow, by path. */
   outputs?: Record<string, unknown>;
   /** An output whose requests and set are the plan of a pipeline. */
   planOf?: Output;
@@ -60,80 +60,84 @@ export interface InputFacts<T = any> {
 }
 
 /**
- * What a handler decides on. The same input is to give the same output. `T` is the object's type.
+ * The input of a handler. The same input must produce the same output. `T` is the object's type.
  *
- * Documents are parsed when they are asked for; what ends in `Json` is their text, which can be handed on untouched.
+ * Documents are parsed on access. Names that end in `Json` return the JSON text, which you can pass on unchanged.
  */
 export class Input<T = any> {
   private constructor();
-  /** Facts about this call. */
+  /** Information about this call. */
   readonly context: Context;
-  /** Whether the run is of a batch. */
+  /** Whether the run handles a batch. */
   readonly isBatch: boolean;
-  /** All objects of the run: one, or those of the batch, which is never empty. */
+  /** All objects of the run: the single object, or the objects of the batch. Never empty. */
   readonly objects: WatchedObject<T>[];
-  /** The object. Of a batch, the first. */
+  /** The object. For a batch, the first object. */
   readonly object: T;
-  /** The object as text, as it was watched. Of a batch, the first. */
+  /** The object as JSON text, as the watch delivered it. For a batch, the first object. */
   readonly objectJson: Json<T>;
-  /** Why the object is in the run. Of a batch, the first. */
+  /** The event that caused the run. For a batch, the event of the first object. */
   readonly event: WatchEvent;
-  /** The Configurator's `spec.parameters`, with those of the node laid over; an empty object where it has none. */
+  /** The Configurator's `spec.parameters`, overlaid with the parameters of the node. Missing parameters count as an empty object. */
   readonly parameters: any;
   /** The parameters as text. */
   readonly parametersJson: Json;
-  /** What became of the requests of the previous phase. Empty in the root phase. */
+  /** The results of the previous phase's requests. Empty in the root phase. */
   readonly results: Results;
   /**
-   * The result of the request of this name. A fatal error where there is none; the message lists what there is.
+   * Returns the result of the request with this name. Fails fatally if it is missing. The message lists the available results.
    *
-   * A request that failed and was dropped has no result: use `resultOpt` for those.
+   * A request that failed and was dropped has no result, so use `resultOpt` for such requests.
    */
   result<R = any>(name: string): Result<R>;
-  /** The result of the request of this name, or `undefined`. */
+  /** Returns the result of the request with this name, or `undefined`. */
   resultOpt<R = any>(name: string): Result<R> | undefined;
-  /** The results of all requests with this `groupBy`, in the order of the requests. A fatal error where there are none. */
+  /** Returns the results of all requests with this `groupBy`, in the order of the requests. Fails fatally if the group is missing. */
   group<R = any>(key: string): Result<R>[];
-  /** The results of all requests with this `groupBy`; empty where no request had it. */
+  /** Returns the results of all requests with this `groupBy`, or an empty list if no request had it. */
   groupOpt<R = any>(key: string): Result<R>[];
-  /** The keys of what the previous phase passed on. Empty in the root phase. */
+  /** The keys of the arguments that the previous phase passed on. Empty in the root phase. */
   readonly args: string[];
-  /** What the previous phase passed on under this key. A fatal error where it did not. */
+  /** Returns the argument that the previous phase passed under this key. Fails fatally if it is missing. */
   arg<A = any>(key: string): A;
-  /** What the previous phase passed on under this key, as text, or `undefined`. */
+  /** Returns the argument that the previous phase passed under this key, as text, or `undefined`. */
   argJson<A = any>(key: string): Json<A> | undefined;
-  /** In a machine: what the previous entry of this handler left behind, where it is entered again. */
+  /** In a machine: the state that the previous entry of this handler stored, if there was one. */
   readonly last: State | undefined;
   /**
-   * In a machine: the result of the request of this name that the entry before asked for.
+   * In a machine: returns the result of the request with this name from the previous entry.
    *
-   * `undefined` on the first entry, where the request was not asked for, and where the host does not remember: then ask again.
+   * Returns `undefined` in the first entry, if the request was not sent, or if the host no longer has the result. In that case, send the
+   * request again.
    */
   answer<R = any>(name: string): Result<R> | undefined;
-  /** In a machine: the results of all requests with this `groupBy` that the entry before asked for; empty where `answer` is `undefined`. */
+  /**
+   * In a machine: returns the results of all requests with this `groupBy` from the previous entry. The list is empty in the cases in which
+   * `answer` returns `undefined`.
+   */
   answers<R = any>(key: string): Result<R>[];
-  /** In a machine: what this handler has noted with `Output.data`, or `undefined`. */
+  /** In a machine: the notes that this handler stored with `Output.data`, or `undefined`. */
   readonly notes: any;
-  /** In a machine: the paths of the steps that have left an output. */
+  /** In a machine: the paths of the steps that have stored an output. */
   readonly outputs: string[];
   /**
-   * In a machine: what the step at this path has left with `Output.output`. A fatal error where it has not.
+   * In a machine: returns the output that the step at this path stored with `Output.output`. Fails fatally if the step has no output.
    *
-   * The path is that within the flow; outside a flow it begins with the phase.
+   * The path is relative to the flow. Outside a flow, it starts with the phase.
    */
   outputOf<O = any>(path: string): O;
-  /** In a machine: what the step at this path has left, as text, or `undefined`. */
+  /** In a machine: returns the output that the step at this path stored, as text, or `undefined`. */
   outputJson<O = any>(path: string): Json<O> | undefined;
   /**
-   * In a pipeline: the plan of the handlers before this one, and of this one. Elsewhere `undefined`.
+   * In a pipeline: the plan that earlier handlers and this handler have built. Otherwise `undefined`.
    *
-   * Its requests and entries are as the host sends them, and can be put back into an output: whole, or as changed copies. The object of an
-   * entry is text, `entry.content.val`, which `Json` reads and `kubernetes.content` makes.
+   * Its requests and entries are in wire format. You can add them to an output unchanged, or as changed copies. The object of an entry is
+   * text, `entry.content.val`, which `Json` parses and `kubernetes.content` creates.
    */
   readonly plan: Plan | undefined;
 
   /**
-   * An input for a test. Without more it is the root phase of `{}`, first entry, first attempt, at the start of 2026.
+   * An input for a test. The defaults are the object `{}`, the root phase, the first entry, the first attempt, and the start of 2026.
    */
   static of<T = any>(facts?: InputFacts<T>): Input<T>;
 }

@@ -21,9 +21,9 @@ export class WatchedObject {
 }
 
 /**
- * What a handler decides on. The same input is to give the same output.
+ * The input of a handler. The same input must produce the same output.
  *
- * Documents are parsed when they are asked for; what ends in `Json` is their text, which can be handed on untouched.
+ * Documents are parsed on access. Names that end in `Json` return the JSON text, which you can pass on unchanged.
  */
 export class Input {
   #wired;
@@ -34,17 +34,17 @@ export class Input {
     this.#wired = wired;
   }
 
-  /** Facts about this call. */
+  /** Information about this call. */
   get context() {
     return new Context(this.#wired.context);
   }
 
-  /** Whether the run is of a batch. */
+  /** Whether the run handles a batch. */
   get isBatch() {
     return this.#wired.resourceObject.tag === 'batch';
   }
 
-  /** All objects of the run: one, or those of the batch, which is never empty. */
+  /** All objects of the run: the single object, or the objects of the batch. Never empty. */
   get objects() {
     if (!this.#objects) {
       const { val } = this.#wired.resourceObject;
@@ -53,22 +53,22 @@ export class Input {
     return this.#objects;
   }
 
-  /** The object. Of a batch, the first. */
+  /** The object. For a batch, the first object. */
   get object() {
     return this.objects[0].object;
   }
 
-  /** The object as text, as it was watched. Of a batch, the first. */
+  /** The object as JSON text, as the watch delivered it. For a batch, the first object. */
   get objectJson() {
     return this.objects[0].objectJson;
   }
 
-  /** Why the object is in the run. Of a batch, the first. */
+  /** The event that caused the run. For a batch, the event of the first object. */
   get event() {
     return this.objects[0].event;
   }
 
-  /** The Configurator's `spec.parameters`, with those of the node laid over; an empty object where it has none. */
+  /** The Configurator's `spec.parameters`, overlaid with the parameters of the node. Missing parameters count as an empty object. */
   get parameters() {
     return this.parametersJson.value;
   }
@@ -78,41 +78,41 @@ export class Input {
     return new Json(this.#wired.context.parameters);
   }
 
-  /** What became of the requests of the previous phase. Empty in the root phase. */
+  /** The results of the previous phase's requests. Empty in the root phase. */
   get results() {
     return new Results('the previous phase', this.#wired.requestResults);
   }
 
   /**
-   * The result of the request of this name. A fatal error where there is none; the message lists what there is.
+   * Returns the result of the request with this name. Fails fatally if it is missing. The message lists the available results.
    *
-   * A request that failed and was dropped has no result: use `resultOpt` for those.
+   * A request that failed and was dropped has no result, so use `resultOpt` for such requests.
    */
   result(name) {
     return this.results.result(name);
   }
 
-  /** The result of the request of this name, or `undefined`. */
+  /** Returns the result of the request with this name, or `undefined`. */
   resultOpt(name) {
     return this.results.resultOpt(name);
   }
 
-  /** The results of all requests with this `groupBy`, in the order of the requests. A fatal error where there are none. */
+  /** Returns the results of all requests with this `groupBy`, in the order of the requests. Fails fatally if the group is missing. */
   group(key) {
     return this.results.group(key);
   }
 
-  /** The results of all requests with this `groupBy`; empty where no request had it. */
+  /** Returns the results of all requests with this `groupBy`, or an empty list if no request had it. */
   groupOpt(key) {
     return this.results.groupOpt(key);
   }
 
-  /** The keys of what the previous phase passed on. Empty in the root phase. */
+  /** The keys of the arguments that the previous phase passed on. Empty in the root phase. */
   get args() {
     return this.#wired.passThroughArgs.map(([key]) => key);
   }
 
-  /** What the previous phase passed on under this key. A fatal error where it did not. */
+  /** Returns the argument that the previous phase passed under this key. Fails fatally if it is missing. */
   arg(key) {
     const found = this.argJson(key);
     if (!found) {
@@ -121,45 +121,49 @@ export class Input {
     return found.value;
   }
 
-  /** What the previous phase passed on under this key, as text, or `undefined`. */
+  /** Returns the argument that the previous phase passed under this key, as text, or `undefined`. */
   argJson(key) {
     return find(this.#wired.passThroughArgs, key);
   }
 
-  /** In a machine: what the previous entry of this handler left behind, where it is entered again. */
+  /** In a machine: the state that the previous entry of this handler stored, if there was one. */
   get last() {
     const { last } = this.#wired;
     return last && new State(last);
   }
 
   /**
-   * In a machine: the result of the request of this name that the entry before asked for.
+   * In a machine: returns the result of the request with this name from the previous entry.
    *
-   * `undefined` on the first entry, where the request was not asked for, and where the host does not remember: then ask again.
+   * Returns `undefined` in the first entry, if the request was not sent, or if the host no longer has the result. In that case, send the
+   * request again.
    */
   answer(name) {
     return this.last?.results.resultOpt(name);
   }
 
-  /** In a machine: the results of all requests with this `groupBy` that the entry before asked for; empty where `answer` is `undefined`. */
+  /**
+   * In a machine: returns the results of all requests with this `groupBy` from the previous entry. The list is empty in the cases in which
+   * `answer` returns `undefined`.
+   */
   answers(key) {
     return this.last?.results.groupOpt(key) ?? [];
   }
 
-  /** In a machine: what this handler has noted with `Output.data`, or `undefined`. */
+  /** In a machine: the notes that this handler stored with `Output.data`, or `undefined`. */
   get notes() {
     return this.last?.data;
   }
 
-  /** In a machine: the paths of the steps that have left an output. */
+  /** In a machine: the paths of the steps that have stored an output. */
   get outputs() {
     return this.#wired.outputs.map(([path]) => path);
   }
 
   /**
-   * In a machine: what the step at this path has left with `Output.output`. A fatal error where it has not.
+   * In a machine: returns the output that the step at this path stored with `Output.output`. Fails fatally if the step has no output.
    *
-   * The path is that within the flow; outside a flow it begins with the phase.
+   * The path is relative to the flow. Outside a flow, it starts with the phase.
    */
   outputOf(path) {
     const found = this.outputJson(path);
@@ -169,16 +173,16 @@ export class Input {
     return found.value;
   }
 
-  /** In a machine: what the step at this path has left, as text, or `undefined`. */
+  /** In a machine: returns the output that the step at this path stored, as text, or `undefined`. */
   outputJson(path) {
     return find(this.#wired.outputs, path);
   }
 
   /**
-   * In a pipeline: the plan of the handlers before this one, and of this one. Elsewhere `undefined`.
+   * In a pipeline: the plan that earlier handlers and this handler have built. Otherwise `undefined`.
    *
-   * Its requests and entries are as the host sends them, and can be put back into an output: whole, or as changed copies. The object of an
-   * entry is text, `entry.content.val`, which `Json` reads and `kubernetes.content` makes.
+   * Its requests and entries are in wire format. You can add them to an output unchanged, or as changed copies. The object of an entry is
+   * text, `entry.content.val`, which `Json` parses and `kubernetes.content` creates.
    */
   get plan() {
     this.#plan ??= given(this.#wired.plan);
@@ -186,11 +190,11 @@ export class Input {
   }
 
   /**
-   * An input for a test: of one object, or of a batch of `objects`.
+   * Creates a test input for one object, or for a batch of `objects`.
    *
-   * Without more it is the root phase of `{}`, first entry, first attempt, at the start of 2026. `argsOf` is the output of the phase
-   * before, whose arguments are passed on; `planOf` is an output whose requests and set are the plan; what is not named here is a field of
-   * `Context`.
+   * The defaults are the object `{}`, the root phase, the first entry, the first attempt, and the start of 2026. `argsOf` is the output of
+   * the previous phase, which supplies the arguments. `planOf` is an output whose requests and set are the plan. Any other property is a
+   * field of `Context`.
    */
   static of({ object = {}, objects, event = 'modified', results = [], groups = {}, args = {}, argsOf, last, outputs = {}, planOf, ...facts } = {}) {
     const watched = (one) => ({ object: text(one), event });
@@ -208,7 +212,7 @@ export class Input {
   }
 }
 
-/** A wire value with `undefined` for each option that is absent, as `request` and `desiredEntry` write it. The host sends `null`. */
+/** Converts a wire value so that absent options are `undefined`, as `request` and `desiredEntry` write them. The host sends `null`. */
 function given(value) {
   if (Array.isArray(value)) {
     return value.map(given);

@@ -7,34 +7,34 @@ export interface ObjectRef {
   name: string;
 }
 
-/** Any object of the cluster. */
+/** Identifies any object in the cluster. */
 export interface ObjectKey extends ObjectRef {
   group: string;
   version: string;
   plural: string;
 }
 
-/** `status`, `scale` and the like. */
+/** A subresource, such as `status` or `scale`. */
 export interface Subresource {
   subresource?: string;
 }
 
-/** It is a conflict unless the stored object has these. */
+/** Preconditions. The request fails with a conflict unless the stored object matches them. */
 export interface Precondition {
   uid?: string;
   resourceVersion?: string;
 }
 
-/** How a patch is written. By default `merge`. */
+/** The format of a patch. Default: `merge`. */
 export type PatchType = 'merge' | 'json-patch' | 'strategic';
 
-/** What becomes of the objects that a deleted one owns. By default `background`. */
+/** What happens to the dependents of a deleted object. Default: `background`. */
 export type PropagationPolicy = 'background' | 'foreground' | 'orphan';
 
 /**
- * A kind of object, and where the API serves it.
+ * A kind of object and its location in the API.
  *
- * An object is named by its namespace, which is empty for a cluster-scoped one, and its name.
+ * A namespace and a name identify an object. The namespace is empty for a cluster-scoped object.
  */
 export class Resource {
   constructor(group: string, version: string, plural: string, kind: string);
@@ -46,36 +46,36 @@ export class Resource {
   readonly plural: string;
   /** The name in the object, such as `ConfigMap`. */
   readonly kind: string;
-  /** `group/version`, or only the version in the core group: what an object says in `apiVersion`. */
+  /** Returns the `apiVersion` of an object: `group/version`, or only the version in the core group. */
   readonly apiVersion: string;
-  /** Names an object for `Output.wait`, to wait until it changes. */
+  /** Identifies an object, so that `Output.wait` can wait until it changes. */
   key(namespace: string, name: string): ObjectKey;
-  /** Reads one object. With `cached` the host may answer from its watch cache, which can be a moment behind. */
+  /** Reads one object. With `cached` the host may answer from its watch cache, which can be slightly stale. */
   get(namespace: string, name: string, options?: Subresource & { cached?: boolean }): Operation;
   /** Reads the objects of a namespace, or of the whole cluster, whose labels and fields match these selectors. */
   list(namespace?: string, options?: Subresource & { labels?: string; fields?: string; cached?: boolean }): Operation;
-  /** Changes parts of an object, by a merge patch unless `patchType` says otherwise. */
+  /** Patches an object. Uses a merge patch unless you set `patchType`. */
   patch(
     namespace: string,
     name: string,
     patch: unknown,
     options?: Subresource & Precondition & { patchType?: PatchType },
   ): Operation;
-  /** Deletes an object. One that is absent is success. */
+  /** Deletes an object. The request also succeeds if it is absent. */
   delete(namespace: string, name: string, options?: Subresource & Precondition & { propagation?: PropagationPolicy }): Operation;
-  /** Creates an object. One that exists is success, and is the result; with `mustNotExist` it is a conflict. */
+  /** Creates an object. If it already exists, the request succeeds and returns it. With `mustNotExist`, that is a conflict instead. */
   create(namespace: string, name: string, object: unknown, options?: Subresource & { mustNotExist?: boolean }): Operation;
-  /** Replaces an object as a whole. A custom resource needs its version: in the object, or as `resourceVersion`. */
+  /** Replaces an entire object. A custom resource needs its resource version, either in the object or in `resourceVersion`. */
   replace(namespace: string, name: string, object: unknown, options?: Subresource & Precondition): Operation;
   /**
-   * Server-side apply: the fields of `object` become ours, and those that we had applied before and that are missing now go.
+   * Performs a server-side apply. Takes ownership of the fields in `object`, and removes previously applied fields that it omits.
    *
-   * A field of another manager is a conflict, unless `force` takes it.
+   * A field that another manager owns is a conflict, unless you set `force`.
    */
   apply(namespace: string, name: string, object: unknown, options?: Subresource & Precondition & { force?: boolean }): Operation;
 }
 
-/** Describes an entry of a set: this object, with `apiVersion`, `kind` and `metadata.name`. */
+/** Returns the content for an entry of a desired set: this object, with `apiVersion`, `kind` and `metadata.name`. */
 export function content(object: unknown): Content;
 
 export const POD: Resource;

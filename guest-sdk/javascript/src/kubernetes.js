@@ -1,11 +1,13 @@
-// Requests to the Kubernetes API, and objects as entries of a set. A `Resource` says which; each verb has only the options that it knows.
+// Requests to the Kubernetes API, and objects as entries of a set. A `Resource` selects the kind of object. Each verb accepts only the
+// options that apply to it.
 //
-// An object is named by its namespace, which is empty for a cluster-scoped one, and its name. `subresource` is `status`, `scale` and the like.
+// A namespace and a name identify an object. The namespace is empty for a cluster-scoped object. `subresource` is, for example, `status` or
+// `scale`.
 
 import { text } from './document.js';
 
 /**
- * A kind of object, and where the API serves it.
+ * A kind of object and its location in the API.
  *
  * - `group`: empty for the core group.
  * - `version`: such as `v1`.
@@ -18,18 +20,18 @@ export class Resource {
     Object.freeze(this);
   }
 
-  /** `group/version`, or only the version in the core group: what an object says in `apiVersion`. */
+  /** Returns the `apiVersion` of an object: `group/version`, or only the version in the core group. */
   get apiVersion() {
     return this.group ? `${this.group}/${this.version}` : this.version;
   }
 
-  /** Names an object for `Output.wait`, to wait until it changes. */
+  /** Identifies an object, so that `Output.wait` can wait until it changes. */
   key(namespace, name) {
     const { group, version, plural } = this;
     return { group, version, plural, namespace, name };
   }
 
-  /** Reads one object. With `cached` the host may answer from its watch cache, which can be a moment behind. */
+  /** Reads one object. With `cached` the host may answer from its watch cache, which can be slightly stale. */
   get(namespace, name, { cached, subresource } = {}) {
     return this.#operation('get', namespace, name, { cached: cached || undefined, subresource });
   }
@@ -41,9 +43,9 @@ export class Resource {
   }
 
   /**
-   * Changes parts of an object, by a merge patch unless `patchType` says otherwise.
+   * Patches an object. Uses a merge patch unless you set `patchType`.
    *
-   * It is a conflict unless the stored object has this `uid` and `resourceVersion`, where they are given.
+   * If you set `uid` or `resourceVersion`, the stored object must match, or the request fails with a conflict.
    */
   patch(namespace, name, patch, { patchType, subresource, ...condition } = {}) {
     const options = { resourceBody: text(patch), patchType, subresource };
@@ -51,25 +53,25 @@ export class Resource {
   }
 
   /**
-   * Deletes an object. One that is absent is success. `propagation`: what becomes of the objects that it owns.
+   * Deletes an object. The request also succeeds if it is absent. `propagation` determines what happens to its dependents.
    *
-   * It is a conflict unless the stored object has this `uid` and `resourceVersion`, where they are given.
+   * If you set `uid` or `resourceVersion`, the stored object must match, or the request fails with a conflict.
    */
   delete(namespace, name, { propagation, subresource, ...condition } = {}) {
     const options = { propagationPolicy: propagation, subresource };
     return this.#operation('delete', namespace, name, { ...options, precondition: precondition(condition) });
   }
 
-  /** Creates an object. One that exists is success, and is the result; with `mustNotExist` it is a conflict. */
+  /** Creates an object. If it already exists, the request succeeds and returns it. With `mustNotExist`, that is a conflict instead. */
   create(namespace, name, object, { mustNotExist, subresource } = {}) {
     const options = { resourceBody: text(object), precheckExist: mustNotExist ? false : undefined, subresource };
     return this.#operation('create', namespace, name, options);
   }
 
   /**
-   * Replaces an object as a whole. A custom resource needs its version: in the object, or as `resourceVersion`.
+   * Replaces an entire object. A custom resource needs its resource version, either in the object or in `resourceVersion`.
    *
-   * It is a conflict unless the stored object has this `uid` and `resourceVersion`, where they are given.
+   * If you set `uid` or `resourceVersion`, the stored object must match, or the request fails with a conflict.
    */
   replace(namespace, name, object, { subresource, ...condition } = {}) {
     const options = { resourceBody: text(object), subresource };
@@ -77,10 +79,10 @@ export class Resource {
   }
 
   /**
-   * Server-side apply: the fields of `object` become ours, and those that we had applied before and that are missing now go.
+   * Performs a server-side apply. Takes ownership of the fields in `object`, and removes previously applied fields that it omits.
    *
-   * A field of another manager is a conflict, unless `force` takes it. So is a stored object that does not have this `uid` and
-   * `resourceVersion`, where they are given.
+   * A field that another manager owns is a conflict, unless you set `force`. If you set `uid` or `resourceVersion`, a stored object that
+   * does not match is also a conflict.
    */
   apply(namespace, name, object, { force, subresource, ...condition } = {}) {
     const options = { resourceBody: text(object), force: force || undefined, subresource };
@@ -112,7 +114,7 @@ export class Resource {
   }
 }
 
-/** Describes an entry of a set: this object, with `apiVersion`, `kind` and `metadata.name`. */
+/** Returns the content for an entry of a desired set: this object, with `apiVersion`, `kind` and `metadata.name`. */
 export function content(object) {
   return { tag: 'kubernetes', val: text(object) };
 }

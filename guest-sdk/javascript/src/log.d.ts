@@ -1,24 +1,24 @@
-/** For whom a line is. */
+/** The severity of a log line. */
 export type Level = 'trace' | 'debug' | 'info' | 'warn' | 'error';
 
-/** Fields stay apart from the message in structured logs. */
+/** Fields stay separate from the message in structured logs. */
 export type Fields = Record<string, unknown>;
 
 /**
- * Lines of the host's log. The host adds the Configurator, the phase and the run's id to each, and drops lines past its limit: 1,000 lines
- * and 64 KiB a call, 4 KiB a line. Elsewhere, lines go to the console's errors.
+ * Writes lines to the host's log. The host adds the Configurator, the phase and the run's id to each line. It drops lines that exceed its
+ * limits: 1,000 lines and 64 KiB per call, and 4 KiB per line. Outside a module, lines go to the console's error output.
  */
 export const log: {
-  /** A line with fields. */
+  /** Logs a line with fields. */
   line(level: Level, message: string, fields?: Fields): void;
-  /** For a person who follows every step. */
+  /** For following every step. */
   trace(message: string, fields?: Fields): void;
-  /** For a person who looks for a fault. */
+  /** For troubleshooting. */
   debug(message: string, fields?: Fields): void;
-  /** What is worth knowing when all is well. */
+  /** Normal operation. */
   info(message: string, fields?: Fields): void;
-  /** What is odd and does no harm yet. */
+  /** Something unexpected but harmless so far. */
   warn(message: string, fields?: Fields): void;
-  /** What went wrong. */
+  /** A failure. */
   error(message: string, fields?: Fields): void;
 };

@@ -1,14 +1,14 @@
-// Lines of the host's log.
+// Writes lines to the host's log.
 //
-// The host adds the Configurator, the phase and the run's id to each line, and drops lines past its limit: 1,000 lines and 64 KiB a call,
-// 4 KiB a line. Elsewhere, lines go to the console's errors.
+// The host adds the Configurator, the phase and the run's id to each line. It drops lines that exceed its limits: 1,000 lines and 64 KiB
+// per call, and 4 KiB per line. Outside a module, lines go to the console's error output.
 
 let send = (level, message, fields) => {
   const known = fields.map(([name, value]) => ` ${name}=${JSON.stringify(value)}`);
   console.error(`${level.toUpperCase()} ${message}${known.join('')}`);
 };
 
-/** Where lines go: the entry of a module connects the host's log. */
+/** Sets the destination of log lines. The module's entry point connects the host's log. */
 export function connect(host) {
   send = host;
 }
@@ -18,16 +18,16 @@ function line(level, message, fields = {}) {
 }
 
 export const log = {
-  /** A line with fields, which stay apart from the message in structured logs. */
+  /** Logs a line with fields, which stay separate from the message in structured logs. */
   line,
-  /** For a person who follows every step. */
+  /** For following every step. */
   trace: (message, fields) => line('trace', message, fields),
-  /** For a person who looks for a fault. */
+  /** For troubleshooting. */
   debug: (message, fields) => line('debug', message, fields),
-  /** What is worth knowing when all is well. */
+  /** Normal operation. */
   info: (message, fields) => line('info', message, fields),
-  /** What is odd and does no harm yet. */
+  /** Something unexpected but harmless so far. */
   warn: (message, fields) => line('warn', message, fields),
-  /** What went wrong. */
+  /** A failure. */
   error: (message, fields) => line('error', message, fields),
 };

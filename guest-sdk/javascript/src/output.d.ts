@@ -3,67 +3,75 @@ import type { HandlerError } from './error.js';
 import type { ObjectKey, ObjectRef } from './kubernetes.js';
 import type { Request } from './request.js';
 
-/** What becomes of failed requests in groups. */
+/** What happens to failed requests in groups. */
 export type BatchErrorStrategy = 'catch-error' | 'drop-error';
 
 /** The type of a Kubernetes Event. */
 export type EventType = 'normal' | 'warning';
 
 /**
- * Requests, and what goes with them. Each method returns the output itself, so that they can follow one another.
+ * The output of a handler: requests and related data. Each method returns the output itself, so you can chain calls.
  *
- * What a host refuses does nothing at all, and the run fails. In a chain it refuses `again`, `wait` and `nextPhase`; in a machine the
- * `desired` of a node with `once`, and of all but one of several nodes side by side; outside a pipeline `stop`, `removeFromPlan` and
- * `read`. A step of a pipeline may return `again` in a chain too. In a chain `data`, `output`, `details` and `progress` are left unread.
+ * If an output uses an unsupported feature, the host executes none of it, and the run fails. In a chain, the host refuses `again`, `wait`
+ * and `nextPhase`. In a machine, it refuses `desired` from a node with `once`, and from all but one of several parallel nodes. Outside a
+ * pipeline, it refuses `stop`, `removeFromPlan` and `read`. A step of a pipeline may return `again` in a chain too. In a chain, the host
+ * ignores `data`, `output`, `details` and `progress`.
  */
 export class Output {
   constructor(...requests: Request[]);
-  /** What the host is to do. Names are used once in an output, and none equals a `groupBy`. */
+  /** Adds requests. Each name must be unique within the output and must differ from every `groupBy`. */
   readonly requests: Request[];
   /** Adds requests. */
   request(...requests: Request[]): this;
-  /** Requests are sent in order, and the first failure that nothing catches stops the rest. */
+  /** Sends the requests in order. The first uncaught failure stops the rest. */
   serial(): this;
-  /** Requests are sent side by side. The default. */
+  /** Sends the requests in parallel. This is the default. */
   parallel(): this;
-  /** Each request is sent when those that it depends on are ready. */
+  /** Sends each request when its dependencies are ready. */
   graph(): this;
-  /** What becomes of failed requests that have a `groupBy` and no `onError`. By default they are caught. */
+  /** Sets how the host handles failed requests that have a `groupBy` and no `onError`. Default: the failures are caught. */
   batchErrorStrategy(strategy: BatchErrorStrategy): this;
-  /** Hands a document to the next phase, which reads it with `Input.arg`. */
+  /** Passes a document to the next phase, which reads it with `Input.arg`. */
   pass(key: string, value: unknown): this;
   /** Merges this into the object's status by server-side apply, at the end of the run. In a batch, `of` names the object. */
   status(status: unknown, options?: { of?: ObjectRef }): this;
-  /** A Kubernetes Event about the object, once the requests of this phase have gone through. In a batch, `of` names the object. */
+  /**
+   * Adds a Kubernetes Event about the object. The host publishes it once the requests of this phase have succeeded. In a batch, `of` names
+   * the object.
+   */
   event(reason: string, message: string, options?: { type?: EventType; of?: ObjectRef }): this;
-  /** The handler's own notes, which come back as `Input.notes` when it is entered again. */
+  /** Stores the handler's own notes, which its next entry receives as `Input.notes`. */
   data(data: unknown): this;
-  /** For later steps of the same flow, which read it with `Input.outputOf`. */
+  /** Stores a value for later steps of the same flow, which read it with `Input.outputOf`. */
   output(output: unknown): this;
-  /** What a person sees under the view `object-detail`. */
+  /** Sets the details that the view `object-detail` displays. */
   details(details: unknown): this;
-  /** How far the handler is: 0 to 100 percent. */
+  /** Reports the handler's progress, from 0 to 100 percent. */
   progress(percent: number, message: string): this;
-  /** In a machine: enter this handler again with the requests' results, at once or after so many milliseconds. */
+  /** In a machine: enters this handler again with the results of the requests, immediately or after this many milliseconds. */
   again(after?: number): this;
-  /** In a machine: leave memory, and enter this handler again at the first of these. */
+  /** In a machine: waits without occupying memory in the host. The host enters this handler again at the first of these events. */
   wait(wake?: { after?: number; signals?: string[]; objects?: ObjectKey[] }): this;
-  /** As throwing the error, but statuses, events, data and progress are kept. Requests and reads are dropped: the contract allows none here. */
+  /**
+   * Fails like throwing the error, but keeps statuses, events, data and progress. Requests and reads are dropped, because the contract
+   * allows none in a failed output.
+   */
   failed(error: HandlerError): this;
-  /** In a pipeline: the handlers after this one are not called. */
+  /** Stops a pipeline. The host skips the remaining handlers. */
   stop(): this;
-  /** In a machine: go to this phase, whatever the transitions say. */
+  /** In a machine: moves to this phase, regardless of the transitions. */
   nextPhase(phase: string): this;
   /**
-   * Sets all that the owner is to have; the host deletes what is missing here. In a pipeline, its entries join the plan.
+   * Sets the complete desired set of the owner. The host deletes members that the set omits. In a pipeline, the entries are added to the
+   * plan.
    *
    * Takes a `desiredSet`, or the set of `Input.plan`.
    */
   desired(desired: DesiredSet): this;
-  /** In a pipeline: removes from the plan the requests and entries of these names. */
+  /** In a pipeline: removes from the plan the requests and entries with these names. */
   removeFromPlan(...names: string[]): this;
-  /** In a pipeline: adds requests that only read, and enters this handler again with their results, by `Input.answer`. */
+  /** In a pipeline: adds read-only requests. The host enters this handler again with the results, which `Input.answer` returns. */
   read(...requests: Request[]): this;
-  /** As the host takes it: every field, for tests. */
+  /** Converts to the wire format, with every field. Useful in tests. */
   toWire(): any;
 }

@@ -2,12 +2,11 @@ import { text } from './document.js';
 import { milliseconds } from './error.js';
 
 /**
- * Requests, and what goes with them. Each method returns the output itself, so that they can follow one another.
+ * The output of a handler: requests and related data. Each method returns the output itself, so you can chain calls.
  *
- * What a host refuses does nothing at all, and the run fails. In a chain it refuses `again`, `wait` and `nextPhase`, in a machine
- * the `desired` of a node with `once`; outside a pipeline `stop`, `removeFromPlan` and `read`.
- * A step of a pipeline may return `again` in a chain too. In a chain `data`, `output`,
- * `details` and `progress` are left unread.
+ * If an output uses an unsupported feature, the host executes none of it, and the run fails. In a chain, the host refuses `again`, `wait`
+ * and `nextPhase`. In a machine, it refuses `desired` from a node with `once`. Outside a pipeline, it refuses `stop`, `removeFromPlan` and
+ * `read`. A step of a pipeline may return `again` in a chain too. In a chain, the host ignores `data`, `output`, `details` and `progress`.
  */
 export class Output {
   #wire;
@@ -30,7 +29,7 @@ export class Output {
     };
   }
 
-  /** What the host is to do. Names are used once in an output, and none equals a `groupBy`. */
+  /** Adds requests. Each name must be unique within the output and must differ from every `groupBy`. */
   get requests() {
     return this.#wire.requests.resourceRequests;
   }
@@ -41,17 +40,17 @@ export class Output {
     return this;
   }
 
-  /** Requests are sent in order, and the first failure that nothing catches stops the rest. */
+  /** Sends the requests in order. The first uncaught failure stops the rest. */
   serial() {
     return this.#execute('serial');
   }
 
-  /** Requests are sent side by side. The default. */
+  /** Sends the requests in parallel. This is the default. */
   parallel() {
     return this.#execute('parallel');
   }
 
-  /** Each request is sent when those that it depends on are ready. */
+  /** Sends each request when its dependencies are ready. */
   graph() {
     return this.#execute('graph');
   }
@@ -61,13 +60,13 @@ export class Output {
     return this;
   }
 
-  /** What becomes of failed requests that have a `groupBy` and no `onError`: `catch-error`, the default, or `drop-error`. */
+  /** Sets how the host handles failed requests that have a `groupBy` and no `onError`: `catch-error`, the default, or `drop-error`. */
   batchErrorStrategy(strategy) {
     this.#wire.requests.batchErrorStrategy = strategy;
     return this;
   }
 
-  /** Hands a document to the next phase, which reads it with `Input.arg`. */
+  /** Passes a document to the next phase, which reads it with `Input.arg`. */
   pass(key, value) {
     this.#wire.passThroughArgs.push([key, text(value)]);
     return this;
@@ -79,49 +78,55 @@ export class Output {
     return this;
   }
 
-  /** A Kubernetes Event about the object, once the requests of this phase have gone through. In a batch, `of` names the object. */
+  /**
+   * Adds a Kubernetes Event about the object. The host publishes it once the requests of this phase have succeeded. In a batch, `of` names
+   * the object.
+   */
   event(reason, message, { type = 'normal', of } = {}) {
     this.#wire.events.push({ of, eventType: type, reason, message });
     return this;
   }
 
-  /** The handler's own notes, which come back as `Input.notes` when it is entered again. */
+  /** Stores the handler's own notes, which its next entry receives as `Input.notes`. */
   data(data) {
     this.#wire.data = text(data);
     return this;
   }
 
-  /** For later steps of the same flow, which read it with `Input.outputOf`. */
+  /** Stores a value for later steps of the same flow, which read it with `Input.outputOf`. */
   output(output) {
     this.#wire.output = text(output);
     return this;
   }
 
-  /** What a person sees under the view `object-detail`. */
+  /** Sets the details that the view `object-detail` displays. */
   details(details) {
     this.#wire.details = text(details);
     return this;
   }
 
-  /** How far the handler is: 0 to 100 percent. */
+  /** Reports the handler's progress, from 0 to 100 percent. */
   progress(percent, message) {
     this.#wire.progress = { percent: Math.max(0, Math.min(100, Math.trunc(percent))), message };
     return this;
   }
 
-  /** In a machine: enter this handler again with the requests' results, at once or after so many milliseconds. */
+  /** In a machine: enters this handler again with the results of the requests, immediately or after this many milliseconds. */
   again(after) {
     this.#wire.outcome = { tag: 'again', val: milliseconds(after) };
     return this;
   }
 
-  /** In a machine: leave memory, and enter this handler again at the first of these. */
+  /** In a machine: waits without occupying memory in the host. The host enters this handler again at the first of these events. */
   wait({ after, signals = [], objects = [] } = {}) {
     this.#wire.outcome = { tag: 'wait', val: { after: milliseconds(after), signals, objects } };
     return this;
   }
 
-  /** As throwing the error, but statuses, events, data and progress are kept. Requests and reads are dropped: the contract allows none here. */
+  /**
+   * Fails like throwing the error, but keeps statuses, events, data and progress. Requests and reads are dropped, because the contract
+   * allows none in a failed output.
+   */
   failed(error) {
     this.requests.length = 0;
     this.#wire.reads.length = 0;
@@ -129,20 +134,21 @@ export class Output {
     return this;
   }
 
-  /** In a pipeline: the handlers after this one are not called. */
+  /** Stops a pipeline. The host skips the remaining handlers. */
   stop() {
     this.#wire.outcome = { tag: 'stop' };
     return this;
   }
 
-  /** In a machine: go to this phase, whatever the transitions say. */
+  /** In a machine: moves to this phase, regardless of the transitions. */
   nextPhase(phase) {
     this.#wire.next = phase;
     return this;
   }
 
   /**
-   * Sets all that the owner is to have; the host deletes what is missing here. In a pipeline, its entries join the plan.
+   * Sets the complete desired set of the owner. The host deletes members that the set omits. In a pipeline, the entries are added to the
+   * plan.
    *
    * Takes a `desiredSet`, or the set of `Input.plan`.
    */
@@ -151,19 +157,19 @@ export class Output {
     return this;
   }
 
-  /** In a pipeline: removes from the plan the requests and entries of these names. */
+  /** In a pipeline: removes from the plan the requests and entries with these names. */
   removeFromPlan(...names) {
     this.#wire.removeFromPlan.push(...names);
     return this;
   }
 
-  /** In a pipeline: adds requests that only read, and enters this handler again with their results, by `Input.answer`. */
+  /** In a pipeline: adds read-only requests. The host enters this handler again with the results, which `Input.answer` returns. */
   read(...requests) {
     this.#wire.reads.push(...requests);
     return this.again();
   }
 
-  /** As the host takes it: every field, for tests. */
+  /** Converts to the wire format, with every field. Useful in tests. */
   toWire() {
     return this.#wire;
   }

@@ -1,7 +1,7 @@
 import type { ObjectRef } from './kubernetes.js';
 import type { BatchErrorStrategy } from './output.js';
 
-/** What a request asks for. Made by `kubernetes`, `configstore`, `secretstore`, `http` and `extension`. */
+/** The action of a request. Create it with `kubernetes`, `configstore`, `secretstore`, `http` or `extension`. */
 export interface Operation {
   readonly tag:
     | 'kubernetes'
@@ -16,56 +16,57 @@ export interface Operation {
   readonly val: object;
 }
 
-/** What becomes of a failed request: the phase fails; the next handler gets its result with `error` set; or it gets none. */
+/** How the host handles a failed request: it fails the phase, passes the next handler a result with `error` set, or passes no result. */
 export type OnError = 'fail' | 'catch-error' | 'drop-error';
 
 /**
- * The condition of a request or an entry, for what depends on it to go on:
+ * The condition that a request or an entry must meet before its dependents proceed:
  *
  * - `exists`: it exists.
- * - `observed`: it exists, and `status.observedGeneration`, where present, is its generation. The default of a request.
- * - `healthy`: it is observed, and healthy by the rules of its kind: a Deployment has its replicas, a Job is complete, a volume claim is bound.
+ * - `observed`: it exists, and `status.observedGeneration`, if present, equals its generation. This is the default for requests.
+ * - `healthy`: it is observed, and healthy by the rules of its kind. For example, a Deployment has its replicas, a Job is complete, a
+ *   volume claim is bound.
  * - `expression`: a CEL expression over `object` is true.
  */
 export type Readiness = 'exists' | 'observed' | 'healthy' | { expression: string };
 
-/** A readiness, as the host sends and takes it. */
+/** A readiness in wire format. */
 export type WireReadiness = { readonly tag: 'exists' | 'observed' | 'healthy' } | { readonly tag: 'expression'; readonly val: string };
 
-/** What every request can have. */
+/** The options that every request has. */
 export interface RequestOptions {
   /**
-   * The phase does not wait for it, and the host retries it by itself until a later one for the same target takes its place. Only for
+   * The phase does not wait for the request, and the host retries it until a later request for the same target replaces it. Only for
    * requests that change something.
    */
   declarative?: boolean;
   /** The results of all requests with this key arrive together. */
   groupBy?: string;
-  /** The host is not ready until it has succeeded for every object that existed at start. */
+  /** The host is not ready until this request has succeeded for every object that existed at startup. */
   bootstrapDep?: boolean;
-  /** In a batch, the object that it is for: a failure is charged to it alone. */
+  /** In a batch, the object that the request is for. A failure then affects only that object. */
   of?: ObjectRef;
   /**
-   * What becomes of its failure. By default the phase fails; with `groupBy`, what the output says. An outage of a server is neither caught
-   * nor dropped: the run waits.
+   * How the host handles a failure of the request. By default, the phase fails. With `groupBy`, the output's strategy applies by default.
+   * An outage of a server is neither caught nor dropped. The run waits instead.
    */
   onError?: OnError;
-  /** The requests of these names must be ready first. Only with `Output.graph`, and in `preTerminate` of a `desiredSet`. */
+  /** The requests with these names must be ready first. Only with `Output.graph`, and in `preTerminate` of a `desiredSet`. */
   dependsOn?: string[];
-  /** When those that depend on it may go on. Only where `dependsOn` is allowed. */
+  /** When dependent requests may proceed. Allowed only where `dependsOn` is. */
   readyWhen?: Readiness;
-  /** Never sent a second time, even where the answer was lost. Refused in a chain. */
+  /** The request is never sent twice, even if the response was lost. Refused in a chain. */
   once?: boolean;
-  /** How many milliseconds one attempt may take. By default the sink's, which is 30 s. */
+  /** How many milliseconds one attempt may take. Default: the sink's timeout, which is 30 s. */
   timeout?: number;
   /**
-   * The namespace whose partition of the config store or the secret store is meant. A Configurator may name its own namespace only, a
-   * ClusterConfigurator those that a rule of its capabilities names. By default the Configurator's own partition.
+   * The namespace that selects the partition of the config store or the secret store. A Configurator may name only its own namespace. A
+   * ClusterConfigurator may name the namespaces that a rule of its capabilities lists. Default: the Configurator's own partition.
    */
   partition?: string;
 }
 
-/** A request, as the host sends and takes it. */
+/** A request in wire format. */
 export interface Request {
   readonly requestName: string;
   readonly isDeclarative: boolean;
@@ -88,5 +89,5 @@ export interface Requests {
   readonly batchErrorStrategy?: BatchErrorStrategy;
 }
 
-/** A request of this name, which its result has as well. No two requests of one output share a name. */
+/** Creates a request with this name, which also names its result. The name must be unique within the output. */
 export function request(name: string, operation: Operation, options?: RequestOptions): Request;

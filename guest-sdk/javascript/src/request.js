@@ -1,20 +1,21 @@
 import { milliseconds } from './error.js';
 
 /**
- * A request of this name, which its result has as well. No two requests of one output share a name.
+ * Creates a request with this name, which also names its result. The name must be unique within the output.
  *
- * - `declarative`: the phase does not wait for it, and the host retries it by itself until a later one for the same target takes its place.
+ * - `declarative`: the phase does not wait for the request, and the host retries it until a later request for the same target replaces it.
  *   Only for requests that change something.
  * - `groupBy`: the results of all requests with this key arrive together.
- * - `bootstrapDep`: the host is not ready until it has succeeded for every object that existed at start.
- * - `of`: in a batch, the object that it is for: a failure is charged to it alone.
- * - `onError`: what becomes of its failure. By default the phase fails; with `groupBy`, what the output says. An outage of a server is
- *   neither caught nor dropped: the run waits.
+ * - `bootstrapDep`: the host is not ready until this request has succeeded for every object that existed at startup.
+ * - `of`: in a batch, the object that the request is for. A failure then affects only that object.
+ * - `onError`: how the host handles a failure of the request. By default, the phase fails. With `groupBy`, the output's strategy applies by
+ *   default. An outage of a server is neither caught nor dropped. The run waits instead.
  * - `dependsOn`, `readyWhen`: only with `Output.graph`, and in `preTerminate` of a `desiredSet`.
- * - `once`: never sent a second time, even where the answer was lost. Refused in a chain.
- * - `timeout`: how many milliseconds one attempt may take. By default the sink's, which is 30 s.
- * - `partition`: the namespace whose partition of the config store or the secret store is meant. A Configurator may name its own namespace
- *   only, a ClusterConfigurator those that a rule of its capabilities names. By default the Configurator's own partition.
+ * - `once`: the request is never sent twice, even if the response was lost. Refused in a chain.
+ * - `timeout`: how many milliseconds one attempt may take. Default: the sink's timeout, which is 30 s.
+ * - `partition`: the namespace that selects the partition of the config store or the secret store. A Configurator may name only its own
+ *   namespace. A ClusterConfigurator may name the namespaces that a rule of its capabilities lists. Default: the Configurator's own
+ *   partition.
  */
 export function request(name, operation, options = {}) {
   return {
@@ -33,7 +34,7 @@ export function request(name, operation, options = {}) {
   };
 }
 
-/** As the host takes it: `exists`, `observed`, `healthy`, or a CEL expression over `object`. */
+/** Converts to the wire format: `exists`, `observed`, `healthy`, or a CEL expression over `object`. */
 export function readiness(when) {
   if (when === undefined) {
     return undefined;

@@ -3,7 +3,7 @@ import type { Json } from './document.js';
 /** The server that a request goes to. */
 export type RequestSink = 'kubernetes' | 'configstore' | 'secretstore' | 'http' | 'extension';
 
-/** What went wrong, in the words that every sink shares. */
+/** The kind of a failure. All sinks use the same kinds. */
 export type ErrorKind =
   | 'retry-exceed-limit'
   | 'resource-generic'
@@ -26,59 +26,65 @@ export interface RequestError {
   message: string;
   /** Whether a retry may help. */
   retryable: boolean;
-  /** The server's own status, where it has one: an HTTP status, or a gRPC code. */
+  /** The server's HTTP status or gRPC code, if there is one. */
   status?: number;
 }
 
-/** What an HTTP endpoint answered. */
+/** The response of an HTTP endpoint. */
 export class HttpResponse {
   private constructor();
-  /** The status, whatever it is. */
+  /** The HTTP status code, which can be any status. */
   readonly status: number;
   /** Names are in lower case. */
   readonly headers: [string, string][];
   readonly body: Uint8Array;
-  /** The value of the header of this name, in lower case. */
+  /** Returns the value of the header with this lower-case name. */
   header(name: string): string | undefined;
   /** The body as text. */
   text(): string;
-  /** What the body says. A fatal error where it is no JSON. */
+  /** Parses the body. Fails fatally if it is invalid JSON. */
   json<T = any>(): T;
 }
 
-/** What became of a request. */
+/** The response to a request, or the request's failure. */
 export class Result<T = any> {
   private constructor();
-  /** That of the request; tells the results of a group apart. */
+  /** The name of the request. It distinguishes the results of a group. */
   readonly name: string;
   readonly sink: RequestSink;
-  /** Whether the phase has not waited for it. */
+  /** Whether the request was declarative, so that the phase did not wait for it. */
   readonly isDeclarative: boolean;
   /** When the request was made. */
   readonly created: string;
-  /** When it was answered; `undefined` for a declarative one that was not yet. */
+  /** When the request finished, or `undefined` for a pending declarative request. */
   readonly finished: string | undefined;
-  /** Why it failed, where a failure is caught. */
+  /** The caught failure of the request, if any. */
   readonly error: RequestError | undefined;
-  /** Itself. Throws the request's error, with its name; fatal unless a retry may help. */
+  /** Returns this result. Throws an error with the request's name if it failed. The error is fatal unless a retry may help. */
   succeeded(): this;
-  /** The first document of the answer. Throws as `succeeded` does; fatal where there is none: see `found`. */
+  /**
+   * Returns the first document of the response. Throws like `succeeded`, or with a fatal error if the response has no document. See also
+   * `found`.
+   */
   readonly object: T;
-  /** The first document of the answer as text. Throws as `object` does. */
+  /** Returns the first document of the response as text. Throws like `object`. */
   readonly objectJson: Json<T>;
-  /** Every document of the answer: one for each item of a list. Throws as `succeeded` does. */
+  /** Returns all documents of the response: one for each item of a list. Throws like `succeeded`. */
   readonly objects: T[];
-  /** Every document of the answer as text. Throws as `succeeded` does. */
+  /** Returns all documents of the response as text. Throws like `succeeded`. */
   readonly objectsJson: Json<T>[];
-  /** The first document, or `undefined` where the server has no such object. Throws as `succeeded` does for any other failure. */
+  /** Returns the first document, or `undefined` if the object does not exist. Throws like `succeeded` for any other failure. */
   readonly found: T | undefined;
-  /** What an HTTP endpoint answered. Throws as `succeeded` does; fatal when the request was none to an HTTP endpoint. */
+  /** Returns the HTTP response. Throws like `succeeded`, or with a fatal error if this was not an HTTP request. */
   readonly response: HttpResponse;
 
-  /** For tests: as the host gives it for a request that succeeded. */
+  /** Creates a test result for a request that succeeded. */
   static answered<T>(name: string, objects?: T[], options?: { sink?: RequestSink }): Result<T>;
-  /** For tests: as the host gives it for an HTTP request. A body that is not bytes is written as JSON; headers are by name or, where one comes twice, pairs. */
+  /**
+   * Creates a test result for an HTTP request. A body that is not bytes is written as JSON. Pass headers by name, or as pairs if a name
+   * repeats.
+   */
   static responded(name: string, status: number, body?: unknown, headers?: Record<string, string> | Iterable<[string, string]>): Result;
-  /** For tests: as the host gives it for a request that failed and was caught. */
+  /** Creates a test result for a request that failed and was caught. */
   static failed(name: string, kind: ErrorKind, message?: string, options?: { sink?: RequestSink; status?: number }): Result;
 }

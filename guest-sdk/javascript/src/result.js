@@ -1,13 +1,13 @@
 import { Json, text } from './document.js';
 import { HandlerError } from './error.js';
 
-/** What an HTTP endpoint answered. */
+/** The response of an HTTP endpoint. */
 export class HttpResponse {
   constructor({ status, headers, body }) {
     Object.assign(this, { status, headers, body });
   }
 
-  /** The value of the header of this name, in lower case. */
+  /** Returns the value of the header with this lower-case name. */
   header(name) {
     return this.headers.find(([known]) => known === name)?.[1];
   }
@@ -17,7 +17,7 @@ export class HttpResponse {
     return new TextDecoder().decode(this.body);
   }
 
-  /** What the body says. A fatal error where it is no JSON. */
+  /** Parses the body. Fails fatally if it is invalid JSON. */
   json() {
     try {
       return JSON.parse(new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(this.body));
@@ -27,7 +27,7 @@ export class HttpResponse {
   }
 }
 
-/** What became of a request. */
+/** The response to a request, or the request's failure. */
 export class Result {
   #result;
   #objects;
@@ -36,7 +36,7 @@ export class Result {
     this.#result = result;
   }
 
-  /** That of the request; tells the results of a group apart. */
+  /** The name of the request. It distinguishes the results of a group. */
   get name() {
     return this.#result.requestName;
   }
@@ -46,7 +46,7 @@ export class Result {
     return this.#result.requestSink;
   }
 
-  /** Whether the phase has not waited for it. */
+  /** Whether the request was declarative, so that the phase did not wait for it. */
   get isDeclarative() {
     return this.#result.isDeclarative;
   }
@@ -56,19 +56,19 @@ export class Result {
     return this.#result.createdTimestamp;
   }
 
-  /** When it was answered; `undefined` for a declarative one that was not yet. */
+  /** When the request finished, or `undefined` for a pending declarative request. */
   get finished() {
     // The host sends `null` for an option that is absent.
     return this.#result.finishedTimestamp ?? undefined;
   }
 
-  /** Why it failed, where a failure is caught: `kind`, `message`, `retryable`, `status`. */
+  /** The caught failure of the request, if any, with `kind`, `message`, `retryable` and `status`. */
   get error() {
     const { error } = this.#result;
     return error ? { ...error, status: error.status ?? undefined } : undefined;
   }
 
-  /** Itself. Throws the request's error, with its name; fatal unless a retry may help. */
+  /** Returns this result. Throws an error with the request's name if it failed. The error is fatal unless a retry may help. */
   succeeded() {
     const { error } = this.#result;
     if (error) {
@@ -77,13 +77,16 @@ export class Result {
     return this;
   }
 
-  /** The first document of the answer. Throws as `succeeded` does; fatal where there is none: see `found`. */
+  /**
+   * Returns the first document of the response. Throws like `succeeded`, or with a fatal error if the response has no document. See also
+   * `found`.
+   */
   get object() {
     this.objectJson;
     return this.objects[0];
   }
 
-  /** The first document of the answer as text. Throws as `object` does. */
+  /** Returns the first document of the response as text. Throws like `object`. */
   get objectJson() {
     const [first] = this.objectsJson;
     if (!first) {
@@ -92,24 +95,24 @@ export class Result {
     return first;
   }
 
-  /** Every document of the answer: one for each item of a list. Throws as `succeeded` does. */
+  /** Returns all documents of the response: one for each item of a list. Throws like `succeeded`. */
   get objects() {
     this.#objects ??= this.objectsJson.map((one) => one.value);
     return this.#objects;
   }
 
-  /** Every document of the answer as text. Throws as `succeeded` does. */
+  /** Returns all documents of the response as text. Throws like `succeeded`. */
   get objectsJson() {
     this.succeeded();
     return this.#result.queryObjects.map((one) => new Json(one));
   }
 
-  /** The first document, or `undefined` where the server has no such object. Throws as `succeeded` does for any other failure. */
+  /** Returns the first document, or `undefined` if the object does not exist. Throws like `succeeded` for any other failure. */
   get found() {
     return this.error?.kind === 'resource-not-found' ? undefined : this.objects[0];
   }
 
-  /** What an HTTP endpoint answered. Throws as `succeeded` does; fatal when the request was none to an HTTP endpoint. */
+  /** Returns the HTTP response. Throws like `succeeded`, or with a fatal error if this was not an HTTP request. */
   get response() {
     this.succeeded();
     const { httpResponse } = this.#result;
@@ -119,24 +122,27 @@ export class Result {
     return new HttpResponse(httpResponse);
   }
 
-  /** For tests: as the host gives it for a request that succeeded. */
+  /** Creates a test result for a request that succeeded. */
   static answered(name, objects = [], { sink = 'kubernetes' } = {}) {
     return new Result(wireResult(name, sink, { queryObjects: objects.map(text) }));
   }
 
-  /** For tests: as the host gives it for an HTTP request. A body that is not bytes is written as JSON; headers are by name or, where one comes twice, pairs. */
+  /**
+   * Creates a test result for an HTTP request. A body that is not bytes is written as JSON. Pass headers by name, or as pairs if a name
+   * repeats.
+   */
   static responded(name, status, body, headers = {}) {
     const bytes = body instanceof Uint8Array ? body : new TextEncoder().encode(body === undefined ? '' : text(body));
     const httpResponse = { status, headers: Symbol.iterator in headers ? [...headers] : Object.entries(headers), body: bytes };
     return new Result(wireResult(name, 'http', { httpResponse }));
   }
 
-  /** For tests: as the host gives it for a request that failed and was caught. */
+  /** Creates a test result for a request that failed and was caught. */
   static failed(name, kind, message = '', { sink = 'kubernetes', status } = {}) {
     return new Result(wireResult(name, sink, { error: { kind, message, retryable: RETRYABLE.has(kind), status } }));
   }
 
-  /** As the host gives it. */
+  /** Converts to the wire format. */
   toWire() {
     return this.#result;
   }

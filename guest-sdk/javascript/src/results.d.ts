@@ -3,13 +3,15 @@ import type { Result } from './result.js';
 /** Results by the name of their request, and groups of them by their key, in the order of the requests. */
 export class Results {
   private constructor();
-  /** The result of the request of this name. A fatal error where there is none, or a group has this key. */
+  /** Returns the result of the request with this name. Fails fatally if it is missing or the name refers to a group. */
   result<T = any>(name: string): Result<T>;
-  /** The result of the request of this name, or `undefined`: also where a group has this key. */
+  /** Returns the result of the request with this name, or `undefined` if it is missing or the name refers to a group. */
   resultOpt<T = any>(name: string): Result<T> | undefined;
-  /** The results of all requests with this `groupBy`. A fatal error where there are none, or a single request has this name. */
+  /**
+   * Returns the results of all requests with this `groupBy`. Fails fatally if the group is missing or the name refers to a single request.
+   */
   group<T = any>(key: string): Result<T>[];
-  /** The results of all requests with this `groupBy`; empty where no request had it. */
+  /** Returns the results of all requests with this `groupBy`, or an empty list if no request had it. */
   groupOpt<T = any>(key: string): Result<T>[];
   /** Every result by its name, and every group by its key. */
   all(): [string, Result | Result[]][];

@@ -11,7 +11,7 @@ export class Results {
     this.#entries = entries;
   }
 
-  /** The result of the request of this name. A fatal error where there is none, or a group has this key. */
+  /** Returns the result of the request with this name. Fails fatally if it is missing or the name refers to a group. */
   result(name) {
     const { tag, val } = this.#entry(name);
     if (tag === 'one') {
@@ -21,13 +21,15 @@ export class Results {
     throw new HandlerError(message, { fatal: true });
   }
 
-  /** The result of the request of this name, or `undefined`: also where a group has this key. */
+  /** Returns the result of the request with this name, or `undefined` if it is missing or the name refers to a group. */
   resultOpt(name) {
     const entry = this.#find(name);
     return entry?.tag === 'one' ? new Result(entry.val) : undefined;
   }
 
-  /** The results of all requests with this `groupBy`. A fatal error where there are none, or a single request has this name. */
+  /**
+   * Returns the results of all requests with this `groupBy`. Fails fatally if the group is missing or the name refers to a single request.
+   */
   group(key) {
     const { tag, val } = this.#entry(key);
     if (tag === 'group') {
@@ -37,7 +39,7 @@ export class Results {
     throw new HandlerError(message, { fatal: true });
   }
 
-  /** The results of all requests with this `groupBy`; empty where no request had it. */
+  /** Returns the results of all requests with this `groupBy`, or an empty list if no request had it. */
   groupOpt(key) {
     const entry = this.#find(key);
     return entry?.tag === 'group' ? entry.val.map((one) => new Result(one)) : [];
@@ -61,13 +63,13 @@ export class Results {
   }
 }
 
-/** What to say where `who` has left no `what` under this key. */
+/** Returns the error message for a missing key. `who` names the producer, and `what` the kind of value. */
 export function missing(who, what, key, known) {
   const names = known.map(([name]) => name).join(', ') || `no ${what}s`;
   return `no ${what} \`${key}\`: ${who} left ${names}`;
 }
 
-/** As the host gives them. */
+/** Converts results and groups to the wire format. */
 export function entries(results, groups) {
   return [
     ...results.map((one) => [one.name, { tag: 'one', val: one.toWire() }]),

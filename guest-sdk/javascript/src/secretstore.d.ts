@@ -1,35 +1,35 @@
 import type { Content, Partition } from './desired.js';
 import type { Operation } from './request.js';
 
-/** A secret by its name. */
+/** A secret, identified by name. */
 export class Secret {
   constructor(name: string);
   /**
    * Reads the secret: `{"name", "version", "value"}`.
    *
-   * Keep the value out of log lines, Events and statuses; the host redacts it there as a second line of defence.
+   * Keep the value out of log lines, Events and statuses. The host redacts it there as a second line of defence.
    */
   get(): Operation;
-  /** Creates the secret with a value that the host generates; one that exists is success. */
+  /** Creates the secret with a value that the host generates. The request also succeeds if it exists. */
   create(): Operation;
-  /** Creates the secret with this value; one that exists is success and keeps its value. */
+  /** Creates the secret with this value. If the secret exists, the request succeeds and the secret keeps its value. */
   createWith(value: unknown): Operation;
   /**
-   * Writes a value that the host generates in the place of this version; 0 stands for a secret that is absent.
+   * Replaces this version with a value that the host generates. Use version 0 for an absent secret.
    *
-   * Another version is a conflict.
+   * A different stored version is a conflict.
    */
   update(version: number): Operation;
   /**
-   * Writes this value in the place of this version; 0 stands for a secret that is absent.
+   * Replaces this version with this value. Use version 0 for an absent secret.
    *
-   * Another version is a conflict, unless it has the value already.
+   * A different stored version is a conflict, unless it already has this value.
    */
   updateWith(version: number, value: unknown): Operation;
-  /** Deletes the secret. One that is absent is success. */
+  /** Deletes the secret. The request also succeeds if it is absent. */
   delete(): Operation;
-  /** Describes an entry of a set, with a value that the host generates once. */
+  /** Returns the content for an entry of a desired set, with a value that the host generates once. */
   content(options?: Partition): Content;
-  /** Describes an entry of a set, with this value. */
+  /** Returns the content for an entry of a desired set, with this value. */
   contentWith(value: unknown, options?: Partition): Content;
 }

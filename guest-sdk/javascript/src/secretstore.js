@@ -2,7 +2,7 @@
 
 import { text } from './document.js';
 
-/** A secret by its name. */
+/** A secret, identified by name. */
 export class Secret {
   #name;
 
@@ -13,51 +13,51 @@ export class Secret {
   /**
    * Reads the secret: `{"name", "version", "value"}`.
    *
-   * Keep the value out of log lines, Events and statuses; the host redacts it there as a second line of defence.
+   * Keep the value out of log lines, Events and statuses. The host redacts it there as a second line of defence.
    */
   get() {
     return this.#operation('get');
   }
 
-  /** Creates the secret with a value that the host generates; one that exists is success. */
+  /** Creates the secret with a value that the host generates. The request also succeeds if it exists. */
   create() {
     return this.#operation('create');
   }
 
-  /** Creates the secret with this value; one that exists is success and keeps its value. */
+  /** Creates the secret with this value. If the secret exists, the request succeeds and the secret keeps its value. */
   createWith(value) {
     return this.#operation('create', text(value));
   }
 
   /**
-   * Writes a value that the host generates in the place of this version; 0 stands for a secret that is absent.
+   * Replaces this version with a value that the host generates. Use version 0 for an absent secret.
    *
-   * Another version is a conflict.
+   * A different stored version is a conflict.
    */
   update(version) {
     return this.#operation('update', undefined, version);
   }
 
   /**
-   * Writes this value in the place of this version; 0 stands for a secret that is absent.
+   * Replaces this version with this value. Use version 0 for an absent secret.
    *
-   * Another version is a conflict, unless it has the value already.
+   * A different stored version is a conflict, unless it already has this value.
    */
   updateWith(version, value) {
     return this.#operation('update', text(value), version);
   }
 
-  /** Deletes the secret. One that is absent is success. */
+  /** Deletes the secret. The request also succeeds if it is absent. */
   delete() {
     return this.#operation('delete');
   }
 
-  /** Describes an entry of a set, with a value that the host generates once. `partition`: as in a request. */
+  /** Returns the content for an entry of a desired set, with a value that the host generates once. `partition`: as in a request. */
   content({ partition } = {}) {
     return { tag: 'secret', val: { secretName: this.#name, value: undefined, partition } };
   }
 
-  /** Describes an entry of a set, with this value. `partition`: as in a request. */
+  /** Returns the content for an entry of a desired set, with this value. `partition`: as in a request. */
   contentWith(value, { partition } = {}) {
     return { tag: 'secret', val: { secretName: this.#name, value: text(value), partition } };
   }

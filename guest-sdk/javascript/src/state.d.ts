@@ -3,7 +3,7 @@ import type { HandlerError } from './error.js';
 import type { Result } from './result.js';
 import type { Results } from './results.js';
 
-/** In a machine: what the previous entry of the same handler left behind. */
+/** In a machine: the state that the previous entry of the same handler stored. */
 export class State<Notes = any> {
   private constructor();
   readonly startTime: string | undefined;
@@ -13,16 +13,16 @@ export class State<Notes = any> {
   readonly failed: boolean;
   /** Whether its failure was fatal. */
   readonly fatal: boolean;
-  /** How it failed. */
+  /** The handler's failure, if any. */
   readonly error: HandlerError | undefined;
   /** The handler's own notes, or `undefined`. */
   readonly data: Notes | undefined;
   /** The handler's own notes as text, or `undefined`. */
   readonly dataJson: Json<Notes> | undefined;
-  /** What became of its requests. */
+  /** The results of the previous entry's requests. */
   readonly results: Results;
 
-  /** For tests: as the host gives it to a handler that has left these notes, failed with this error, or asked for these results. */
+  /** Creates a test state for a handler that stored these notes, failed with this error, or requested these results. */
   static of<Notes>(state?: {
     data?: Notes;
     error?: HandlerError;

@@ -2,7 +2,7 @@ import { Json, text } from './document.js';
 import { HandlerError } from './error.js';
 import { entries, Results } from './results.js';
 
-/** In a machine: what the previous entry of the same handler left behind. */
+/** In a machine: the state that the previous entry of the same handler stored. */
 export class State {
   #state;
 
@@ -22,7 +22,7 @@ export class State {
     return this.dataJson?.value;
   }
 
-  /** For tests: as the host gives it to a handler that has left these notes, failed with this error, or asked for these results. */
+  /** Creates a test state for a handler that stored these notes, failed with this error, or requested these results. */
   static of({ data, error, results = [], groups = {} } = {}) {
     return new State({
       startTime: undefined,
@@ -36,7 +36,7 @@ export class State {
     });
   }
 
-  /** As the host gives it. */
+  /** Converts to the wire format. */
   toWire() {
     return this.#state;
   }

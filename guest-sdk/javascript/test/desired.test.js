@@ -6,7 +6,7 @@ import { AppConf, Basic, Entry, TwoLayers } from 'configurator-sdk/configstore';
 import { content, POD } from 'configurator-sdk/kubernetes';
 import { Secret } from 'configurator-sdk/secretstore';
 
-/** The fields of a record that are not left to the host. */
+/** The fields of a record that are set, instead of being left to the host's defaults. */
 const said = (record) => Object.fromEntries(Object.entries(record).filter(([, value]) => value !== undefined));
 
 test('what an entry does not say is left to the host', () => {

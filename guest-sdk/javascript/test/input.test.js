@@ -113,7 +113,7 @@ test('what is planned can be put back whole or changed', () => {
   assert.deepEqual([changed.onDelete, changed.timeout], ['retain', 30_000]);
   assert.deepEqual(desired.entries, [changed, key]);
   assert.deepEqual(desired.terminationPolicy, { tag: 'path', val: '.spec.policy' });
-  // The input stays as it was.
+  // The input is unchanged.
   assert.equal(plan.desired.entries[0], member);
 });
 

@@ -7,7 +7,7 @@ import { get, post, send } from 'configurator-sdk/http';
 import { DEPLOYMENT, NODE, POD } from 'configurator-sdk/kubernetes';
 import { Secret } from 'configurator-sdk/secretstore';
 
-/** The fields of a record that are not left to the host. */
+/** The fields of a record that are set, instead of being left to the host's defaults. */
 const said = (record) => Object.fromEntries(Object.entries(record).filter(([, value]) => value !== undefined));
 
 test('what is not said is left to the host', () => {

@@ -1,4 +1,4 @@
-// What TypeScript makes of the SDK. Nobody runs it: `npm run types` checks it.
+// Type tests for the SDK. This file never runs. `npm run types` checks it.
 
 import {
   type Cause,
@@ -104,7 +104,7 @@ const nothing = handlers({ root: () => undefined });
 // @ts-expect-error There is no such verb.
 new Resource('', 'v1', 'pods', 'Pod').watch('a', 'b');
 
-// @ts-expect-error What becomes of failures is spelled otherwise.
+// @ts-expect-error The failure strategy is misspelled.
 request('a', new Basic('k').get(), { onError: 'catchError' });
 
 // @ts-expect-error A set is made by `desiredSet`.

@@ -1,7 +1,7 @@
 """Write configurator handlers in Python.
 
-A handler is a plain function. It reads an `Input`, decides, and returns an `Output`: requests that the host carries out, and arguments for
-the next phase. It talks to no server, reads no clock and keeps nothing.
+A handler is a plain function. It reads an `Input` and returns an `Output`, which contains requests for the host to execute and arguments
+for the next phase. It calls no server, reads no clock and keeps no state.
 
     from configurator_sdk import Input, Output, handler, request
     from configurator_sdk.kubernetes import CONFIG_MAP
@@ -22,8 +22,8 @@ A test calls it like any function:
 
     root(Input.of({"metadata": {"name": "shop"}}))
 
-What a handler gets: `Input`, `Result`. What it returns: `Output`, `request`, `HandlerError`. What it may ask for: `kubernetes`,
-`configstore`, `secretstore`, `http`, `extension`, and a `desired_set`. What makes it part of a module: `handler`.
+A handler receives `Input` and `Result`. It produces `Output`, `request` and `HandlerError`. It builds requests with `kubernetes`,
+`configstore`, `secretstore`, `http` and `extension`, and sets with `desired_set`. `handler` adds it to a module.
 """
 
 from . import configstore, document, extension, http, kubernetes, log, secretstore, wire

@@ -1,4 +1,4 @@
-"""The contract `configurator:handler@0.1.0` in classes, for tests outside of a module. What each means is in its files."""
+"""The contract `configurator:handler@0.1.0` as classes, for tests outside a module. The contract's files document each type."""
 
 from dataclasses import dataclass
 from enum import Enum
@@ -6,7 +6,7 @@ from typing import TypeAlias
 
 
 class Level(Enum):
-    """How important a line of the log is."""
+    """The severity of a log line."""
 
     TRACE = 0
     DEBUG = 1
@@ -26,9 +26,9 @@ class RequestSink(Enum):
 
 
 class ErrorKind(Enum):
-    """What went wrong, in the words that every sink shares.
+    """The kind of a failure. All sinks use the same kinds.
 
-    - `RETRY_EXCEED_LIMIT`: retried as often as its policy allows, and still failing.
+    - `RETRY_EXCEED_LIMIT`: the request exhausted the retries that its policy allows.
     - `RESOURCE_GENERIC`: a failure that fits no other kind. Not retryable.
     - `RESOURCE_NOT_FOUND`: the server has no such resource. Retryable.
     - `RESOURCE_CONFLICT`: another writer changed the resource first. Retryable.
@@ -37,7 +37,7 @@ class ErrorKind(Enum):
     - `UNSUPPORTED_RESOURCE_OPERATION`: the sink has no such operation on this resource. Not retryable.
     - `API_SERVER_UNAVAILABLE`, `CONFIGSTORE_UNAVAILABLE`, `SECRETSTORE_UNAVAILABLE`, `HTTP_UNAVAILABLE`, `EXTENSION_UNAVAILABLE`: it cannot be
       reached. Retryable.
-    - `OUTCOME_UNKNOWN`: a request with `once` was sent and its answer was lost. Not retryable; a person decides.
+    - `OUTCOME_UNKNOWN`: a request with `once` was sent and its response was lost. Not retryable. A person must decide what to do.
     - `NOT_SENT`: an earlier request, or one that it depends on, failed. Not retryable by itself.
     """
 
@@ -67,7 +67,7 @@ class ObjectRef:
 
 @dataclass
 class ObjectKey:
-    """Any object of the cluster."""
+    """Identifies any object in the cluster."""
 
     group: str
     version: str
@@ -78,7 +78,7 @@ class ObjectKey:
 
 @dataclass
 class RequestError:
-    """Why a request failed. `status` is the server's own, where it has one: an HTTP status, or a gRPC code."""
+    """Why a request failed. `status` is the server's HTTP status or gRPC code, if there is one."""
 
     kind: ErrorKind
     message: str
@@ -93,7 +93,7 @@ class ExecuteStrategy(Enum):
 
 
 class BatchErrorStrategy(Enum):
-    """What becomes of a failed request that has a `group_by`.
+    """How the host handles a failed request that has a `group_by`.
 
     - `DROP_ERROR`: its result is left out of the group.
     - `CATCH_ERROR`: its result joins the group, with its error.
@@ -104,11 +104,11 @@ class BatchErrorStrategy(Enum):
 
 
 class OnError(Enum):
-    """What becomes of a failed request.
+    """How the host handles a failed request.
 
-    - `FAIL`: the phase fails with it.
+    - `FAIL`: the phase fails.
     - `CATCH_ERROR`: the next handler gets its result, with its error.
-    - `DROP_ERROR`: the next handler gets no result of it.
+    - `DROP_ERROR`: the next handler gets no result.
     """
 
     FAIL = 0
@@ -150,7 +150,7 @@ class KubernetesVerb(Enum):
 
 
 class PatchType(Enum):
-    """How a patch is read: as a JSON merge patch (RFC 7386), a JSON patch (RFC 6902), or as Kubernetes merges lists by their keys."""
+    """The patch format: JSON merge patch (RFC 7386), JSON patch (RFC 6902), or Kubernetes' strategic merge, which merges lists by key."""
 
     MERGE = 0
     JSON_PATCH = 1
@@ -158,7 +158,7 @@ class PatchType(Enum):
 
 
 class PropagationPolicy(Enum):
-    """What becomes of the objects that a deleted one owns: deleted after it, deleted before it, or kept."""
+    """What happens to the dependents of a deleted object: they are deleted after it, deleted before it, or kept."""
 
     BACKGROUND = 0
     FOREGROUND = 1
@@ -483,8 +483,8 @@ class OnExisting(Enum):
     """Policy for a member that exists and belongs to no set.
 
     - `REFUSE`: the entry fails.
-    - `ADOPT`: the set takes it over.
-    - `CREATE_ONLY`: the set creates the member if it is absent, and never changes it afterwards, whoever created it.
+    - `ADOPT`: the set adopts the member.
+    - `CREATE_ONLY`: the set creates the member if it is absent, and never changes it afterwards, regardless of who created it.
     """
 
     REFUSE = 0
@@ -493,10 +493,10 @@ class OnExisting(Enum):
 
 
 class OnConflict(Enum):
-    """Policy for a field that another field manager has, and that the entry sets to another value.
+    """Policy for a field that another field manager owns, and that the entry sets to another value.
 
     - `FAIL`: the entry fails.
-    - `FORCE`: the set takes the field over.
+    - `FORCE`: the set takes ownership of the field.
     """
 
     FAIL = 0
@@ -518,8 +518,8 @@ class OnDelete(Enum):
     """Policy for a member when the owner is deleted, or a later set has no such entry.
 
     - `WITH_OWNER`: the member is deleted.
-    - `RETAIN`: the member stays, and belongs to no set any more.
-    - `ONLY_UNDER_WIPE_OUT`: the member is deleted with the policy `WIPE_OUT`, and stays otherwise.
+    - `RETAIN`: the member is kept, and no longer belongs to a set.
+    - `ONLY_UNDER_WIPE_OUT`: the member is deleted with the policy `WIPE_OUT`, and kept otherwise.
     """
 
     WITH_OWNER = 0
@@ -545,10 +545,10 @@ class DesiredEntry:
 class TerminationPolicy(Enum):
     """Policy for the members when the owner is deleted.
 
-    - `DO_NOT_TERMINATE`: owner and members stay.
-    - `KEEP_VOLUMES`: all but volumes, volume claims and volume snapshots is deleted.
-    - `DELETE`: all is deleted that `on_delete` does not keep.
-    - `WIPE_OUT`: as `DELETE`, with what is kept under every other policy.
+    - `DO_NOT_TERMINATE`: owner and members are kept.
+    - `KEEP_VOLUMES`: deletes all members except volumes, volume claims and volume snapshots.
+    - `DELETE`: deletes all members that `on_delete` does not keep.
+    - `WIPE_OUT`: like `DELETE`, but also deletes the members that every other policy keeps.
     """
 
     DO_NOT_TERMINATE = 0
@@ -625,7 +625,7 @@ ResultEntry: TypeAlias = ResultEntry_One | ResultEntry_Group
 
 
 class WatchEvent(Enum):
-    """Why an object is in the run. Several changes since the last run are one `MODIFIED`; `RESYNC` is a run without a change."""
+    """Why an object is in the run. Several changes since the last run count as one `MODIFIED`. `RESYNC` is a run without a change."""
 
     ADDED = 0
     MODIFIED = 1
@@ -823,7 +823,7 @@ class HandlerOutput:
 
 
 class View(Enum):
-    """What a person sees of a handler, in a machine."""
+    """How a handler's progress is displayed, in a machine."""
 
     NONE = 0
     CHECK_LIST = 1

@@ -1,4 +1,4 @@
-"""The module as the host calls it. `configurator build` makes it the component's entry."""
+"""The interface through which the host calls the module. `configurator build` makes it the component's entry point."""
 
 import gc
 import random  # noqa: F401 - componentize-py would import it when all is prepared, and leave holes
@@ -19,10 +19,10 @@ __all__ = ["Handler", "prepare"]
 
 
 class Handler:
-    """What the contract has modules export."""
+    """The exports that the contract requires of a module."""
 
     def describe(self) -> wire.ModuleDescription:
-        """What the module has."""
+        """Describes the module's handlers."""
         return handlers.describe()
 
     def handle(self, handler: str, input: wire.HandlerInput) -> wire.HandlerOutput:
@@ -34,14 +34,14 @@ class Handler:
 
 
 def prepare() -> None:
-    """Makes each call quick, when the module is built and everything is imported.
+    """Makes calls fast. Runs at build time, after everything is imported.
 
-    Every instance of the module begins with the memory that is left here, and pays for each page of it that it changes.
+    Every instance of the module starts with the memory that this function leaves, and pays for each page that it changes.
     """
-    # Python specialises what has run some times.
+    # Python specialises code after it has run several times.
     for _ in range(16):
         _run_through()
-    # What is there now is never garbage. An instance seldom lives long enough to collect any.
+    # The current objects never become garbage. An instance rarely lives long enough to collect any.
     gc.collect()
     _note_lasting()
     gc.collect()
@@ -51,7 +51,7 @@ def prepare() -> None:
 
 
 def _run_through() -> None:
-    """What a usual handler does, and the host with it."""
+    """Runs the code paths of a typical handler call, including the host's side."""
     object = {"metadata": {"namespace": "shop", "name": "web", "uid": "6e2d", "annotations": {"a": "é"}}}
     input = Input.of(object, event=wire.WatchEvent(1))
     metadata = input.object["metadata"]
@@ -68,16 +68,16 @@ def _run_through() -> None:
 
 
 _LASTING: list[Any] = [None] * 131_072
-# In capitals, so that it is not found where this source is.
+# Written in capitals, so that a search does not match this source text.
 _FRAME = b"configurator: what lasts".upper()
 _NOTE = bytearray(2 * len(_FRAME) + 16)
 
 
 def _note_lasting() -> None:
-    """Leaves a note where all that is there lies. `configurator build` finds it and makes that immortal: to count how often an object is in
-    use changes its page, and none of these will ever be thrown away.
+    """Leaves a note with the addresses of all existing objects. `configurator build` finds it and makes those objects immortal. Updating a
+    reference count changes the object's page, and none of these objects is ever freed.
     """
-    # What is needed for a while lies behind what stays.
+    # Temporary objects are allocated after the permanent ones.
     seen: set[int] = set()
     count = 0
     rest = gc.get_objects()
@@ -89,7 +89,7 @@ def _note_lasting() -> None:
         _LASTING[count] = each
         count += 1
         rest += gc.get_referents(each)
-        # The collector need not know of names, nor of what code refers to.
+        # The collector does not always track names, or the objects that code refers to.
         if isinstance(each, dict):
             rest += each
         elif isinstance(each, CodeType):
@@ -104,9 +104,9 @@ _BEYOND: list[Any] = [None] * 4_096
 
 
 def _fill_holes() -> None:
-    """Takes the memory that is free between what is kept, so that what a call makes lies together and changes few pages."""
+    """Fills the free holes between retained objects, so that a call's allocations are contiguous and change few pages."""
     filling = beyond = end = 0
-    # Of this size are hardly any holes, so the last of these lie at the end of all. They are given back.
+    # Few holes have this size, so the last of these blocks are at the end of the heap. They are freed again.
     for filling in range(6):
         _FILLING[filling] = bytes(1 << 20)
         end = max(end, id(_FILLING[filling]))
@@ -115,7 +115,7 @@ def _fill_holes() -> None:
             _FILLING[index], _BEYOND[beyond] = None, _FILLING[index]
             beyond += 1
     for size in (1 << 18, 1 << 16, 1 << 14, 1 << 12, 2048, 1024, *range(512, 0, -16), 8, 0):
-        # Where block after block lies at the end of all, no hole of this size is left.
+        # Once consecutive blocks land at the end of the heap, no hole of this size is left.
         ahead = 0
         while ahead < 8 and filling < len(_FILLING) - 1:
             block = bytes(size) if size else object()

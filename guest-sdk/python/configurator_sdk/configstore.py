@@ -1,6 +1,6 @@
 """Requests to the config store, and its keys as entries of a set.
 
-They name only the leaf: the host keeps the layers above it. Deleting what is absent is success.
+A request names only the leaf, and the host manages the levels above it. Deleting an absent key succeeds.
 """
 
 from . import wire
@@ -18,7 +18,7 @@ __all__ = ["AppConf", "Basic", "Entry", "TwoLayers", "transaction"]
 class Entry:
     """The configuration of one cluster resource.
 
-    With the resource's uid, a write replaces the entry of an older uid and what hangs on it, and a `get` finds only this uid.
+    With the resource's uid, a write replaces the entry of an older uid and its dependent keys, and a `get` finds only this uid.
     """
 
     __slots__ = ("config_type", "name", "namespace", "uid", "workload_kind")
@@ -40,22 +40,22 @@ class Entry:
 
     @classmethod
     def pod(cls, namespace: str, name: str, *, uid: str | None = None) -> "Entry":
-        """Of a Pod."""
+        """Refers to the entry of a Pod."""
         return cls(ConfigType.POD, name, namespace=namespace, uid=uid)
 
     @classmethod
     def node(cls, name: str, *, uid: str | None = None) -> "Entry":
-        """Of a Node."""
+        """Refers to the entry of a Node."""
         return cls(ConfigType.NODE, name, uid=uid)
 
     @classmethod
     def of_namespace(cls, name: str, *, uid: str | None = None) -> "Entry":
-        """Of a Namespace."""
+        """Refers to the entry of a Namespace."""
         return cls(ConfigType.NAMESPACE, name, uid=uid)
 
     @classmethod
     def workload(cls, namespace: str, kind: str, name: str, *, uid: str | None = None) -> "Entry":
-        """Of a workload of this kind: `Deployment`, `StatefulSet` and the like."""
+        """Refers to the entry of a workload of this kind, such as `Deployment` or `StatefulSet`."""
         return cls(ConfigType.WORKLOAD, name, namespace=namespace, workload_kind=kind, uid=uid)
 
     def get(self) -> wire.Operation:
@@ -63,7 +63,7 @@ class Entry:
         return self._operation(ConfigVerb.GET, None)
 
     def create(self, value: str) -> wire.Operation:
-        """Writes the entry unless it exists; one that exists is success."""
+        """Writes the entry unless it exists. The request also succeeds if it exists."""
         return self._operation(ConfigVerb.CREATE, value)
 
     def update(self, value: str) -> wire.Operation:
@@ -71,11 +71,11 @@ class Entry:
         return self._operation(ConfigVerb.UPDATE, value)
 
     def delete(self) -> wire.Operation:
-        """Deletes the entry and what hangs on it."""
+        """Deletes the entry and its dependent keys."""
         return self._operation(ConfigVerb.DELETE, None)
 
     def content(self, value: str, *, partition: str | None = None) -> wire.Content:
-        """Describes an entry of a set, with this value. `partition`: as in `request`."""
+        """Returns the content for an entry of a desired set, with this value. `partition`: as in `request`."""
         key = wire.ConfigKey_Resource(
             wire.ConfigResourceKey(self.config_type, self.name, self.uid, self.namespace, self.workload_kind)
         )
@@ -98,7 +98,7 @@ class Entry:
 class AppConf:
     """One key of the application configuration that belongs to a Pod and is deleted with its entry.
 
-    The Pod's namespace is that of the object being handled, unless another is given.
+    The Pod's namespace defaults to the namespace of the object being handled.
     """
 
     __slots__ = ("key", "namespace", "pod")
@@ -109,7 +109,7 @@ class AppConf:
         self.namespace = namespace
 
     def create(self, value: str) -> wire.Operation:
-        """Writes the key unless it exists; one that exists is success."""
+        """Writes the key unless it exists. The request also succeeds if it exists."""
         return self._operation(ConfigAppConfVerb.CREATE, value)
 
     def update(self, value: str) -> wire.Operation:
@@ -121,7 +121,7 @@ class AppConf:
         return self._operation(ConfigAppConfVerb.DELETE, None)
 
     def content(self, value: str, *, partition: str | None = None) -> wire.Content:
-        """Describes an entry of a set, with this value. `partition`: as in `request`."""
+        """Returns the content for an entry of a desired set, with this value. `partition`: as in `request`."""
         key = wire.ConfigKey_AppConf(wire.ConfigAppConfKey(self.pod, self.namespace, self.key))
         return _content(key, value, partition)
 
@@ -130,7 +130,7 @@ class AppConf:
 
 
 class Basic:
-    """A key by itself."""
+    """A standalone key."""
 
     __slots__ = ("key",)
 
@@ -150,7 +150,7 @@ class Basic:
         return self._operation(ConfigBasicVerb.DELETE, None)
 
     def content(self, value: str, *, partition: str | None = None) -> wire.Content:
-        """Describes an entry of a set, with this value. `partition`: as in `request`."""
+        """Returns the content for an entry of a desired set, with this value. `partition`: as in `request`."""
         return _content(wire.ConfigKey_Basic(self.key), value, partition)
 
     def _operation(self, verb: ConfigBasicVerb, value: str | None) -> wire.Operation:
@@ -171,7 +171,7 @@ class TwoLayers:
         return self._operation(ConfigTwoLayersVerb.GET, None)
 
     def create(self, value: str) -> wire.Operation:
-        """Writes the leaf unless it exists; one that exists is success."""
+        """Writes the leaf unless it exists. The request also succeeds if it exists."""
         return self._operation(ConfigTwoLayersVerb.CREATE, value)
 
     def update(self, value: str) -> wire.Operation:
@@ -183,7 +183,7 @@ class TwoLayers:
         return self._operation(ConfigTwoLayersVerb.DELETE, None)
 
     def content(self, value: str, *, partition: str | None = None) -> wire.Content:
-        """Describes an entry of a set, with this value. `partition`: as in `request`."""
+        """Returns the content for an entry of a desired set, with this value. `partition`: as in `request`."""
         key = wire.ConfigKey_TwoLayers(wire.ConfigTwoLayersKey(self.second, self.third))
         return _content(key, value, partition)
 
@@ -196,7 +196,7 @@ def _content(key: wire.ConfigKey, value: str, partition: str | None) -> wire.Con
 
 
 def transaction(*operations: wire.Operation) -> wire.Operation:
-    """All of these operations of the config store, or none."""
+    """Applies these config store operations atomically."""
     parts: list[wire.ConfigOperation] = []
     for operation in operations:
         if isinstance(operation, wire.Operation_ConfigResource):

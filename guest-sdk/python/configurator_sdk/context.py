@@ -1,4 +1,4 @@
-"""Facts about a call, and why it is made."""
+"""Information about a call and its cause."""
 
 from functools import cached_property
 from typing import Any
@@ -11,43 +11,43 @@ __all__ = ["Cause", "Context", "ObjectKey", "Signal"]
 
 
 class Signal:
-    """Something that a person or another program has told the run."""
+    """A signal that a person or another program sent to the run."""
 
     def __init__(self, signal: wire.Signal) -> None:
         self.name: str = signal.name
         """Its name."""
         self.data_json = None if signal.data is None else Json(signal.data)
-        """What was told with it, as text, or `None`."""
+        """The signal's payload as JSON text, or `None`."""
 
     @property
     def data(self) -> Any:
-        """What was told with it, or `None`."""
+        """The signal's payload, or `None`."""
         return None if self.data_json is None else document.value(self.data_json)
 
 
 class Cause:
-    """Why a handler is called now."""
+    """The reason for this call."""
 
     def __init__(self, cause: wire.Cause) -> None:
         self.kind: str = _KINDS[type(cause)]
         """One of:
 
         - `entered`: the first call in this phase.
-        - `retry`: a request of the previous call failed, or the call itself did.
+        - `retry`: the previous call or one of its requests failed.
         - `again`: the previous call ended with `Output.again`.
-        - `timer`: the time named in `Output.wait` has come.
-        - `signal`: it was told something.
+        - `timer`: the time set in `Output.wait` has elapsed.
+        - `signal`: a signal arrived.
         - `changed`: an object named in `Output.wait` has changed.
-        - `recovered`: the host restarted or another took over: `Input.last` is what was stored, without results.
+        - `recovered`: the host restarted or another host took over. `Input.last` is the stored state, without results.
         """
         self.signal = Signal(cause.value) if isinstance(cause, wire.Cause_Signal) else None
-        """Of the kind `signal`."""
+        """The signal, for the kind `signal`."""
         self.changed: ObjectKey | None = cause.value if isinstance(cause, wire.Cause_Changed) else None
-        """Of the kind `changed`: the object."""
+        """The changed object, for the kind `changed`."""
 
 
 class Context:
-    """Facts about a call. Nothing here changes while it runs."""
+    """Information about a call. It does not change during the call."""
 
     def __init__(self, context: wire.Context) -> None:
         self._context = context
@@ -56,26 +56,28 @@ class Context:
         self.phase: str = context.phase
         """The phase."""
         self.node: str = context.node
-        """The path of the handler's node in the phase's tree: `install/prepare/create-pods`. The phase's name where there is no tree."""
+        """The path of the handler's node in the phase's tree, such as `install/prepare/create-pods`. Without a tree, it is the phase's
+        name.
+        """
         self.entry: int = context.entry
-        """Counts from 1; `again` and the end of a `wait` add one, a retry does not."""
+        """Counts from 1. `again` and the end of a `wait` increment it, but a retry does not."""
         self.attempt: int = context.attempt
-        """Counts from 1 within an entry; a retry adds one."""
+        """Counts from 1 within an entry. A retry increments it."""
         self.now: str = context.now
-        """When this entry began, as `2026-01-31T08:00:00.000Z`: the same on a retry."""
+        """The time when this entry began, such as `2026-01-31T08:00:00.000Z`. It is the same on a retry."""
         self.seed: int = context.seed
-        """Chance for the handler, of 64 bits: made of the run's id, node and entry, so the same on a retry."""
+        """A 64-bit random seed. It is derived from the run's id, the node and the entry, so it is the same on a retry."""
         self.run_id: str = context.run_id
-        """Stable for one run of one object: usable in names that must not change on a retry."""
+        """Stable for one run of one object. Use it in names that must not change on a retry."""
 
     @cached_property
     def cause(self) -> Cause:
-        """Why the handler is called now."""
+        """The reason for this call."""
         return Cause(self._context.cause)
 
     @staticmethod
     def wire_of(parameters: Any = None, **facts: Any) -> wire.Context:
-        """As the host gives it to a test. `facts` are fields; a `cause` is named by its kind, or one of the contract."""
+        """Creates the wire form for a test. `facts` are fields. `cause` is the name of a kind, or a cause of the contract."""
         phase = facts.get("phase", "root")
         cause = facts.pop("cause", "entered")
         if isinstance(cause, str):

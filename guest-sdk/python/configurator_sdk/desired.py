@@ -1,4 +1,4 @@
-"""Sets: all that an owner is to have.
+"""Desired sets: all the members that should exist for an owner.
 
     password = desired_entry("password", Secret("shop-db").content(), on_delete=OnDelete.RETAIN)
     database = desired_entry("database", stateful_set, depends_on=["password"])
@@ -38,18 +38,18 @@ def desired_entry(
     ignored_paths: Iterable[str] = (),
     on_delete: OnDelete | None = None,
 ) -> wire.DesiredEntry:
-    """One member that the owner is to have. No two entries and requests of one output share a name.
+    """Describes one member of a desired set. The name must be unique among the entries and requests of an output.
 
-    - `content`: a Kubernetes object, or made by `content` of a `Secret` or of a key of the config store.
+    - `content`: a Kubernetes object, or the result of `content` on a `Secret` or on a key of the config store.
     - `depends_on`: names of entries that must be ready first.
-    - `ready_when`: when the entry is ready. By default `Readiness.HEALTHY` for a Kubernetes object, `Readiness.EXISTS` for all else.
+    - `ready_when`: when the entry is ready. Default: `Readiness.HEALTHY` for a Kubernetes object, `Readiness.EXISTS` for anything else.
     - `failed_when`: a CEL expression over `object`. The entry has failed while it is true.
-    - `timeout`: how long the entry may take to be ready after it was written, or after it was ready last. By default there is no limit.
-    - `on_existing`: the policy for a member that exists and belongs to no set. By default `OnExisting.REFUSE`.
-    - `on_conflict`: the policy for a field that another field manager has. By default `OnConflict.FAIL`.
-    - `on_immutable`: the policy for a change of an immutable field. By default `OnImmutable.FAIL`.
-    - `ignored_paths`: fields that the host leaves alone once the object exists: `.spec.replicas`.
-    - `on_delete`: the policy for the member when the owner is deleted. By default `OnDelete.WITH_OWNER`.
+    - `timeout`: how long the entry may take to become ready, counted from its write or from the last time it was ready. Default: no limit.
+    - `on_existing`: the policy for a member that exists and belongs to no set. Default: `OnExisting.REFUSE`.
+    - `on_conflict`: the policy for a field that another field manager owns. Default: `OnConflict.FAIL`.
+    - `on_immutable`: the policy for a change of an immutable field. Default: `OnImmutable.FAIL`.
+    - `ignored_paths`: fields that the host ignores once the object exists, such as `.spec.replicas`.
+    - `on_delete`: the policy for the member when the owner is deleted. Default: `OnDelete.WITH_OWNER`.
     """
     return wire.DesiredEntry(
         name,
@@ -76,18 +76,18 @@ def desired_set(
     terminate: Iterable[list[str]] = (),
     pre_terminate: Iterable[wire.ResourceRequest] = (),
 ) -> wire.DesiredSet:
-    """All that an owner is to have, for `Output.desired`. The host deletes what an earlier set had and this one lacks.
+    """Describes the desired set of an owner, for `Output.desired`. The host deletes the members of an earlier set that this set omits.
 
-    - `entries`: in any order. Those of `Input.plan` can be put back.
+    - `entries`: in any order. They can include entries of `Input.plan`.
     - `allow_empty`: deletes all members if there are no entries. Without it, a set without entries is an error.
-    - `termination_policy`: the policy for the members when the owner is deleted. By default `TerminationPolicy.DELETE`.
-    - `termination_policy_at`: the path of the owner that has the policy, such as `.spec.terminationPolicy`. The host reads it when the owner
-      is deleted.
-    - `provision`, `update`: the orders of creation and of updates, where they differ from `depends_on`: groups of names, each after the one
-      before it. An order replaces the dependencies between the entries that it names.
+    - `termination_policy`: the policy for the members when the owner is deleted. Default: `TerminationPolicy.DELETE`.
+    - `termination_policy_at`: the path of the owner's field that holds the policy, such as `.spec.terminationPolicy`. The host reads it
+      when the owner is deleted.
+    - `provision`, `update`: the orders of creation and of updates, if they differ from `depends_on`: groups of names, processed in
+      sequence. An order replaces the dependencies between the entries that it names.
     - `terminate`: the order of deletion. The first group is deleted first.
-    - `pre_terminate`: requests that are executed when the owner is being deleted, before any member is. Each waits for what it names in
-      `depends_on`.
+    - `pre_terminate`: requests that the host executes when the owner is being deleted, before it deletes any member. Each request waits for
+      its dependencies in `depends_on`.
     """
     if termination_policy is not None and termination_policy_at is not None:
         raise ValueError("a set has either a termination policy or the path of one")

@@ -1,7 +1,7 @@
-"""JSON documents: what goes to the host and comes from it.
+"""The JSON documents that a module exchanges with the host.
 
-What a handler makes is written without spaces, its keys in the order in which they were put in. Integers keep their digits, both ways, up
-to the 4,300 of which Python makes an `int`; other numbers are floats.
+A handler's documents are written without whitespace, with keys in insertion order. Integers keep their digits in both directions, up to
+Python's limit of 4,300 digits for an `int`. Other numbers are floats.
 """
 
 import json
@@ -12,17 +12,17 @@ __all__ = ["Json", "member", "text", "value"]
 
 
 class Json(str):
-    """A document that is JSON text already. It is handed on as it is, byte for byte, by itself or within another document; any other `str`
-    is a JSON string.
+    """A document that is already serialized as JSON. It is passed on byte for byte, alone or inside another document. Any other `str`
+    becomes a JSON string.
     """
 
     __slots__ = ()
 
 
 def text(document: Any) -> str:
-    """The document as JSON text.
+    """Serializes the document as JSON text.
 
-    What has no form in JSON is a `TypeError` or `ValueError`: NaN, infinities, bytes, dates.
+    Raises `TypeError` or `ValueError` for values that JSON cannot represent, such as NaN, infinities, bytes and dates.
     """
     if type(document) is Json:
         return str(document)
@@ -32,29 +32,29 @@ def text(document: Any) -> str:
         try:
             written.encode()
         except UnicodeEncodeError:
-            # Half of a surrogate pair has no form in UTF-8, only as an escape.
+            # UTF-8 cannot encode an unpaired surrogate, so it needs an escape.
             encode = _encode_ascii
             written = encode(document)
     return _written(document, encode) if _holds_json(document) else written
 
 
 def value(document: str) -> Any:
-    """What JSON text says. A `ValueError` where it is none."""
+    """Parses JSON text. Raises `ValueError` if it is invalid."""
     try:
         found, end = _decode_raw(document)
     except ValueError:
         end = -1
-    # The other decoder knows of blanks around it, and what is wrong: to ask it each time costs as much as a small document.
+    # The other decoder handles surrounding whitespace and reports errors. Calling it every time costs as much as a small document.
     return found if end == len(document) else _decode(document)
 
 
 def member(document: str, name: str) -> Any:
-    """What a JSON object says under this name, or `None`, read without what comes behind it. Where a name comes twice, the first counts."""
+    """Returns the member of a JSON object with this name, or `None`, without parsing the rest. The first duplicate wins."""
     try:
         at = 1 if document[0] == "{" else 0
         while at:
             key, end = _decode_raw(document, at)
-            # Blanks, and what is wrong, are for the other decoder.
+            # The other decoder handles whitespace and errors.
             if document[end] != ":":
                 break
             found, end = _decode_raw(document, end + 1)
@@ -67,7 +67,7 @@ def member(document: str, name: str) -> Any:
 
 
 def _holds_json(document: Any) -> bool:
-    """Whether a part of the document is JSON text already, which the encoder takes for any `str`."""
+    """Returns whether a part of the document is already JSON text, which the encoder would treat as an ordinary `str`."""
     parts = document.values() if isinstance(document, dict) else document if isinstance(document, (list, tuple)) else ()
     for part in parts:
         kind = type(part)
@@ -77,11 +77,11 @@ def _holds_json(document: Any) -> bool:
 
 
 def _written(document: Any, encode: Callable[[Any], str]) -> str:
-    """The document, which can be encoded, with the parts that are JSON text already as they stand."""
+    """Serializes an encodable document, and copies the parts that are already JSON text verbatim."""
     if type(document) is Json:
         return str(document)
     if isinstance(document, dict):
-        # A key need not be a `str`: the encoder says what becomes of it.
+        # A key need not be a `str`, so the encoder converts it.
         members = (encode({key: 0})[1:-2] + _written(part, encode) for key, part in document.items())
         return "{" + ",".join(members) + "}"
     if isinstance(document, (list, tuple)):

@@ -8,12 +8,13 @@ __all__ = ["HandlerError"]
 
 
 class HandlerError(Exception):
-    """What a handler raises when it cannot decide.
+    """The error that a handler raises when it cannot produce an output.
 
-    Unless it is `fatal`, the handler is called again: after `retry_after`, or the Configurator's backoff. A fatal error is one that the
-    same input will always give: the phase fails at once. `code` is looked up in the Configurator's `errorCodes`, in a machine.
+    Unless the error is `fatal`, the host calls the handler again after `retry_after`, or the Configurator's backoff. Use a fatal error for
+    a failure that the same input always causes. The phase then fails immediately. In a machine, the host looks up `code` in the
+    Configurator's `errorCodes`.
 
-    Any other exception of a handler is taken for one that is not fatal, with the exception's name and message.
+    Any other exception of a handler counts as a retryable error, with the exception's name and message.
     """
 
     def __init__(
@@ -32,15 +33,15 @@ class HandlerError(Exception):
 
     @classmethod
     def of_wire(cls, error: wire.HandlerError) -> "HandlerError":
-        """As the host gives it."""
+        """Converts from the wire format."""
         after = None if error.retry_after is None else timedelta(milliseconds=error.retry_after)
         return cls(error.message, fatal=error.fatal, retry_after=after, code=error.code)
 
     def to_wire(self) -> wire.HandlerError:
-        """As the host takes it."""
+        """Converts to the wire format."""
         return wire.HandlerError(self.message, self.fatal, milliseconds(self.retry_after), self.code)
 
 
 def milliseconds(span: timedelta | None) -> int | None:
-    """A span as the contract has it: whole milliseconds, and never fewer than none."""
+    """Converts a duration to the contract's format: whole milliseconds, never negative."""
     return None if span is None else max(0, span // timedelta(milliseconds=1))

@@ -1,4 +1,4 @@
-"""Requests to sinks that the embedder of the host adds.
+"""Requests to sinks that you add when you embed the host.
 
     address = Extension("dns").request_with("upsert", "example.org/www", {"a": "192.0.2.1"})
     output = Output(request("address", address))
@@ -12,7 +12,7 @@ __all__ = ["Extension"]
 
 
 class Extension:
-    """An extension by its name. A host without it refuses its requests with `UNSUPPORTED_RESOURCE_OPERATION`."""
+    """An extension, identified by name. A host without the extension refuses its requests with `UNSUPPORTED_RESOURCE_OPERATION`."""
 
     __slots__ = ("name",)
 
@@ -20,11 +20,11 @@ class Extension:
         self.name = name
 
     def request(self, verb: str, target: str) -> wire.Operation:
-        """Does what the verb of the extension says to this target."""
+        """Applies a verb of the extension to this target."""
         return self._operation(verb, target, None)
 
     def request_with(self, verb: str, target: str, body: Any) -> wire.Operation:
-        """Does what the verb says to this target, with a body."""
+        """Applies a verb to this target, with a body."""
         return self._operation(verb, target, document.text(body))
 
     def _operation(self, verb: str, target: str, body: str | None) -> wire.Operation:

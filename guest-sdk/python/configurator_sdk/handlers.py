@@ -33,15 +33,15 @@ def handler(
     parameters_schema: Any = None,
     capabilities: Any = None,
 ) -> Callable[[Decorated], Decorated]:
-    """Makes a function the handler of this name. The function stays as it is, and can be called by tests.
+    """Registers a function as the handler with this name. The function is unchanged, so tests can call it.
 
     - `description`: one sentence for `configurator inspect`.
-    - `view`: how a person sees its progress, in a machine.
-    - `accepts`: whether it takes one object, a batch, or both.
-    - `parameters_schema`: the JSON Schema that the Configurator's `spec.parameters` must meet. `configurator inspect` shows it; the host
-      does not hold the parameters to it, so the handler has to.
-    - `capabilities`: what it may ask for at most, in the form of the Configurator's `spec.capabilities`. A host does not run the module
-      where a Configurator grants less. Without it nothing is said.
+    - `view`: how its progress is displayed, in a machine.
+    - `accepts`: whether the handler accepts one object, a batch, or both.
+    - `parameters_schema`: the JSON Schema that the Configurator's `spec.parameters` must meet. `configurator inspect` shows it. The host
+      does not validate the parameters against it, so the handler must.
+    - `capabilities`: the maximum capabilities that the handler needs, in the form of the Configurator's `spec.capabilities`. The host
+      refuses to run the module if a Configurator grants less. If omitted, the handler declares no capabilities.
     """
 
     def register(run: Decorated) -> Decorated:
@@ -64,7 +64,7 @@ def describe() -> wire.ModuleDescription:
 
 
 def call(name: str, input: Input) -> Output:
-    """Calls the handler of this name as the host does: whatever it raises is a `HandlerError`."""
+    """Calls the handler with this name, as the host does. Anything that it raises becomes a `HandlerError`."""
     found = _HANDLERS.get(name)
     if found is None:
         known = ", ".join(_HANDLERS)

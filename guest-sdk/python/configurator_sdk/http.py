@@ -1,7 +1,7 @@
 """Requests to HTTP endpoints.
 
-Any answer is a success, whatever its status; only a transport that fails is a fault. Redirects are not followed. Addresses that are not
-public are refused unless the operator of the host lists the name.
+Any response counts as a success, regardless of its status. Only a transport error is a fault. The host does not follow redirects. It
+refuses non-public addresses unless its operator lists the name.
 """
 
 from collections.abc import Iterable, Mapping
@@ -11,7 +11,7 @@ from . import wire
 __all__ = ["Headers", "get", "post", "send"]
 
 Headers = Mapping[str, str] | Iterable[tuple[str, str]]
-"""Values by name; or pairs of both, in which a name may come again."""
+"""Values by name, or name-value pairs, in which a name may repeat."""
 
 
 def send(
@@ -21,10 +21,10 @@ def send(
     headers: Headers | None = None,
     body: bytes | str | None = None,
 ) -> wire.Operation:
-    """A request of any method, in upper case. The URL holds no credentials. A body that is a `str` is sent in UTF-8.
+    """Creates a request with any method, written in upper case. The URL must not contain credentials. A `str` body is sent as UTF-8.
 
-    The header `host` is refused, since it follows from the URL; `content-length` must be that of the body. The host adds an
-    `Idempotency-Key` unless there is one: the same on every attempt of the request, also after a restart of the host.
+    The header `host` is refused, because the URL determines it. `content-length` must match the body. The host adds an `Idempotency-Key`
+    header unless the request has one. The key is the same on every attempt, even after the host restarts.
     """
     sent = body.encode() if isinstance(body, str) else body
     pairs = headers.items() if isinstance(headers, Mapping) else headers or ()
@@ -32,10 +32,10 @@ def send(
 
 
 def get(url: str, *, headers: Headers | None = None) -> wire.Operation:
-    """A GET."""
+    """Creates a GET request."""
     return send("GET", url, headers=headers)
 
 
 def post(url: str, *, headers: Headers | None = None, body: bytes | str | None = None) -> wire.Operation:
-    """A POST."""
+    """Creates a POST request."""
     return send("POST", url, headers=headers, body=body)

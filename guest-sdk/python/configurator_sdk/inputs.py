@@ -1,4 +1,4 @@
-"""What a handler gets."""
+"""The input of a handler."""
 
 from collections.abc import Iterable, Mapping
 from functools import cached_property
@@ -21,9 +21,9 @@ class WatchedObject:
 
     def __init__(self, watched: wire.WatchedObject) -> None:
         self.event: WatchEvent = watched.event
-        """Why it is in the run. Several changes since the last run are one `MODIFIED`."""
+        """The event that put the object in the run. Several changes since the last run count as one `MODIFIED`."""
         self.object_json = Json(watched.object)
-        """The object as text, as it was watched."""
+        """The object as JSON text, as the watch delivered it."""
 
     @cached_property
     def object(self) -> Any:
@@ -32,16 +32,16 @@ class WatchedObject:
 
     @cached_property
     def metadata(self) -> Any:
-        """The object's metadata. Where nothing else of it matters this is quicker than `object`: what comes behind it is not parsed."""
+        """The object's metadata. Faster than `object` if you need nothing else, because the rest of the document is not parsed."""
         if "object" in self.__dict__:
             return self.object.get("metadata")
         return document.member(self.object_json, "metadata")
 
 
 class Input:
-    """What a handler decides on. The same input is to give the same output.
+    """The input of a handler. The same input must produce the same output.
 
-    Documents are parsed when they are first asked for; what ends in `_json` is their text, which can be handed on untouched.
+    Documents are parsed on first access. Names that end in `_json` return the JSON text, which you can pass on unchanged.
     """
 
     def __init__(self, wired: wire.HandlerInput) -> None:
@@ -49,44 +49,44 @@ class Input:
 
     @cached_property
     def context(self) -> Context:
-        """Facts about this call."""
+        """Information about this call."""
         return Context(self._wired.context)
 
     @property
     def is_batch(self) -> bool:
-        """Whether the run is of a batch."""
+        """Whether the run handles a batch."""
         return isinstance(self._wired.resource_object, wire.ResourceObject_Batch)
 
     @cached_property
     def objects(self) -> list[WatchedObject]:
-        """All objects of the run: one, or those of the batch, which is never empty."""
+        """All objects of the run: the single object, or the objects of the batch. Never empty."""
         held = self._wired.resource_object
         watched = held.value if isinstance(held, wire.ResourceObject_Batch) else [held.value]
         return [WatchedObject(one) for one in watched]
 
     @property
     def object(self) -> Any:
-        """The object. Of a batch, the first."""
+        """The object. For a batch, the first object."""
         return self.objects[0].object
 
     @property
     def object_json(self) -> Json:
-        """The object as text, as it was watched. Of a batch, the first."""
+        """The object as JSON text, as the watch delivered it. For a batch, the first object."""
         return self.objects[0].object_json
 
     @property
     def metadata(self) -> Any:
-        """The object's metadata, parsed alone where the object has not been asked for. Of a batch, that of the first."""
+        """The object's metadata. Parses only the metadata, unless the object is already parsed. For a batch, uses the first object."""
         return self.objects[0].metadata
 
     @property
     def event(self) -> WatchEvent:
-        """Why the object is in the run. Of a batch, the first."""
+        """The event that caused the run. For a batch, the event of the first object."""
         return self.objects[0].event
 
     @cached_property
     def parameters(self) -> Any:
-        """The Configurator's `spec.parameters`, with those of the node laid over; an empty object where it has none."""
+        """The Configurator's `spec.parameters`, overlaid with the parameters of the node. Missing parameters count as an empty object."""
         return document.value(self.parameters_json)
 
     @property
@@ -96,35 +96,35 @@ class Input:
 
     @cached_property
     def results(self) -> Results:
-        """What became of the requests of the previous phase. Empty in the root phase."""
+        """The results of the previous phase's requests. Empty in the root phase."""
         return Results("the previous phase", self._wired.request_results)
 
     def result(self, name: str) -> Result:
-        """The result of the request of this name. A fatal error where there is none; the message lists what there is.
+        """Returns the result of the request with this name. Fails fatally if it is missing. The message lists the available results.
 
-        A request that failed and was dropped has no result: use `result_opt` for those.
+        A request that failed and was dropped has no result, so use `result_opt` for such requests.
         """
         return self.results.result(name)
 
     def result_opt(self, name: str) -> Result | None:
-        """The result of the request of this name, or `None`."""
+        """Returns the result of the request with this name, or `None`."""
         return self.results.result_opt(name)
 
     def group(self, key: str) -> list[Result]:
-        """The results of all requests with this `group_by`, in the order of the requests. A fatal error where there are none."""
+        """Returns the results of all requests with this `group_by`, in the order of the requests. Fails fatally if the group is missing."""
         return self.results.group(key)
 
     def group_opt(self, key: str) -> list[Result]:
-        """The results of all requests with this `group_by`; empty where no request had it."""
+        """Returns the results of all requests with this `group_by`, or an empty list if no request had it."""
         return self.results.group_opt(key)
 
     @property
     def args(self) -> list[str]:
-        """The keys of what the previous phase passed on. Empty in the root phase."""
+        """The keys of the arguments that the previous phase passed on. Empty in the root phase."""
         return [key for key, _ in self._wired.pass_through_args]
 
     def arg(self, key: str) -> Any:
-        """What the previous phase passed on under this key. A fatal error where it did not."""
+        """Returns the argument that the previous phase passed under this key. Fails fatally if it is missing."""
         found = self.arg_json(key)
         if found is None:
             known = self._wired.pass_through_args
@@ -132,39 +132,42 @@ class Input:
         return document.value(found)
 
     def arg_json(self, key: str) -> Json | None:
-        """What the previous phase passed on under this key, as text, or `None`."""
+        """Returns the argument that the previous phase passed under this key, as text, or `None`."""
         return _find(self._wired.pass_through_args, key)
 
     @cached_property
     def last(self) -> State | None:
-        """In a machine: what the previous entry of this handler left behind, where it is entered again."""
+        """In a machine: the state that the previous entry of this handler stored, if there was one."""
         return None if self._wired.last is None else State(self._wired.last)
 
     def answer(self, name: str) -> Result | None:
-        """In a machine: the result of the request of this name that the entry before asked for.
+        """In a machine: returns the result of the request with this name from the previous entry.
 
-        `None` on the first entry, where the request was not asked for, and where the host does not remember: then ask again.
+        Returns `None` in the first entry, if the request was not sent, or if the host no longer has the result. In that case, send the
+        request again.
         """
         return None if self.last is None else self.last.results.result_opt(name)
 
     def answers(self, key: str) -> list[Result]:
-        """In a machine: the results of all requests with this `group_by` that the entry before asked for; empty where `answer` is `None`."""
+        """In a machine: returns the results of all requests with this `group_by` from the previous entry. The list is empty in the cases in
+        which `answer` returns `None`.
+        """
         return [] if self.last is None else self.last.results.group_opt(key)
 
     @property
     def notes(self) -> Any:
-        """In a machine: what this handler has noted with `Output.data`, or `None`."""
+        """In a machine: the notes that this handler stored with `Output.data`, or `None`."""
         return None if self.last is None else self.last.data
 
     @property
     def outputs(self) -> list[str]:
-        """In a machine: the paths of the steps that have left an output."""
+        """In a machine: the paths of the steps that have stored an output."""
         return [path for path, _ in self._wired.outputs]
 
     def output_of(self, path: str) -> Any:
-        """In a machine: what the step at this path has left with `Output.output`. A fatal error where it has not.
+        """In a machine: returns the output that the step at this path stored with `Output.output`. Fails fatally if the step has no output.
 
-        The path is that within the flow; outside a flow it begins with the phase.
+        The path is relative to the flow. Outside a flow, it starts with the phase.
         """
         found = self.output_json(path)
         if found is None:
@@ -173,15 +176,15 @@ class Input:
         return document.value(found)
 
     def output_json(self, path: str) -> Json | None:
-        """In a machine: what the step at this path has left, as text, or `None`."""
+        """In a machine: returns the output that the step at this path stored, as text, or `None`."""
         return _find(self._wired.outputs, path)
 
     @property
     def plan(self) -> wire.Plan | None:
-        """In a pipeline: the plan of the handlers before this one, and of this one. Elsewhere `None`.
+        """In a pipeline: the plan that earlier handlers and this handler have built. Otherwise `None`.
 
-        Its requests and entries are as the host sends them, and can be put back into an output: whole, or changed with `dataclasses.replace`.
-        The object of an entry is text, `entry.content.value`, which `document.value` reads and `kubernetes.content` makes.
+        Its requests and entries are in wire format. You can add them to an output unchanged, or changed with `dataclasses.replace`. The
+        object of an entry is text, `entry.content.value`, which `document.value` parses and `kubernetes.content` creates.
         """
         return self._wired.plan
 
@@ -201,10 +204,11 @@ class Input:
         plan_of: Output | None = None,
         **facts: Any,
     ) -> "Input":
-        """An input for a test: of one object, or of a `batch` of all of them.
+        """Creates a test input for one object, or for a `batch` of all the objects.
 
-        Without more it is the root phase of `{}`, first entry, first attempt, at the start of 2026. `args_of` is the output of the phase
-        before, whose arguments are passed on; `plan_of` is an output whose requests and set are the plan; `facts` are fields of `Context`.
+        The defaults are the object `{}`, the root phase, the first entry, the first attempt, and the start of 2026. `args_of` is the output
+        of the previous phase, which supplies the arguments. `plan_of` is an output whose requests and set are the plan. `facts` are fields
+        of `Context`.
         """
         watched = [wire.WatchedObject(document.text(one), event) for one in objects or ({},)]
         passed = [(key, document.text(one)) for key, one in (args or {}).items()]

@@ -1,6 +1,8 @@
-"""Requests to the Kubernetes API, and objects as entries of a set. A `Resource` says which; each verb has only the options that it knows.
+"""Requests to the Kubernetes API, and objects as entries of a set. A `Resource` selects the kind of object. Each verb accepts only the
+options that apply to it.
 
-An object is named by its namespace, which is empty for a cluster-scoped one, and its name. `subresource` is `status`, `scale` and the like.
+A namespace and a name identify an object. The namespace is empty for a cluster-scoped object. `subresource` is, for example, `status` or
+`scale`.
 """
 
 from typing import Any
@@ -30,7 +32,7 @@ __all__ = [
 
 
 class Resource:
-    """A kind of object, and where the API serves it.
+    """A kind of object and its location in the API.
 
     - `group`: empty for the core group.
     - `version`: such as `v1`.
@@ -48,15 +50,15 @@ class Resource:
 
     @property
     def api_version(self) -> str:
-        """`group/version`, or only the version in the core group: what an object says in `apiVersion`."""
+        """Returns the `apiVersion` of an object: `group/version`, or only the version in the core group."""
         return f"{self.group}/{self.version}" if self.group else self.version
 
     def key(self, namespace: str, name: str) -> ObjectKey:
-        """Names an object for `Output.wait`, to wait until it changes."""
+        """Identifies an object, so that `Output.wait` can wait until it changes."""
         return ObjectKey(self.group, self.version, self.plural, namespace, name)
 
     def get(self, namespace: str, name: str, *, subresource: str | None = None, cached: bool = False) -> wire.Operation:
-        """Reads one object. With `cached` the host may answer from its watch cache, which can be a moment behind."""
+        """Reads one object. With `cached` the host may answer from its watch cache, which can be slightly stale."""
         request = self._request(KubernetesVerb.GET, namespace, name)
         request.subresource = subresource
         request.cached = cached or None
@@ -90,9 +92,9 @@ class Resource:
         uid: str | None = None,
         resource_version: str | None = None,
     ) -> wire.Operation:
-        """Changes parts of an object, by a merge patch unless `patch_type` says otherwise.
+        """Patches an object. Uses a merge patch unless you set `patch_type`.
 
-        It is a conflict unless the stored object has this `uid` and `resource_version`, where they are given.
+        If you set `uid` or `resource_version`, the stored object must match, or the request fails with a conflict.
         """
         request = self._request(KubernetesVerb.PATCH, namespace, name)
         request.resource_body = document.text(patch)
@@ -111,9 +113,9 @@ class Resource:
         uid: str | None = None,
         resource_version: str | None = None,
     ) -> wire.Operation:
-        """Deletes an object. One that is absent is success. `propagation`: what becomes of the objects that it owns.
+        """Deletes an object. The request also succeeds if it is absent. `propagation` determines what happens to its dependents.
 
-        It is a conflict unless the stored object has this `uid` and `resource_version`, where they are given.
+        If you set `uid` or `resource_version`, the stored object must match, or the request fails with a conflict.
         """
         request = self._request(KubernetesVerb.DELETE, namespace, name)
         request.propagation_policy = propagation
@@ -130,7 +132,8 @@ class Resource:
         must_not_exist: bool = False,
         subresource: str | None = None,
     ) -> wire.Operation:
-        """Creates an object. One that exists is success, and is the result; with `must_not_exist` it is a conflict."""
+        """Creates an object. If it already exists, the request succeeds and returns it. With `must_not_exist`, that is a conflict instead.
+        """
         request = self._request(KubernetesVerb.CREATE, namespace, name)
         request.resource_body = document.text(object)
         request.precheck_exist = False if must_not_exist else None
@@ -147,9 +150,9 @@ class Resource:
         uid: str | None = None,
         resource_version: str | None = None,
     ) -> wire.Operation:
-        """Replaces an object as a whole. A custom resource needs its version: in the object, or as `resource_version`.
+        """Replaces an entire object. A custom resource needs its resource version, either in the object or in `resource_version`.
 
-        It is a conflict unless the stored object has this `uid` and `resource_version`, where they are given.
+        If you set `uid` or `resource_version`, the stored object must match, or the request fails with a conflict.
         """
         request = self._request(KubernetesVerb.REPLACE, namespace, name)
         request.resource_body = document.text(object)
@@ -168,10 +171,10 @@ class Resource:
         uid: str | None = None,
         resource_version: str | None = None,
     ) -> wire.Operation:
-        """Server-side apply: the fields of `object` become ours, and those that we had applied before and that are missing now go.
+        """Performs a server-side apply. Takes ownership of the fields in `object`, and removes previously applied fields that it omits.
 
-        A field of another manager is a conflict, unless `force` takes it. So is a stored object that does not have this `uid` and
-        `resource_version`, where they are given.
+        A field that another manager owns is a conflict, unless you set `force`. If you set `uid` or `resource_version`, a stored object
+        that does not match is also a conflict.
         """
         request = self._request(KubernetesVerb.APPLY, namespace, name)
         request.resource_body = document.text(object)
@@ -203,7 +206,7 @@ class Resource:
 
 
 def content(object: Any) -> wire.Content:
-    """Describes an entry of a set: this object, with `apiVersion`, `kind` and `metadata.name`."""
+    """Returns the content for an entry of a desired set: this object, with `apiVersion`, `kind` and `metadata.name`."""
     return wire.Content_Kubernetes(document.text(object))
 
 

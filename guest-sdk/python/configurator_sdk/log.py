@@ -1,7 +1,7 @@
-"""Lines of the host's log.
+"""Writes lines to the host's log.
 
-The host adds the Configurator, the phase and the run's id to each line, and drops lines past its limit: 1,000 lines and 64 KiB a call,
-4 KiB a line. Elsewhere, lines go to standard error.
+The host adds the Configurator, the phase and the run's id to each line. It drops lines that exceed its limits: 1,000 lines and 64 KiB per
+call, and 4 KiB per line. Outside a module, lines go to standard error.
 """
 
 import sys
@@ -20,30 +20,30 @@ except ImportError:
 
 
 def line(level: Level, message: str, /, **fields: object) -> None:
-    """A line with fields, which stay apart from the message in structured logs."""
+    """Logs a line with fields, which stay separate from the message in structured logs."""
     _send(level, message, [(name, str(value)) for name, value in fields.items()])
 
 
 def trace(message: str, /, **fields: object) -> None:
-    """For a person who follows every step."""
+    """For following every step."""
     line(Level.TRACE, message, **fields)
 
 
 def debug(message: str, /, **fields: object) -> None:
-    """For a person who looks for a fault."""
+    """For troubleshooting."""
     line(Level.DEBUG, message, **fields)
 
 
 def info(message: str, /, **fields: object) -> None:
-    """What is worth knowing when all is well."""
+    """Normal operation."""
     line(Level.INFO, message, **fields)
 
 
 def warn(message: str, /, **fields: object) -> None:
-    """What is odd and does no harm yet."""
+    """Something unexpected but harmless so far."""
     line(Level.WARN, message, **fields)
 
 
 def error(message: str, /, **fields: object) -> None:
-    """What went wrong."""
+    """A failure."""
     line(Level.ERROR, message, **fields)

@@ -1,4 +1,4 @@
-"""What a handler returns."""
+"""The output of a handler."""
 
 from collections.abc import Iterable
 from datetime import timedelta
@@ -12,17 +12,17 @@ __all__ = ["BatchErrorStrategy", "EventType", "Output"]
 
 
 class Output:
-    """Requests, and what goes with them. Each method returns the output itself, so that they can follow one another.
+    """The output of a handler: requests and related data. Each method returns the output itself, so you can chain calls.
 
-    What a host refuses does nothing at all, and the run fails. In a chain it refuses `again`, `wait` and `next_phase`; in a machine
-    the `desired` of a node with `once`, and of all but one of several nodes side by side; outside a pipeline `stop`,
-    `remove_from_plan` and `read`. A step of a pipeline may return `again` in a chain too.
-    In a chain `data`, `output`, `details` and `progress` are left unread.
+    If an output uses an unsupported feature, the host executes none of it, and the run fails. In a chain, the host refuses `again`, `wait`
+    and `next_phase`. In a machine, it refuses `desired` from a node with `once`, and from all but one of several parallel nodes. Outside a
+    pipeline, it refuses `stop`, `remove_from_plan` and `read`. A step of a pipeline may return `again` in a chain too. In a chain, the host
+    ignores `data`, `output`, `details` and `progress`.
     """
 
     def __init__(self, *requests: wire.ResourceRequest) -> None:
         self.requests: list[wire.ResourceRequest] = list(requests)
-        """What the host is to do. Names are used once in an output, and none equals a `group_by`."""
+        """Adds requests. Each name must be unique within the output and must differ from every `group_by`."""
         self._wire = wire.HandlerOutput(
             wire.Requests(None, self.requests, None),
             [],
@@ -45,27 +45,27 @@ class Output:
         return self
 
     def serial(self) -> "Output":
-        """Requests are sent in order, and the first failure that nothing catches stops the rest."""
+        """Sends the requests in order. The first uncaught failure stops the rest."""
         self._wire.requests.execute_strategy = ExecuteStrategy.SERIAL
         return self
 
     def parallel(self) -> "Output":
-        """Requests are sent side by side. The default."""
+        """Sends the requests in parallel. This is the default."""
         self._wire.requests.execute_strategy = ExecuteStrategy.PARALLEL
         return self
 
     def graph(self) -> "Output":
-        """Each request is sent when those that it depends on are ready."""
+        """Sends each request when its dependencies are ready."""
         self._wire.requests.execute_strategy = ExecuteStrategy.GRAPH
         return self
 
     def batch_error_strategy(self, strategy: BatchErrorStrategy) -> "Output":
-        """What becomes of failed requests that have a `group_by` and no `on_error`. By default they are caught."""
+        """Sets how the host handles failed requests that have a `group_by` and no `on_error`. Default: the failures are caught."""
         self._wire.requests.batch_error_strategy = strategy
         return self
 
     def pass_on(self, key: str, value: Any) -> "Output":
-        """Hands a document to the next phase, which reads it with `Input.arg`."""
+        """Passes a document to the next phase, which reads it with `Input.arg`."""
         self._wire.pass_through_args.append((key, document.text(value)))
         return self
 
@@ -82,32 +82,34 @@ class Output:
         type: EventType = EventType.NORMAL,
         of: ObjectRef | None = None,
     ) -> "Output":
-        """A Kubernetes Event about the object, once the requests of this phase have gone through. In a batch, `of` names the object."""
+        """Adds a Kubernetes Event about the object. The host publishes it once the requests of this phase have succeeded. In a batch, `of`
+        names the object.
+        """
         self._wire.events.append(wire.Event(of, type, reason, message))
         return self
 
     def data(self, data: Any) -> "Output":
-        """The handler's own notes, which come back as `Input.notes` when it is entered again."""
+        """Stores the handler's own notes, which its next entry receives as `Input.notes`."""
         self._wire.data = document.text(data)
         return self
 
     def output(self, output: Any) -> "Output":
-        """For later steps of the same flow, which read it with `Input.output_of`."""
+        """Stores a value for later steps of the same flow, which read it with `Input.output_of`."""
         self._wire.output = document.text(output)
         return self
 
     def details(self, details: Any) -> "Output":
-        """What a person sees under the view `OBJECT_DETAIL`."""
+        """Sets the details that the view `OBJECT_DETAIL` displays."""
         self._wire.details = document.text(details)
         return self
 
     def progress(self, percent: int, message: str) -> "Output":
-        """How far the handler is: 0 to 100 percent."""
+        """Reports the handler's progress, from 0 to 100 percent."""
         self._wire.progress = wire.Progress(max(0, min(100, percent)), message)
         return self
 
     def again(self, after: timedelta | None = None) -> "Output":
-        """In a machine: enter this handler again with the requests' results, at once or after this long."""
+        """In a machine: enters this handler again with the results of the requests, immediately or after this delay."""
         self._wire.outcome = wire.Outcome_Again(milliseconds(after))
         return self
 
@@ -118,29 +120,32 @@ class Output:
         signals: Iterable[str] = (),
         objects: Iterable[ObjectKey] = (),
     ) -> "Output":
-        """In a machine: leave memory, and enter this handler again at the first of these."""
+        """In a machine: waits without occupying memory in the host. The host enters this handler again at the first of these events."""
         self._wire.outcome = wire.Outcome_Wait(wire.Wake(milliseconds(after), list(signals), list(objects)))
         return self
 
     def failed(self, error: HandlerError) -> "Output":
-        """As raising the error, but statuses, events, data and progress are kept. Requests and reads are dropped: the contract allows none here."""
+        """Fails like raising the error, but keeps statuses, events, data and progress. Requests and reads are dropped, because the contract
+        allows none in a failed output.
+        """
         self.requests.clear()
         self._wire.reads.clear()
         self._wire.outcome = wire.Outcome_Failed(error.to_wire())
         return self
 
     def stop(self) -> "Output":
-        """In a pipeline: the handlers after this one are not called."""
+        """Stops a pipeline. The host skips the remaining handlers."""
         self._wire.outcome = wire.Outcome_Stop()
         return self
 
     def next_phase(self, phase: str) -> "Output":
-        """In a machine: go to this phase, whatever the transitions say."""
+        """In a machine: moves to this phase, regardless of the transitions."""
         self._wire.next = phase
         return self
 
     def desired(self, desired: wire.DesiredSet) -> "Output":
-        """Sets all that the owner is to have; the host deletes what is missing here. In a pipeline, its entries join the plan.
+        """Sets the complete desired set of the owner. The host deletes members that the set omits. In a pipeline, the entries are added to
+        the plan.
 
         Takes a `desired_set`, or the set of `Input.plan`.
         """
@@ -148,15 +153,15 @@ class Output:
         return self
 
     def remove_from_plan(self, *names: str) -> "Output":
-        """In a pipeline: removes from the plan the requests and entries of these names."""
+        """In a pipeline: removes from the plan the requests and entries with these names."""
         self._wire.remove_from_plan.extend(names)
         return self
 
     def read(self, *requests: wire.ResourceRequest) -> "Output":
-        """In a pipeline: adds requests that only read, and enters this handler again with their results, by `Input.answer`."""
+        """In a pipeline: adds read-only requests. The host enters this handler again with the results, which `Input.answer` returns."""
         self._wire.reads.extend(requests)
         return self.again()
 
     def to_wire(self) -> wire.HandlerOutput:
-        """As the host takes it: every field, for tests."""
+        """Converts to the wire format, with every field. Useful in tests."""
         return self._wire

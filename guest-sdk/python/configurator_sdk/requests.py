@@ -1,4 +1,4 @@
-"""Requests: what a handler asks for."""
+"""The requests that a handler returns."""
 
 from collections.abc import Iterable
 from datetime import timedelta
@@ -11,16 +11,18 @@ __all__ = ["ObjectRef", "OnError", "Readiness", "request"]
 
 
 class Readiness:
-    """Conditions of a request or an entry, for what depends on it to go on."""
+    """The conditions that a request or an entry must meet before its dependents proceed."""
 
     EXISTS: wire.Readiness = wire.Readiness_Exists()
     """It exists."""
 
     OBSERVED: wire.Readiness = wire.Readiness_Observed()
-    """It exists, and `status.observedGeneration`, where present, is its generation. The default of a request."""
+    """It exists, and `status.observedGeneration`, if present, equals its generation. This is the default for requests."""
 
     HEALTHY: wire.Readiness = wire.Readiness_Healthy()
-    """It is observed, and healthy by the rules of its kind: a Deployment has its replicas, a Job is complete, a volume claim is bound."""
+    """It is observed, and healthy by the rules of its kind. For example, a Deployment has its replicas, a Job is complete, a volume claim
+    is bound.
+    """
 
     @staticmethod
     def expression(cel: str) -> wire.Readiness:
@@ -43,20 +45,21 @@ def request(
     timeout: timedelta | None = None,
     partition: str | None = None,
 ) -> wire.ResourceRequest:
-    """A request of this name, which its result has as well. No two requests of one output share a name.
+    """Creates a request with this name, which also names its result. The name must be unique within the output.
 
-    - `declarative`: the phase does not wait for it, and the host retries it by itself until a later one for the same target takes its
-      place. Only for requests that change something.
+    - `declarative`: the phase does not wait for the request, and the host retries it until a later request for the same target replaces it.
+      Only for requests that change something.
     - `group_by`: the results of all requests with this key arrive together.
-    - `bootstrap_dep`: the host is not ready until it has succeeded for every object that existed at start.
-    - `of`: in a batch, the object that it is for: a failure is charged to it alone.
-    - `on_error`: what becomes of its failure. By default the phase fails; with `group_by`, what the output says. An outage of a server is
-      neither caught nor dropped: the run waits.
+    - `bootstrap_dep`: the host is not ready until this request has succeeded for every object that existed at startup.
+    - `of`: in a batch, the object that the request is for. A failure then affects only that object.
+    - `on_error`: how the host handles a failure of the request. By default, the phase fails. With `group_by`, the output's strategy applies
+      by default. An outage of a server is neither caught nor dropped. The run waits instead.
     - `depends_on`, `ready_when`: only with `Output.graph`, and in `pre_terminate` of a `desired_set`.
-    - `once`: never sent a second time, even where the answer was lost. Refused in a chain.
-    - `timeout`: how long one attempt may take. By default the sink's, which is 30 s.
-    - `partition`: the namespace whose partition of the config store or the secret store is meant. A Configurator may name its own namespace
-      only, a ClusterConfigurator those that a rule of its capabilities names. By default the Configurator's own partition.
+    - `once`: the request is never sent twice, even if the response was lost. Refused in a chain.
+    - `timeout`: how long one attempt may take. Default: the sink's timeout, which is 30 s.
+    - `partition`: the namespace that selects the partition of the config store or the secret store. A Configurator may name only its own
+      namespace. A ClusterConfigurator may name the namespaces that a rule of its capabilities lists. Default: the Configurator's own
+      partition.
     """
     return wire.ResourceRequest(
         name,

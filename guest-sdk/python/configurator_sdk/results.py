@@ -1,4 +1,4 @@
-"""Results: what servers answered."""
+"""The results of requests."""
 
 from collections.abc import Iterable
 from functools import cached_property
@@ -13,22 +13,22 @@ __all__ = ["ErrorKind", "HttpResponse", "RequestError", "RequestSink", "Result",
 
 
 class HttpResponse:
-    """What an HTTP endpoint answered."""
+    """The response of an HTTP endpoint."""
 
     def __init__(self, response: wire.HttpResponse) -> None:
         self.status: int = response.status
-        """The status, whatever it is."""
+        """The HTTP status code, which can be any status."""
         self.headers: list[tuple[str, str]] = response.headers
         """Names are in lower case."""
         self.body: bytes = response.body
         """The body."""
 
     def header(self, name: str) -> str | None:
-        """The value of the header of this name, in lower case."""
+        """Returns the value of the header with this lower-case name."""
         return next((value for known, value in self.headers if known == name), None)
 
     def json(self) -> Any:
-        """What the body says. A fatal error where it is no JSON."""
+        """Parses the body. Fails fatally if it is invalid JSON."""
         try:
             return document.value(self.body.decode())
         except ValueError as error:
@@ -36,14 +36,14 @@ class HttpResponse:
 
 
 class Result:
-    """What became of a request."""
+    """The response to a request, or the request's failure."""
 
     def __init__(self, result: wire.RequestResult) -> None:
         self._result = result
 
     @property
     def name(self) -> str:
-        """That of the request; tells the results of a group apart."""
+        """The name of the request. It distinguishes the results of a group."""
         return self._result.request_name
 
     @property
@@ -53,7 +53,7 @@ class Result:
 
     @property
     def is_declarative(self) -> bool:
-        """Whether the phase has not waited for it."""
+        """Whether the request was declarative, so that the phase did not wait for it."""
         return self._result.is_declarative
 
     @property
@@ -63,16 +63,16 @@ class Result:
 
     @property
     def finished(self) -> str | None:
-        """When it was answered; `None` for a declarative one that was not yet."""
+        """When the request finished, or `None` for a pending declarative request."""
         return self._result.finished_timestamp
 
     @property
     def error(self) -> RequestError | None:
-        """Why it failed, where a failure is caught: `kind`, `message`, `retryable`, `status`."""
+        """The caught failure of the request, if any, with `kind`, `message`, `retryable` and `status`."""
         return self._result.error
 
     def succeeded(self) -> "Result":
-        """Itself. Raises the request's error, with its name; fatal unless a retry may help."""
+        """Returns this result. Raises an error with the request's name if it failed. The error is fatal unless a retry may help."""
         error = self.error
         if error is not None:
             message = f"the request `{self.name}` failed: {error.message}"
@@ -81,12 +81,14 @@ class Result:
 
     @cached_property
     def object(self) -> Any:
-        """The first document of the answer. Raises as `succeeded` does; fatal where there is none: see `found`."""
+        """Returns the first document of the response. Raises like `succeeded`, or with a fatal error if the response has no document. See
+        also `found`.
+        """
         return document.value(self.object_json)
 
     @property
     def object_json(self) -> Json:
-        """The first document of the answer as text. Raises as `object` does."""
+        """Returns the first document of the response as text. Raises like `object`."""
         documents = self.succeeded()._result.query_objects
         if not documents:
             raise HandlerError(f"the result `{self.name}` has no object", fatal=True)
@@ -94,17 +96,17 @@ class Result:
 
     @cached_property
     def objects(self) -> list[Any]:
-        """Every document of the answer: one for each item of a list. Raises as `succeeded` does."""
+        """Returns all documents of the response: one for each item of a list. Raises like `succeeded`."""
         return [document.value(one) for one in self.objects_json]
 
     @property
     def objects_json(self) -> list[Json]:
-        """Every document of the answer as text. Raises as `succeeded` does."""
+        """Returns all documents of the response as text. Raises like `succeeded`."""
         return [Json(one) for one in self.succeeded()._result.query_objects]
 
     @property
     def found(self) -> Any:
-        """The first document, or `None` where the server has no such object. Raises as `succeeded` does for any other failure."""
+        """Returns the first document, or `None` if the object does not exist. Raises like `succeeded` for any other failure."""
         error = self.error
         if error is not None and error.kind == ErrorKind.RESOURCE_NOT_FOUND:
             return None
@@ -112,7 +114,7 @@ class Result:
 
     @property
     def response(self) -> HttpResponse:
-        """What an HTTP endpoint answered. Raises as `succeeded` does; fatal when the request was none to an HTTP endpoint."""
+        """Returns the HTTP response. Raises like `succeeded`, or with a fatal error if this was not an HTTP request."""
         response = self.succeeded()._result.http_response
         if response is None:
             raise HandlerError(f"the result `{self.name}` is none of an HTTP request", fatal=True)
@@ -120,12 +122,12 @@ class Result:
 
     @classmethod
     def answered(cls, name: str, *objects: Any, sink: RequestSink = RequestSink.KUBERNETES) -> "Result":
-        """For tests: as the host gives it for a request that succeeded."""
+        """Creates a test result for a request that succeeded."""
         return cls(_result(name, sink, [document.text(one) for one in objects]))
 
     @classmethod
     def responded(cls, name: str, status: int, body: Any = None, headers: Iterable[tuple[str, str]] = ()) -> "Result":
-        """For tests: as the host gives it for an HTTP request. A body that is not `bytes` is written as JSON."""
+        """Creates a test result for an HTTP request. A body that is not `bytes` is written as JSON."""
         if not isinstance(body, bytes):
             body = b"" if body is None else document.text(body).encode()
         result = _result(name, RequestSink.HTTP, [])
@@ -142,13 +144,13 @@ class Result:
         sink: RequestSink = RequestSink.KUBERNETES,
         status: int | None = None,
     ) -> "Result":
-        """For tests: as the host gives it for a request that failed and was caught."""
+        """Creates a test result for a request that failed and was caught."""
         result = _result(name, sink, [])
         result.error = RequestError(kind, message, kind in _RETRYABLE, status)
         return cls(result)
 
     def to_wire(self) -> wire.RequestResult:
-        """As the host gives it."""
+        """Converts to the wire format."""
         return self._result
 
 
@@ -160,7 +162,7 @@ class Results:
         self._entries = entries
 
     def result(self, name: str) -> Result:
-        """The result of the request of this name. A fatal error where there is none, or a group has this key."""
+        """Returns the result of the request with this name. Fails fatally if it is missing or the name refers to a group."""
         entry = self._entry(name)
         if isinstance(entry, wire.ResultEntry_One):
             return Result(entry.value)
@@ -168,12 +170,14 @@ class Results:
         raise HandlerError(message, fatal=True)
 
     def result_opt(self, name: str) -> Result | None:
-        """The result of the request of this name, or `None`: also where a group has this key."""
+        """Returns the result of the request with this name, or `None` if it is missing or the name refers to a group."""
         entry = self._find(name)
         return Result(entry.value) if isinstance(entry, wire.ResultEntry_One) else None
 
     def group(self, key: str) -> list[Result]:
-        """The results of all requests with this `group_by`. A fatal error where there are none, or a single request has this name."""
+        """Returns the results of all requests with this `group_by`. Fails fatally if the group is missing or the name refers to a single
+        request.
+        """
         entry = self._entry(key)
         if isinstance(entry, wire.ResultEntry_Group):
             return [Result(one) for one in entry.value]
@@ -181,7 +185,7 @@ class Results:
         raise HandlerError(message, fatal=True)
 
     def group_opt(self, key: str) -> list[Result]:
-        """The results of all requests with this `group_by`; empty where no request had it."""
+        """Returns the results of all requests with this `group_by`, or an empty list if no request had it."""
         entry = self._find(key)
         return [Result(one) for one in entry.value] if isinstance(entry, wire.ResultEntry_Group) else []
 
@@ -203,7 +207,7 @@ class Results:
 
 
 def missing(who: str, what: str, key: str, known: list[tuple[str, Any]]) -> str:
-    """What to say where `who` has left no `what` under this key."""
+    """Returns the error message for a missing key. `who` names the producer, and `what` the kind of value."""
     names = ", ".join(name for name, _ in known) or f"no {what}s"
     return f"no {what} `{key}`: {who} left {names}"
 
@@ -211,7 +215,7 @@ def missing(who: str, what: str, key: str, known: list[tuple[str, Any]]) -> str:
 def entries(
     results: Iterable[Result], groups: Iterable[tuple[str, Iterable[Result]]]
 ) -> list[tuple[str, wire.ResultEntry]]:
-    """As the host gives them."""
+    """Converts results and groups to the wire format."""
     one: list[tuple[str, wire.ResultEntry]] = [
         (result.name, wire.ResultEntry_One(result.to_wire())) for result in results
     ]

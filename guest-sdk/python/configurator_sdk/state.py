@@ -1,4 +1,4 @@
-"""What a handler left behind."""
+"""The state that a handler stored."""
 
 from collections.abc import Iterable, Mapping
 from functools import cached_property
@@ -13,26 +13,26 @@ __all__ = ["State"]
 
 
 class State:
-    """In a machine: what the previous entry of the same handler left behind."""
+    """In a machine: the state that the previous entry of the same handler stored."""
 
     def __init__(self, state: wire.HandlerState) -> None:
         self._state = state
         self.start_time: str | None = state.start_time
-        """When it began."""
+        """When the handler started."""
         self.end_time: str | None = state.end_time
-        """When it ended."""
+        """When the handler ended."""
         self.done: bool = state.done
         """Whether its work is complete."""
         self.failed: bool = state.failed
-        """Whether it failed."""
+        """Whether the handler failed."""
         self.fatal: bool = state.fatal
-        """Whether that was fatal."""
+        """Whether the failure was fatal."""
         self.error = None if state.error is None else HandlerError.of_wire(state.error)
-        """How it failed."""
+        """The handler's failure, if any."""
         self.data_json = None if state.data is None else Json(state.data)
         """The handler's own notes as text, or `None`."""
         self.results = Results("the previous entry", state.request_results)
-        """What became of its requests."""
+        """The results of the previous entry's requests."""
 
     @cached_property
     def data(self) -> Any:
@@ -47,7 +47,7 @@ class State:
         error: HandlerError | None = None,
         groups: Mapping[str, Iterable[Result]] | None = None,
     ) -> "State":
-        """For tests: as the host gives it to a handler that has left these notes, failed with this error, or asked for these results."""
+        """Creates a test state for a handler that stored these notes, failed with this error, or requested these results."""
         return cls(
             wire.HandlerState(
                 None,
@@ -62,5 +62,5 @@ class State:
         )
 
     def to_wire(self) -> wire.HandlerState:
-        """As the host gives it."""
+        """Converts to the wire format."""
         return self._state

@@ -1,7 +1,7 @@
-"""The types of the contract, as the host sends and takes them.
+"""The types of the contract, in wire format.
 
-In a module these are the classes that componentize-py makes of the contract. Elsewhere, where tests call handlers, they are the classes
-of `_contract`, which have the same names and fields.
+In a module, these are the classes that componentize-py generates from the contract. In tests, they are the classes of `_contract`, which
+have the same names and fields.
 """
 
 # ruff: noqa: F401

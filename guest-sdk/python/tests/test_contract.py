@@ -22,7 +22,7 @@ PLAIN = {
 
 
 def declared() -> list[tuple[str, str, str]]:
-    """Every type of the contract: what it is, its name and what stands between its braces."""
+    """Every type of the contract: its kind, its name, and the text between its braces."""
     text = "\n".join(file.read_text() for file in sorted(WIT.glob("*.wit")))
     return re.findall(r"\b(enum|record|variant) ([a-z-]+) \{([^}]*)\}", re.sub(r"//.*", "", text))
 
@@ -36,13 +36,13 @@ def snake(wit: str) -> str:
 
 
 def typed(wit: str) -> str:
-    """A type of the contract, as Python spells it."""
+    """Returns the Python spelling of a contract type."""
     if wit == "list<u8>":
         return "bytes"
     outer = re.fullmatch(r"(\w+)<(.*)>", wit)
     if outer is None:
         return PLAIN.get(wit, named(wit))
-    # Only a tuple has several, and none of them has a comma in it.
+    # Only a tuple has several type arguments, and none of them contains a comma.
     inner = ", ".join(typed(one.strip()) for one in (outer[2].split(",") if outer[1] == "tuple" else [outer[2]]))
     return f"{inner} | None" if outer[1] == "option" else f"{outer[1]}[{inner}]"
 

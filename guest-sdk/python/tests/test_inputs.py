@@ -155,7 +155,7 @@ class TestPlan(unittest.TestCase):
         self.assertEqual((changed.on_delete, changed.timeout), (OnDelete.RETAIN, 30_000))
         self.assertEqual(second.desired.entries, [changed, key])
         self.assertEqual(second.desired.termination_policy, wire.Termination_Path(".spec.policy"))
-        # The input stays as it was.
+        # The input is unchanged.
         self.assertEqual(plan.desired.entries, wanted.entries)
 
 

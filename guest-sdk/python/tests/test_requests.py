@@ -25,7 +25,7 @@ from configurator_sdk.secretstore import Secret
 
 
 def said(record):
-    """The fields of a record that are not left to the host."""
+    """The fields of a record that are set, instead of being left to the host's defaults."""
     return {name: value for name, value in vars(record).items() if value is not None}
 
 

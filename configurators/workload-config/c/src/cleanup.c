@@ -1,4 +1,4 @@
-/* The deletion phase: deletes the entries. That of a newer Deployment of the same name has another uid, and stays. */
+/* The deletion phase. Deletes the entries. The entry of a newer Deployment with the same name has another uid, and is kept. */
 #include "workload_config.h"
 
 const cfgr_error *cleanup(const cfgr_input *input, cfgr_output *output) {

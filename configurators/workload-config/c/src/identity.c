@@ -1,4 +1,4 @@
-/* Who an object is. */
+/* The identity of an object. */
 #include "workload_config.h"
 
 const cfgr_error *identity_of(cfgr_json object, identity *result) {

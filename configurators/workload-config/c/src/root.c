@@ -1,7 +1,7 @@
-/* The root phase: asks for each Namespace of the batch once, and for the entry of each Deployment. */
+/* The root phase. Reads each Namespace of the batch once, and the entry of each Deployment. */
 #include "workload_config.h"
 
-/* Failures join their groups. An entry that is absent is the ordinary case of a new Deployment. */
+/* Failures are added to their groups. An absent entry is normal for a new Deployment. */
 const cfgr_error *root(const cfgr_input *input, cfgr_output *output) {
     identity *identities = cfgr_alloc_items(input->object_count, sizeof *identities);
     cfgr_members namespaces = {0};

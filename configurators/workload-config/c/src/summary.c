@@ -1,16 +1,16 @@
-/* What is stored of a Deployment. */
+/* The stored summary of a Deployment. */
 #include "workload_config.h"
 
-/* What the key of an annotation begins with, to be configuration. */
+/* The key prefix of annotations that hold configuration. */
 #define PREFIX "config.configurator.dev/"
 
-/* Lays the configuration among the annotations over what there is. */
+/* Overlays the existing configuration with the configuration in the annotations. */
 static void lay(cfgr_members *config, cfgr_json annotations) {
     for (size_t i = 0; i < annotations.count; i++) {
         cfgr_member annotation = cfgr_member_at(annotations, i);
         const char *key = cfgr_after(annotation.key, PREFIX);
         if (key != NULL) {
-            /* Made anew, because the text that is stored must not depend on how the annotation was escaped. */
+            /* Rebuilds the string, because the stored text must not depend on how the annotation was escaped. */
             cfgr_members_set(config, key, cfgr_string(cfgr_as_string(annotation.value)));
         }
     }
@@ -30,7 +30,7 @@ static const cfgr_error *ports_of(cfgr_json container, cfgr_json *result) {
     return NULL;
 }
 
-/* The names of the variables. Values are not read: they may be secrets. */
+/* Collects the names of the variables. Values are not read, because they may be secrets. */
 static const cfgr_error *environment_of(cfgr_json container, cfgr_json *result) {
     cfgr_items names = {0};
     cfgr_json variables = cfgr_get(container, "env");

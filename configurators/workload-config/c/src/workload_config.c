@@ -1,7 +1,7 @@
 /*
- * Configures Deployments in batches; the same as the module in Rust, of which the README tells.
+ * Configures Deployments in batches, like the Rust module that the README describes.
  *
- * Every handler is idempotent, and a Deployment whose entry is as it should be costs one read and no write.
+ * Every handler is idempotent. A Deployment whose entry is up to date costs one read and no write.
  */
 #include "workload_config.h"
 

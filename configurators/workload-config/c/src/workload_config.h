@@ -1,4 +1,4 @@
-/* The handlers, and what they share. */
+/* The handlers and their shared declarations. */
 #ifndef WORKLOAD_CONFIG_H
 #define WORKLOAD_CONFIG_H
 
@@ -13,23 +13,26 @@
 
 cfgr_handle root, write_entries, cleanup;
 
-/* What every object has, also one of which only the identity is known. */
+/* The fields that every object has, even if only its identity is known. */
 typedef struct identity {
     const char *namespace;
     const char *name;
     const char *uid;
 } identity;
 
-/* Fatal when the object is not one of the API. */
+/* Fails fatally if the object is not a Kubernetes API object. */
 CFGR_MUST_USE const cfgr_error *identity_of(cfgr_json object, identity *result);
 
-/* Its entry in the config store. */
+/* Returns the object's entry in the config store. */
 cfgr_entry entry_of(identity of);
 
-/* The name of a request about it: no two of a batch share one, because no two objects share namespace and name. */
+/* Returns the name of a request about the object. It is unique in a batch, because no two objects share a namespace and a name. */
 const char *request_name(const char *what, identity of);
 
-/* The value of a Deployment's entry. The same Deployment and annotations of its Namespace give the same text. Fatal when it is none. */
+/*
+ * Builds the value of a Deployment's entry. The same Deployment and Namespace annotations give the same text. Fails fatally if the object
+ * is not a Deployment.
+ */
 CFGR_MUST_USE const cfgr_error *summary_of(cfgr_json deployment, cfgr_json namespace_annotations, const char **result);
 
 #endif

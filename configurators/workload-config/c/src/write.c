@@ -1,17 +1,17 @@
-/* The write phase: writes the entry of each Deployment of the batch whose summary is not what is stored. */
+/* The write phase. Writes the entry of each Deployment of the batch whose summary differs from the stored one. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "workload_config.h"
 
-/* A result under its name, and what was read of it. */
+/* A result with its name and its parsed content. */
 typedef struct named {
     const char *name;
     const cfgr_result *result;
     cfgr_json annotations;
 } named;
 
-/* In the order of their names. */
+/* Results, sorted by name. */
 typedef struct index_of_results {
     named *items;
     size_t count;
@@ -37,14 +37,14 @@ static const named *find(index_of_results index, const char *name) {
     return index.count == 0 ? NULL : bsearch(&wanted, index.items, index.count, sizeof wanted, by_name);
 }
 
-/* Whether this is stored. Where it cannot be read it is written anew. */
+/* Returns whether this value is already stored. An unreadable entry is written again. */
 static bool is_stored(const named *entry, const char *value) {
     cfgr_json object;
     return entry != NULL && cfgr_result_object(entry->result, &object) == NULL &&
            cfgr_equal(cfgr_as_string(cfgr_get(object, "value")), value);
 }
 
-/* An error when a Namespace could not be read, which a retry may cure: without it a Deployment would lose a layer. */
+/* Fails if a Namespace could not be read, because a Deployment would lose a layer without it. A retry may help. */
 const cfgr_error *write_entries(const cfgr_input *input, cfgr_output *output) {
     index_of_results namespaces = sorted(cfgr_input_find_group(input, NAMESPACES));
     index_of_results entries = sorted(cfgr_input_find_group(input, ENTRIES));

@@ -1,10 +1,10 @@
-// The phase of Deployments that are gone. It needs their names, namespaces and uids, and nothing else of them.
+// The phase for deleted Deployments. It needs only their names, namespaces and uids.
 
 import { Output, request } from 'configurator-sdk';
 
 import { Identity } from './deployment.js';
 
-/** Deletes the entry of each Deployment of the batch. That of a newer Deployment of the same name has another uid, and stays. */
+/** Deletes the entry of each Deployment of the batch. The entry of a newer Deployment with the same name has another uid, and is kept. */
 export function cleanup(input) {
   const output = new Output();
   for (const { object } of input.objects) {

@@ -3,7 +3,7 @@
 import { HandlerError } from 'configurator-sdk';
 import { Entry } from 'configurator-sdk/configstore';
 
-/** A field that every object of the API has. A fatal error where it does not: no retry brings it. */
+/** Returns a field that every API object has. Fails fatally if it is missing, because a retry cannot help. */
 export function needed(document, name) {
   const value = document?.[name];
   if (value === undefined || value === null) {
@@ -12,7 +12,7 @@ export function needed(document, name) {
   return value;
 }
 
-/** What every object has, also one of which only the identity is known. */
+/** The fields that every object has, even if only its identity is known. */
 export class Identity {
   constructor(object) {
     const metadata = needed(object, 'metadata');
@@ -27,12 +27,12 @@ export class Identity {
     return { namespace: this.namespace, name: this.name };
   }
 
-  /** Its entry in the config store. */
+  /** Returns the object's entry in the config store. */
   get entry() {
     return Entry.workload(this.namespace, 'Deployment', this.name, { uid: this.uid });
   }
 
-  /** The name of a request about it: no two of a batch share one, because no two objects share namespace and name. */
+  /** Returns the name of a request about the object. It is unique in a batch, because no two objects share a namespace and a name. */
   requestName(what) {
     return `${what}/${this.namespace}/${this.name}`;
   }

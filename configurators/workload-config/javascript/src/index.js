@@ -1,4 +1,4 @@
-// Configures Deployments in batches, as the module in Rust in the folder above does: see its README.
+// Configures Deployments in batches, like the Rust module in the parent folder. See its README.
 
 import { handlers } from 'configurator-sdk';
 

@@ -1,4 +1,4 @@
-/** The order of texts by their code points, as UTF-8 has it. That of JavaScript is by halves of surrogate pairs. */
+/** Orders strings by code point, as UTF-8 does. JavaScript's default order compares UTF-16 code units. */
 export function byText(a, b) {
   for (let i = 0; ; ) {
     const [left, right] = [a.codePointAt(i), b.codePointAt(i)];

@@ -17,9 +17,9 @@ export function namespaceRequest(name) {
 }
 
 /**
- * Asks for each Namespace of the batch once, and for the entry of each Deployment.
+ * Reads each Namespace of the batch once, and the entry of each Deployment.
  *
- * Failures join their groups. An entry that is absent is the ordinary case of a new Deployment.
+ * Failures are added to their groups. An absent entry is normal for a new Deployment.
  */
 export function root(input) {
   const identities = input.objects.map(({ object }) => new Identity(object));

@@ -1,12 +1,12 @@
-// What is stored of a Deployment.
+// The stored summary of a Deployment.
 
 import { needed } from './deployment.js';
 import { byText } from './order.js';
 
-/** What the key of an annotation begins with, to be configuration. */
+/** The key prefix of annotations that hold configuration. */
 const PREFIX = 'config.configurator.dev/';
 
-/** The value of a Deployment's entry, with the configuration of these annotations. The same ones give the same text. */
+/** Builds the value of a Deployment's entry, with the configuration in these annotations. The same input gives the same text. */
 export function summary(deployment, ...layers) {
   const spec = needed(deployment, 'spec');
   const pod = needed(needed(spec, 'template'), 'spec');
@@ -16,7 +16,7 @@ export function summary(deployment, ...layers) {
   return `{"replicas":${replicas},"serviceAccount":${account},"containers":${containers},"config":${config(layers)}}`;
 }
 
-/** Written by hand: in an object, keys that look like numbers would come first, whatever their order. */
+/** Serialized by hand, because a JavaScript object would put numeric keys first, regardless of their order. */
 function config(layers) {
   const all = new Map();
   for (const [key, value] of layers.flatMap((annotations) => Object.entries(annotations ?? {}))) {
@@ -28,7 +28,7 @@ function config(layers) {
   return `{${sorted.map((field) => field.map((text) => JSON.stringify(text)).join(':')).join(',')}}`;
 }
 
-/** Of the environment only names are kept: values may be secrets. */
+/** Keeps only the names of environment variables, because values may be secrets. */
 function container(one) {
   return {
     name: needed(one, 'name'),

@@ -7,9 +7,9 @@ import { ENTRIES, NAMESPACES, namespaceRequest } from './root.js';
 import { summary } from './summary.js';
 
 /**
- * Writes the entry of each Deployment of the batch whose summary is not what is stored.
+ * Writes the entry of each Deployment of the batch whose summary differs from the stored one.
  *
- * A Namespace that could not be read is an error, which a retry may cure: without it a Deployment would lose a layer.
+ * An unreadable Namespace is an error, because a Deployment would lose a layer without it. A retry may help.
  */
 export function write(input) {
   const annotations = new Map(input.groupOpt(NAMESPACES).map((one) => [one.name, one.found?.metadata.annotations]));
@@ -27,7 +27,7 @@ export function write(input) {
   return output;
 }
 
-/** The stored summary. Where it cannot be read it is written anew. */
+/** Returns the stored summary. An unreadable entry is written again. */
 function stored(entry) {
   try {
     return entry?.object.value;

@@ -1,3 +1,3 @@
-"""Configures Deployments in batches, as the module in Rust in the folder above does: see its README."""
+"""Configures Deployments in batches, like the Rust module in the parent folder. See its README."""
 
 from . import root, write, cleanup  # noqa: F401, I001 - their imports declare the handlers, in this order

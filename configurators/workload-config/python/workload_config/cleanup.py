@@ -1,4 +1,4 @@
-"""The phase of Deployments that are gone. It needs their names, namespaces and uids, and nothing else of them."""
+"""The phase for deleted Deployments. It needs only their names, namespaces and uids."""
 
 from configurator_sdk import Accepts, Input, Output, handler, request
 
@@ -13,7 +13,8 @@ __all__ = ["cleanup"]
     description="Deletes the configuration of Deployments that are gone.",
 )
 def cleanup(input: Input) -> Output:
-    """Deletes the entry of each Deployment of the batch. That of a newer Deployment of the same name has another uid, and stays."""
+    """Deletes the entry of each Deployment of the batch. The entry of a newer Deployment with the same name has another uid, and is kept.
+    """
     output = Output()
     for watched in input.objects:
         identity = Identity(watched.metadata)

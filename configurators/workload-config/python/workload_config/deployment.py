@@ -9,7 +9,7 @@ __all__ = ["Identity", "needed"]
 
 
 def needed(document: Any, name: str) -> Any:
-    """A field that every object of the API has. A fatal error where it does not: no retry brings it."""
+    """Returns a field that every API object has. Fails fatally if it is missing, because a retry cannot help."""
     try:
         return document[name]
     except (KeyError, TypeError):
@@ -17,7 +17,7 @@ def needed(document: Any, name: str) -> Any:
 
 
 class Identity:
-    """What the metadata of every object has, also of one of which only the identity is known."""
+    """The metadata that every object has, even if only its identity is known."""
 
     def __init__(self, metadata: Any) -> None:
         self.name: str = needed(metadata, "name")
@@ -30,9 +30,9 @@ class Identity:
         return ObjectRef(self.namespace, self.name)
 
     def entry(self) -> Entry:
-        """Its entry in the config store."""
+        """Returns the object's entry in the config store."""
         return Entry.workload(self.namespace, "Deployment", self.name, uid=self.uid)
 
     def request_name(self, what: str) -> str:
-        """The name of a request about it: no two of a batch share one, because no two objects share namespace and name."""
+        """Returns the name of a request about the object. It is unique in a batch, because no two objects share a namespace and a name."""
         return f"{what}/{self.namespace}/{self.name}"

@@ -24,9 +24,9 @@ def namespace_request(name: str) -> str:
     description="Asks for the Namespaces and stored configuration of Deployments.",
 )
 def root(input: Input) -> Output:
-    """Asks for each Namespace of the batch once, and for the entry of each Deployment.
+    """Reads each Namespace of the batch once, and the entry of each Deployment.
 
-    Failures join their groups. An entry that is absent is the ordinary case of a new Deployment.
+    Failures are added to their groups. An absent entry is normal for a new Deployment.
     """
     identities = [Identity(watched.metadata) for watched in input.objects]
     output = Output()

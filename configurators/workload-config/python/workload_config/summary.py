@@ -1,4 +1,4 @@
-"""What is stored of a Deployment."""
+"""The stored summary of a Deployment."""
 
 from typing import Any
 
@@ -9,11 +9,11 @@ from .deployment import needed
 __all__ = ["summary"]
 
 PREFIX = "config.configurator.dev/"
-"""What the key of an annotation begins with, to be configuration."""
+"""The key prefix of annotations that hold configuration."""
 
 
 def summary(deployment: Any, *layers: dict[str, str] | None) -> str:
-    """The value of a Deployment's entry, with the configuration of these annotations. The same ones give the same text."""
+    """Builds the value of a Deployment's entry, with the configuration in these annotations. The same input gives the same text."""
     spec = needed(deployment, "spec")
     pod = needed(needed(spec, "template"), "spec")
     config = {}
@@ -34,7 +34,7 @@ def summary(deployment: Any, *layers: dict[str, str] | None) -> str:
 
 
 def _container(container: Any) -> dict[str, Any]:
-    """Of the environment only names are kept: values may be secrets."""
+    """Keeps only the names of environment variables, because values may be secrets."""
     return {
         "name": needed(container, "name"),
         "image": container.get("image") or "",

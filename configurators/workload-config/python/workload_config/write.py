@@ -15,9 +15,9 @@ __all__ = ["write"]
     description="Writes the configuration of Deployments that has changed.",
 )
 def write(input: Input) -> Output:
-    """Writes the entry of each Deployment of the batch whose summary is not what is stored.
+    """Writes the entry of each Deployment of the batch whose summary differs from the stored one.
 
-    A Namespace that could not be read is an error, which a retry may cure: without it a Deployment would lose a layer.
+    An unreadable Namespace is an error, because a Deployment would lose a layer without it. A retry may help.
     """
     annotations = {one.name: _annotations(one) for one in input.group_opt(NAMESPACES)}
     entries = {one.name: one for one in input.group_opt(ENTRIES)}
@@ -41,7 +41,7 @@ def _annotations(namespace: Result) -> dict[str, str] | None:
 
 
 def _stored(entry: Result) -> str | None:
-    """The stored summary. Where it cannot be read it is written anew."""
+    """Returns the stored summary. An unreadable entry is written again."""
     try:
         return str(entry.object["value"])
     except (HandlerError, KeyError):

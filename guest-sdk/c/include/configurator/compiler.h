@@ -1,4 +1,4 @@
-/* What the SDK asks of the compiler beside C11: clang and gcc have it. */
+/* The compiler extensions that the SDK needs in addition to C11. Both clang and gcc support them. */
 #ifndef CONFIGURATOR_COMPILER_H
 #define CONFIGURATOR_COMPILER_H
 
@@ -6,9 +6,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The compiler warns where the answer is thrown away. */
+/* The compiler warns if the return value is ignored. */
 #define CFGR_MUST_USE __attribute__((warn_unused_result))
-/* It never returns. */
+/* The function never returns. */
 #define CFGR_NO_RETURN __attribute__((noreturn))
 /* The compiler checks the arguments against the format. */
 #define CFGR_FORMAT(place, first) __attribute__((format(printf, place, first)))

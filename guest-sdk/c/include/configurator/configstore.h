@@ -1,7 +1,7 @@
 /*
  * Requests to the config store.
  *
- * A request names only the leaf: the host keeps the layers above it. Deleting what is absent is success.
+ * A request names only the leaf, and the host manages the levels above it. Deleting an absent key succeeds.
  *
  *     cfgr_entry pod = cfgr_pod_entry("shop", "web-1", .uid = "6e2d");
  *     cfgr_output_request(output, "write", CFGR_TRANSACTION(
@@ -28,19 +28,21 @@ typedef struct cfgr_entry {
     const char *namespace;
     const char *workload_kind;
     const char *name;
-    /* The resource's uid, or NULL. With it a write replaces the entry of an older uid and what hangs on it, and a `get` finds only this
-     * uid. */
+    /*
+     * The resource's uid, or NULL. With it a write replaces the entry of an older uid and its dependent keys, and a `get` finds only this
+     * uid.
+     */
     const char *uid;
 } cfgr_entry;
 
-/* That of a Pod. What may be said: `.uid`. */
+/* Refers to the entry of a Pod. Options: `.uid`. */
 #define cfgr_pod_entry(in_namespace, named, ...) \
     ((cfgr_entry){.type = CFGR_ENTRY_POD, .namespace = (in_namespace), .name = (named)__VA_OPT__(, ) __VA_ARGS__})
-/* That of a Node. */
+/* Refers to the entry of a Node. */
 #define cfgr_node_entry(named, ...) ((cfgr_entry){.type = CFGR_ENTRY_NODE, .name = (named)__VA_OPT__(, ) __VA_ARGS__})
-/* That of a Namespace. */
+/* Refers to the entry of a Namespace. */
 #define cfgr_namespace_entry(named, ...) ((cfgr_entry){.type = CFGR_ENTRY_NAMESPACE, .name = (named)__VA_OPT__(, ) __VA_ARGS__})
-/* That of a workload of this kind: `Deployment`, `StatefulSet` and the like. */
+/* Refers to the entry of a workload of this kind, such as `Deployment` or `StatefulSet`. */
 #define cfgr_workload_entry(in_namespace, kind, named, ...)                                                                \
     ((cfgr_entry){.type = CFGR_ENTRY_WORKLOAD, .namespace = (in_namespace), .workload_kind = (kind), .name = (named)__VA_OPT__(, ) \
                       __VA_ARGS__})
@@ -49,11 +51,11 @@ typedef struct cfgr_entry {
 typedef struct cfgr_app_conf {
     const char *pod;
     const char *key;
-    /* The Pod's namespace; NULL: that of the object being handled. */
+    /* The Pod's namespace, or NULL for the namespace of the object being handled. */
     const char *namespace;
 } cfgr_app_conf;
 
-/* A key of this Pod. What may be said: `.namespace`. */
+/* A key of this Pod. Options: `.namespace`. */
 #define cfgr_app_conf_key(of_pod, named, ...) ((cfgr_app_conf){.pod = (of_pod), .key = (named)__VA_OPT__(, ) __VA_ARGS__})
 
 /* A leaf under two levels of path. The host creates and removes the levels. */
@@ -76,7 +78,7 @@ typedef enum cfgr_config_verb {
     CFGR_CONFIG_DELETE,
 } cfgr_config_verb;
 
-/* An operation of the config store; made by the functions below. */
+/* An operation of the config store. The functions below create it. */
 typedef struct cfgr_config {
     cfgr_config_kind kind;
     cfgr_config_verb verb;
@@ -92,30 +94,30 @@ typedef struct cfgr_config {
 
 /* Reads the entry: `{"key", "uid"?, "value"}`. */
 cfgr_config cfgr_entry_get(cfgr_entry entry);
-/* Writes the entry unless it exists; one that exists is success. */
+/* Writes the entry unless it exists. The request also succeeds if it exists. */
 cfgr_config cfgr_entry_create(cfgr_entry entry, const char *value);
 cfgr_config cfgr_entry_update(cfgr_entry entry, const char *value);
-/* Deletes the entry and what hangs on it. */
+/* Deletes the entry and its dependent keys. */
 cfgr_config cfgr_entry_delete(cfgr_entry entry);
 
-/* Writes the key unless it exists; one that exists is success. */
+/* Writes the key unless it exists. The request also succeeds if it exists. */
 cfgr_config cfgr_app_conf_create(cfgr_app_conf key, const char *value);
 cfgr_config cfgr_app_conf_update(cfgr_app_conf key, const char *value);
 cfgr_config cfgr_app_conf_delete(cfgr_app_conf key);
 
-/* Reads a key that stands by itself: `{"key", "value"}`. */
+/* Reads a standalone key: `{"key", "value"}`. */
 cfgr_config cfgr_basic_get(const char *key);
 cfgr_config cfgr_basic_put(const char *key, const char *value);
 cfgr_config cfgr_basic_delete(const char *key);
 
 /* Reads the leaf: `{"key", "value"}`. */
 cfgr_config cfgr_two_layers_get(const char *second, const char *third);
-/* Writes the leaf unless it exists; one that exists is success. */
+/* Writes the leaf unless it exists. The request also succeeds if it exists. */
 cfgr_config cfgr_two_layers_create(const char *second, const char *third, const char *value);
 cfgr_config cfgr_two_layers_update(const char *second, const char *third, const char *value);
 cfgr_config cfgr_two_layers_delete(const char *second, const char *third);
 
-/* Operations of which all happen, or none. Begin with `cfgr_transaction all = {0}`, or with CFGR_TRANSACTION. */
+/* A list of operations that is applied atomically. Start with `cfgr_transaction all = {0}`, or with CFGR_TRANSACTION. */
 typedef struct cfgr_transaction {
     cfgr_config *operations;
     size_t count;
@@ -129,7 +131,7 @@ typedef struct cfgr_transaction {
 
 void cfgr_transaction_add(cfgr_transaction *transaction, cfgr_config operation);
 
-/* What the macro calls. */
+/* Used by the macro above. */
 cfgr_transaction cfgr_transaction_of(const cfgr_config *operations, size_t count);
 
 #endif

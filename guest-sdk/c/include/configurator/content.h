@@ -14,7 +14,7 @@
 #include "configstore.h"
 #include "json.h"
 
-/* The value of a key of the config store; made by the macros below. The host keeps the layers above the key. */
+/* The value of a key of the config store. The macros below create it. The host manages the levels above the key. */
 typedef struct cfgr_config_content {
     cfgr_config_kind kind;
     union {
@@ -24,16 +24,16 @@ typedef struct cfgr_config_content {
         cfgr_two_layers two_layers;
     };
     const char *value;
-    /* As in a request. */
+    /* Has the same meaning as in a request. */
     const char *partition;
 } cfgr_config_content;
 
-/* A secret of the secret store; made by the macros below, of which one has the same name. */
+/* A secret of the secret store. The macros below create it. One of them has the same name as this type. */
 typedef struct cfgr_secret_content {
     const char *name;
-    /* A document. NULL: the host generates a value once, and it stays. */
+    /* A document. If it is NULL, the host generates a value once and keeps it. */
     const char *value;
-    /* As in a request. */
+    /* Has the same meaning as in a request. */
     const char *partition;
 } cfgr_secret_content;
 
@@ -56,15 +56,17 @@ typedef struct cfgr_content {
 
 /* Options of contents of the config store and the secret store. */
 typedef struct cfgr_content_options {
-    /* The namespace whose partition is meant. NULL: the Configurator's own partition. */
+    /* The namespace that selects the partition, or NULL for the Configurator's own partition. */
     const char *partition;
 } cfgr_content_options;
 
-/* The configuration of a cluster resource, with this value. With a uid, an entry of another uid is replaced, with what hangs on it. */
+/*
+ * The configuration of a cluster resource, with this value. With a uid, an entry of another uid is replaced, including its dependent keys.
+ */
 #define cfgr_entry_content(entry, value, ...) cfgr_entry_content_of((entry), (value), (cfgr_content_options){__VA_ARGS__})
 /* A key of the application configuration, with this value. */
 #define cfgr_app_conf_content(key, value, ...) cfgr_app_conf_content_of((key), (value), (cfgr_content_options){__VA_ARGS__})
-/* A key that stands by itself, with this value. */
+/* A standalone key, with this value. */
 #define cfgr_basic_content(key, value, ...) cfgr_basic_content_of((key), (value), (cfgr_content_options){__VA_ARGS__})
 /* A leaf under two levels of path, with this value. */
 #define cfgr_two_layers_content(second, third, value, ...) \
@@ -72,7 +74,7 @@ typedef struct cfgr_content_options {
 
 /* A secret with a value that the host generates once. */
 #define cfgr_secret_content(name, ...) cfgr_secret_content_generated((name), (cfgr_content_options){__VA_ARGS__})
-/* A secret with this value. A value that is absent is a mistake of the handler, and ends the call: cfgr_null() is one. */
+/* A secret with this value. An absent value is a bug in the handler, and aborts the call. cfgr_null() is a valid value. */
 #define cfgr_secret_content_with(name, value, ...) cfgr_secret_content_given((name), (value), (cfgr_content_options){__VA_ARGS__})
 
 /* Converts a cfgr_json, a cfgr_config_content, a cfgr_secret_content or a cfgr_content to a cfgr_content. */
@@ -83,7 +85,7 @@ typedef struct cfgr_content_options {
         cfgr_secret_content: cfgr_content_of_secret,  \
         cfgr_content: cfgr_content_of_content)(what)
 
-/* What the macros call. */
+/* Used by the macros above. */
 cfgr_config_content cfgr_entry_content_of(cfgr_entry entry, const char *value, cfgr_content_options options);
 cfgr_config_content cfgr_app_conf_content_of(cfgr_app_conf key, const char *value, cfgr_content_options options);
 cfgr_config_content cfgr_basic_content_of(const char *key, const char *value, cfgr_content_options options);

@@ -1,11 +1,11 @@
 /*
- * Sets: all that an owner is to have. The owner is the object that the run is about.
+ * Desired sets: all the members that should exist for an owner. The owner is the object of the run.
  *
  *     cfgr_output_desired_entry(output, "password", cfgr_secret_content("shop-db"), .on_delete = CFGR_ON_DELETE_RETAIN);
  *     cfgr_output_desired_entry(output, "database", stateful_set, .depends_on = CFGR_NAMES("password"));
  *     cfgr_output_desired(output, .termination_policy_at = ".spec.terminationPolicy");
  *
- * The host deletes what an earlier set had and this one lacks.
+ * The host deletes the members of an earlier set that this set omits.
  */
 #ifndef CONFIGURATOR_DESIRED_H
 #define CONFIGURATOR_DESIRED_H
@@ -14,31 +14,31 @@
 #include "content.h"
 #include "request.h"
 
-/* A member exists that belongs to no set. */
+/* The policy for a member that exists and belongs to no set. */
 typedef enum cfgr_on_existing {
-    /* As CFGR_ON_EXISTING_REFUSE. */
+    /* Same as CFGR_ON_EXISTING_REFUSE. */
     CFGR_ON_EXISTING_UNSAID,
     /* The entry fails. */
     CFGR_ON_EXISTING_REFUSE,
-    /* The set takes it over. */
+    /* The set adopts the member. */
     CFGR_ON_EXISTING_ADOPT,
-    /* The set creates the member if it is absent, and never changes it afterwards, whoever created it. */
+    /* The set creates the member if it is absent, and never changes it afterwards, regardless of who created it. */
     CFGR_ON_EXISTING_CREATE_ONLY,
 } cfgr_on_existing;
 
-/* Another field manager has a field that the entry sets to another value. */
+/* The policy for a field that another field manager owns, and that the entry sets to another value. */
 typedef enum cfgr_on_conflict {
-    /* As CFGR_ON_CONFLICT_FAIL. */
+    /* Same as CFGR_ON_CONFLICT_FAIL. */
     CFGR_ON_CONFLICT_UNSAID,
     /* The entry fails. */
     CFGR_ON_CONFLICT_FAIL,
-    /* The set takes the field over. */
+    /* The set takes ownership of the field. */
     CFGR_ON_CONFLICT_FORCE,
 } cfgr_on_conflict;
 
-/* The server refuses a change because a field is immutable. */
+/* The policy for a change that the server refuses because a field is immutable. */
 typedef enum cfgr_on_immutable {
-    /* As CFGR_ON_IMMUTABLE_FAIL. */
+    /* Same as CFGR_ON_IMMUTABLE_FAIL. */
     CFGR_ON_IMMUTABLE_UNSAID,
     /* The entry fails. */
     CFGR_ON_IMMUTABLE_FAIL,
@@ -46,35 +46,37 @@ typedef enum cfgr_on_immutable {
     CFGR_ON_IMMUTABLE_RECREATE,
 } cfgr_on_immutable;
 
-/* The owner is deleted, or a later set has no such entry. */
+/* The policy for a member whose owner is deleted, or that a later set omits. */
 typedef enum cfgr_on_delete {
-    /* As CFGR_ON_DELETE_WITH_OWNER. */
+    /* Same as CFGR_ON_DELETE_WITH_OWNER. */
     CFGR_ON_DELETE_UNSAID,
     /* The member is deleted. */
     CFGR_ON_DELETE_WITH_OWNER,
-    /* The member stays, and belongs to no set any more. */
+    /* The member is kept, and no longer belongs to a set. */
     CFGR_ON_DELETE_RETAIN,
-    /* The member is deleted under CFGR_TERMINATION_WIPE_OUT, and stays otherwise. */
+    /* The member is deleted under CFGR_TERMINATION_WIPE_OUT, and kept otherwise. */
     CFGR_ON_DELETE_ONLY_UNDER_WIPE_OUT,
 } cfgr_on_delete;
 
-/* One member that the owner is to have; added to an output by cfgr_output_desired_entry. */
+/* Describes one member of a desired set. Add it to an output with cfgr_output_desired_entry. */
 typedef struct cfgr_desired_entry {
-    /* Names the entry in `depends_on`, in orders and in results. No two entries and requests of one output share a name. */
+    /* Names the entry in `depends_on`, in orders and in results. The name must be unique among the entries and requests of an output. */
     const char *name;
     cfgr_content content;
     /* Names of entries that must be ready first. */
     cfgr_names depends_on;
-    /* When the entry is ready. Default: healthy for a Kubernetes object, exists for all else. */
+    /* When the entry is ready. Default: healthy for a Kubernetes object, exists for anything else. */
     cfgr_readiness ready_when;
     /* A CEL expression over `object`, or NULL. The entry has failed while it is true. */
     const char *failed_when;
-    /* How long the entry may take to be ready after it was written, or after it was ready last; 0: no limit. */
+    /* How long the entry may take to become ready, counted from its write or from the last time it was ready. 0 means no limit. */
     uint64_t timeout_ms;
     cfgr_on_existing on_existing;
     cfgr_on_conflict on_conflict;
     cfgr_on_immutable on_immutable;
-    /* Paths of fields that the host does not set or correct once the object exists: `.spec.replicas`. For Kubernetes objects. */
+    /*
+     * Paths of fields, such as `.spec.replicas`, that the host does not set or correct once the object exists. Only for Kubernetes objects.
+     */
     cfgr_names ignored_paths;
     cfgr_on_delete on_delete;
 } cfgr_desired_entry;
@@ -85,21 +87,21 @@ typedef struct cfgr_desired_entries {
     size_t count, capacity;
 } cfgr_desired_entries;
 
-/* What becomes of the members when the owner is deleted. */
+/* What happens to the members when the owner is deleted. */
 typedef enum cfgr_termination_policy {
-    /* As CFGR_TERMINATION_DELETE. */
+    /* Same as CFGR_TERMINATION_DELETE. */
     CFGR_TERMINATION_UNSAID,
-    /* Owner and members stay. */
+    /* Owner and members are kept. */
     CFGR_TERMINATION_DO_NOT_TERMINATE,
-    /* All but volumes, volume claims and volume snapshots is deleted. */
+    /* Deletes all members except volumes, volume claims and volume snapshots. */
     CFGR_TERMINATION_KEEP_VOLUMES,
-    /* All is deleted that `on_delete` does not keep. */
+    /* Deletes all members that `on_delete` does not keep. */
     CFGR_TERMINATION_DELETE,
-    /* As CFGR_TERMINATION_DELETE, with what is kept under every other policy. */
+    /* Like CFGR_TERMINATION_DELETE, but also deletes the members that every other policy keeps. */
     CFGR_TERMINATION_WIPE_OUT,
 } cfgr_termination_policy;
 
-/* Groups of names, each after the one before it. */
+/* Groups of names, which the host processes in sequence. */
 typedef struct cfgr_groups {
     const cfgr_names *items;
     size_t count;
@@ -109,13 +111,15 @@ typedef struct cfgr_groups {
 #define CFGR_GROUPS(...) \
     ((cfgr_groups){(const cfgr_names[]){__VA_ARGS__}, sizeof((const cfgr_names[]){__VA_ARGS__}) / sizeof(cfgr_names)})
 
-/* Options of a set. An order replaces the dependencies between the entries that it names; an empty one changes nothing. */
+/* Options of a set. An order replaces the dependencies between the entries that it names. An empty order changes nothing. */
 typedef struct cfgr_desired_options {
     /* Deletes all members if there are no entries. Without this flag, a set without entries is an error. */
     bool allow_empty;
     cfgr_termination_policy termination_policy;
-    /* A path into the owner, such as `.spec.terminationPolicy`, to one of `DoNotTerminate`, `KeepVolumes`, `Delete` and `WipeOut`, or NULL.
-     * The host reads it when the owner is deleted, without the handler. It takes the place of `termination_policy`. */
+    /*
+     * A path into the owner, such as `.spec.terminationPolicy`, or NULL. The field holds `DoNotTerminate`, `KeepVolumes`, `Delete` or
+     * `WipeOut`. The host reads it when the owner is deleted, without calling the handler. It replaces `termination_policy`.
+     */
     const char *termination_policy_at;
     /* The order of creation. */
     cfgr_groups provision;
@@ -125,15 +129,17 @@ typedef struct cfgr_desired_options {
     cfgr_groups terminate;
 } cfgr_desired_options;
 
-/* All that the owner is to have. */
+/* All the members that should exist for the owner. */
 typedef struct cfgr_desired_set {
-    /* False where no handler has returned a set. */
+    /* False if no handler has returned a set. */
     bool is_said;
-    /* In any order: `depends_on` and the orders decide. */
+    /* The entries, in any order. `depends_on` and the orders determine the order of execution. */
     cfgr_desired_entries entries;
     cfgr_desired_options options;
-    /* Executed when the owner is being deleted, before any member is. Each waits for what it names in `depends_on`. The host stores them
-     * encrypted, and executes those of the newest set that was ready. */
+    /*
+     * Requests that the host executes when the owner is being deleted, before it deletes any member. Each request waits for its
+     * dependencies in `depends_on`. The host stores the requests encrypted, and executes those of the newest set that was ready.
+     */
     cfgr_requests pre_terminate;
 } cfgr_desired_set;
 

@@ -1,4 +1,4 @@
-/* Why a handler could not decide. */
+/* The error of a handler that cannot produce an output. */
 #ifndef CONFIGURATOR_ERROR_H
 #define CONFIGURATOR_ERROR_H
 
@@ -6,25 +6,28 @@
 
 typedef struct cfgr_error {
     const char *message;
-    /* The phase fails at once; any other error is retried. */
+    /* If true, the phase fails immediately. The host retries any other error. */
     bool fatal;
-    /* When to begin again, in place of the configurator's backoff; 0: as that says. No use on a fatal error. */
+    /* The delay before the retry, or 0 for the Configurator's backoff. It has no effect on a fatal error. */
     uint64_t retry_after_ms;
-    /* The code that the Configurator's `errorCodes` may know, or NULL. Unread in a chain, which has none. */
+    /* The code that the Configurator's `errorCodes` can match, or NULL. A chain has no error codes and ignores it. */
     const char *code;
 } cfgr_error;
 
 /*
- * An error that may pass: after backoff the run begins again, at the root phase and with the newest object.
+ * Creates a retryable error. After the backoff, the run starts again at the root phase with the newest version of the object.
  *
  *     return cfgr_retry("the account has no quota yet", .retry_after_ms = 30000, .code = "QUOTA");
  */
 #define cfgr_retry(text, ...) cfgr_error_of((cfgr_error){.message = (text), .fatal = false __VA_OPT__(, ) __VA_ARGS__})
 
-/* An error that the same input will always give: the phase fails at once, and the object is given up until it changes. */
+/*
+ * Creates a fatal error, for a failure that the same input always causes. The phase fails immediately, and the host stops retrying the
+ * object until it changes.
+ */
 #define cfgr_fatal(text, ...) cfgr_error_of((cfgr_error){.message = (text), .fatal = true __VA_OPT__(, ) __VA_ARGS__})
 
-/* Returns the error of a function that returns one, where it does. */
+/* Evaluates the call. If it returns an error, returns that error from the enclosing function. */
 #define CFGR_TRY(call)                          \
     do {                                        \
         const cfgr_error *cfgr_error_ = (call); \
@@ -33,7 +36,7 @@ typedef struct cfgr_error {
         }                                       \
     } while (0)
 
-/* What the macros call. */
+/* Used by the macros above. */
 CFGR_MUST_USE const cfgr_error *cfgr_error_of(cfgr_error error);
 
 #endif

@@ -7,17 +7,17 @@
 #include "input.h"
 #include "output.h"
 
-/* A handler: it fills the output and returns NULL, or returns an error, and what it has filled in is dropped. */
+/* A handler. It fills the output and returns NULL, or it returns an error. On an error, the output is discarded. */
 typedef const cfgr_error *cfgr_handle(const cfgr_input *input, cfgr_output *output);
 
-/* How a person sees the handler's progress. In a chain only `configurator inspect` shows it. */
+/* How the handler's progress is displayed. In a chain only `configurator inspect` shows it. */
 typedef enum cfgr_view {
     CFGR_VIEW_NONE,
     CFGR_VIEW_CHECK_LIST,
     CFGR_VIEW_OBJECT_DETAIL,
 } cfgr_view;
 
-/* Whether it takes one object, a batch, or both. */
+/* Whether the handler accepts one object, a batch, or both. */
 typedef enum cfgr_accepts {
     CFGR_ACCEPTS_ONE,
     CFGR_ACCEPTS_BATCH,
@@ -32,16 +32,20 @@ typedef struct cfgr_handler {
     const char *description;
     cfgr_view view;
     cfgr_accepts accepts;
-    /* The JSON Schema that the Configurator's `spec.parameters` must meet, or NULL. `configurator inspect` shows it; the host does not hold
-     * the parameters to it, so the handler has to. */
+    /*
+     * The JSON Schema that the Configurator's `spec.parameters` must meet, or NULL. `configurator inspect` shows it. The host does not
+     * validate the parameters against it, so the handler must.
+     */
     const char *parameters_schema;
-    /* What the handler may ask for at most: JSON in the form of the Configurator's `spec.capabilities`, or NULL, where nothing is said. A
-     * host does not run the module where a Configurator grants less. */
+    /*
+     * The maximum capabilities that the handler needs, as JSON in the form of the Configurator's `spec.capabilities`, or NULL to declare
+     * nothing. The host refuses to run the module if a Configurator grants less.
+     */
     const char *capabilities;
 } cfgr_handler;
 
 /*
- * Makes the program a module of these handlers. To be said once, outside functions.
+ * Declares the handlers of the module. Use it once, at file scope.
  *
  *     CFGR_MODULE(
  *         {"root", root, .description = "Asks for the Node."},
@@ -51,14 +55,14 @@ typedef struct cfgr_handler {
     const cfgr_handler cfgr_handlers[] = {__VA_ARGS__};     \
     const size_t cfgr_handler_count = sizeof(cfgr_handlers) / sizeof(cfgr_handler)
 
-/* The handlers of this module, in the order in which it lists them. */
+/* The handlers of this module, in the order of declaration. */
 extern const cfgr_handler cfgr_handlers[];
 extern const size_t cfgr_handler_count;
 
-/* Calls the handler of this name, as the host does. Fatal when there is no such handler, or it does not accept this input. */
+/* Calls the handler with this name, as the host does. Fails fatally if the handler is missing or does not accept this input. */
 CFGR_MUST_USE const cfgr_error *cfgr_call(const char *handler, const cfgr_input *input, cfgr_output *output);
 
-/* Ends the program where a handler has no name, or the name of another. */
+/* Aborts the program if a handler has no name or a duplicate name. */
 void cfgr_check_handlers(void);
 
 #endif

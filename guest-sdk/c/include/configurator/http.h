@@ -1,8 +1,8 @@
 /*
  * Requests to HTTP endpoints.
  *
- * Any answer is a success, whatever its status; only a transport that fails is a fault. Redirects are not followed. Addresses that are not
- * public are refused unless the operator of the host lists the name.
+ * Any response counts as a success, regardless of its status. Only a transport error is a fault. The host does not follow redirects. It
+ * refuses non-public addresses unless its operator lists the name.
  *
  *     cfgr_http_post("https://hooks.example.com/deployed",
  *                    .headers = CFGR_HEADERS({"content-type", "application/json"}), .body = "{\"app\": \"web\"}")
@@ -13,7 +13,7 @@
 #include "compiler.h"
 
 typedef struct cfgr_header {
-    /* In lower case in answers. */
+    /* Lower case in responses. */
     const char *name;
     const char *value;
 } cfgr_header;
@@ -23,40 +23,40 @@ typedef struct cfgr_headers {
     size_t count;
 } cfgr_headers;
 
-/* Headers for the options of a request. `host` is refused, since it follows from the URL; `content-length` must be that of the body. */
+/* Headers for the options of a request. `host` is refused, because the URL determines it. `content-length` must match the body. */
 #define CFGR_HEADERS(...) \
     ((cfgr_headers){(const cfgr_header[]){__VA_ARGS__}, sizeof((const cfgr_header[]){__VA_ARGS__}) / sizeof(cfgr_header)})
 
-/* What a request may say. */
+/* Options of a request. */
 typedef struct cfgr_http_options {
     cfgr_headers headers;
-    /* A body of text. */
+    /* A text body. */
     const char *body;
-    /* A body of any bytes, and how many they are. */
+    /* A binary body and its size. */
     const void *bytes;
     size_t size;
 } cfgr_http_options;
 
-/* A request to an HTTP endpoint; made by the macros below. */
+/* A request to an HTTP endpoint. The macros below create it. */
 typedef struct cfgr_http_request {
     const char *method;
     const char *url;
     cfgr_headers headers;
-    /* NULL for none. */
+    /* NULL if the request has no body. */
     const void *body;
     size_t body_size;
 } cfgr_http_request;
 
 /*
- * A request of any method, in upper case. The URL holds no credentials, and writes its host plainly.
+ * Creates a request with any method, written in upper case. The URL must not contain credentials, and must spell its host plainly.
  *
- * The host adds an `Idempotency-Key` unless there is one: the same on every attempt of the request, also after a restart of the host.
+ * The host adds an `Idempotency-Key` header unless the request has one. The key is the same on every attempt, even after the host restarts.
  */
 #define cfgr_http(method, url, ...) cfgr_http_with((method), (url), (cfgr_http_options){__VA_ARGS__})
 #define cfgr_http_get(url, ...) cfgr_http_with("GET", (url), (cfgr_http_options){__VA_ARGS__})
 #define cfgr_http_post(url, ...) cfgr_http_with("POST", (url), (cfgr_http_options){__VA_ARGS__})
 
-/* What the macros call. */
+/* Used by the macros above. */
 cfgr_http_request cfgr_http_with(const char *method, const char *url, cfgr_http_options options);
 
 #endif

@@ -1,4 +1,4 @@
-/* What a handler gets. */
+/* The input of a handler. */
 #ifndef CONFIGURATOR_INPUT_H
 #define CONFIGURATOR_INPUT_H
 
@@ -9,7 +9,7 @@
 #include "plan.h"
 #include "result.h"
 
-/* Why an object is in the run. Several changes since the last run are one `modified`. */
+/* Why an object is in the run. Several changes since the last run count as one `modified`. */
 typedef enum cfgr_watch_event {
     CFGR_ADDED,
     CFGR_MODIFIED,
@@ -18,19 +18,19 @@ typedef enum cfgr_watch_event {
 } cfgr_watch_event;
 
 typedef struct cfgr_watched {
-    /* The object's document, as it was watched. */
+    /* The object's JSON as the watch delivered it. */
     const char *object;
     cfgr_watch_event event;
 } cfgr_watched;
 
-/* The object, read. */
+/* Parses the object. */
 cfgr_json cfgr_watched_object(const cfgr_watched *watched);
 
-/* What is under one key of the results: the result of one request, or those of a group. */
+/* The value under one key of the results: the result of one request, or the results of a group. */
 typedef struct cfgr_result_entry {
     const char *key;
     bool is_group;
-    /* Exactly one where it is no group. */
+    /* Exactly one result, unless this is a group. */
     cfgr_results results;
 } cfgr_result_entry;
 
@@ -39,7 +39,7 @@ typedef struct cfgr_result_entries {
     size_t count;
 } cfgr_result_entries;
 
-/* A document under a name. */
+/* A named document. */
 typedef struct cfgr_document {
     const char *name;
     const char *text;
@@ -50,134 +50,140 @@ typedef struct cfgr_documents {
     size_t count;
 } cfgr_documents;
 
-/* Why the handler is called now. */
+/* The reason for this call. */
 typedef enum cfgr_cause_kind {
     /* The first call in this phase. */
     CFGR_CAUSE_ENTERED,
-    /* A request of the previous call failed, or the call itself did. */
+    /* The previous call or one of its requests failed. */
     CFGR_CAUSE_RETRY,
     /* The previous call ended with cfgr_output_again. */
     CFGR_CAUSE_AGAIN,
-    /* The time named in cfgr_output_wait has come. */
+    /* The time set in cfgr_output_wait has elapsed. */
     CFGR_CAUSE_TIMER,
     CFGR_CAUSE_SIGNAL,
     /* An object named in cfgr_output_wait has changed. */
     CFGR_CAUSE_CHANGED,
-    /* The host restarted or another took over: `last` is what was stored, its results are gone. */
+    /* The host restarted or another host took over. `last` is the stored state, without results. */
     CFGR_CAUSE_RECOVERED,
 } cfgr_cause_kind;
 
 typedef struct cfgr_cause {
     cfgr_cause_kind kind;
-    /* Of CFGR_CAUSE_SIGNAL: its name, and its document or NULL. */
+    /* For CFGR_CAUSE_SIGNAL: the signal's name, and its document or NULL. */
     const char *signal;
     const char *signal_data;
-    /* Of CFGR_CAUSE_CHANGED. */
+    /* For CFGR_CAUSE_CHANGED. */
     cfgr_object_key changed;
 } cfgr_cause;
 
-/* Facts about this call. */
+/* Information about this call. */
 typedef struct cfgr_context {
     /* The name of the Configurator. */
     const char *configurator;
     const char *phase;
-    /* The handler's node in the phase's tree: `install/prepare/create-pods`. The phase's name where there is no tree. */
+    /* The path of the handler's node in the phase's tree, such as `install/prepare/create-pods`. Without a tree, it is the phase's name. */
     const char *node;
-    /* Counts from 1; `again` and the end of a `wait` add one, a retry does not. */
+    /* Counts from 1. `again` and the end of a `wait` increment it, but a retry does not. */
     uint32_t entry;
-    /* Counts from 1 within an entry; a retry adds one. */
+    /* Counts from 1 within an entry. A retry increments it. */
     uint32_t attempt;
     cfgr_cause cause;
-    /* When this entry began, as `2026-01-31T08:00:00.000Z`: the same on a retry. */
+    /* The time when this entry began, such as `2026-01-31T08:00:00.000Z`. It is the same on a retry. */
     const char *now;
-    /* Chance for the handler: the same on a retry. */
+    /* A random seed. It is the same on a retry. */
     uint64_t seed;
-    /* The Configurator's `spec.parameters` with those of the node laid over, as a text. */
+    /* The Configurator's `spec.parameters`, overlaid with the parameters of the node, as JSON text. */
     const char *parameters;
-    /* Stable for one run of one object: usable in names that must not change on a retry. */
+    /* Stable for one run of one object. Use it in names that must not change on a retry. */
     const char *run_id;
 } cfgr_context;
 
-/* What the previous entry of this same handler left behind. */
+/* The state that the previous entry of this handler stored. */
 typedef struct cfgr_handler_state {
-    /* NULL where it has none. */
+    /* NULL if the time is not set. */
     const char *start_time;
     const char *end_time;
     bool done;
     bool failed;
     bool fatal;
-    /* NULL where it has not failed. */
+    /* NULL if it has not failed. */
     const cfgr_error *error;
-    /* The handler's own notes as a text, or NULL. */
+    /* The handler's own notes as JSON text, or NULL. */
     const char *data;
-    /* What became of its requests. */
+    /* The results of the previous entry's requests. */
     cfgr_result_entries results;
 } cfgr_handler_state;
 
-/* What a handler gets. It does not change while the call runs. */
+/* The input of a handler. It does not change during the call. */
 typedef struct cfgr_input {
     bool is_batch;
-    /* One, or those of the batch, which is never empty. */
+    /* The single object of the run, or the objects of the batch. Never empty. */
     const cfgr_watched *objects;
     size_t object_count;
-    /* Of the previous phase, in the order of the requests. Empty in the root phase. */
+    /* The results of the previous phase, in the order of the requests. Empty in the root phase. */
     cfgr_result_entries results;
-    /* What the previous phase passed on. Empty in the root phase. */
+    /* The arguments that the previous phase passed on. Empty in the root phase. */
     cfgr_documents arguments;
     /* NULL unless the handler is entered again. */
     const cfgr_handler_state *last;
-    /* What earlier steps of the same flow have left, by path. */
+    /* The outputs of earlier steps of the same flow, by path. */
     cfgr_documents outputs;
-    /* In a pipeline: what the handlers before this one have planned, and what this one has. NULL elsewhere. */
+    /* The plan that earlier handlers and this handler have built. NULL outside a pipeline. */
     const cfgr_plan *plan;
     cfgr_context context;
 } cfgr_input;
 
-/* The object, read; of a batch, the first. */
+/* Parses the object. For a batch, parses the first object. */
 cfgr_json cfgr_input_object(const cfgr_input *input);
 
-/* Why the object is in the run; of a batch, the first. */
+/* Returns the event that caused the run. For a batch, returns the event of the first object. */
 cfgr_watch_event cfgr_input_event(const cfgr_input *input);
 
 /*
- * The result of the request of this name. Fatal when there is none, or when a group has this key; the message lists the results that there
- * are. A request that failed with CFGR_DROP_ERROR has no result: use cfgr_input_find_result for those.
+ * Returns the result of the request with this name. Fails fatally if the result is missing or the name refers to a group. The message lists
+ * the available results. A request that failed with CFGR_DROP_ERROR has no result, so use cfgr_input_find_result for such requests.
  */
 CFGR_MUST_USE const cfgr_error *cfgr_input_result(const cfgr_input *input, const char *request_name, const cfgr_result **result);
 
-/* The result of the request of this name; NULL where there is none, and where a group has this key. */
+/* Returns the result of the request with this name, or NULL if it is missing or the name refers to a group. */
 const cfgr_result *cfgr_input_find_result(const cfgr_input *input, const char *request_name);
 
-/* The results of all requests with this `group_by`, in the order of the requests. Fatal when there are none, or a request has this name. */
+/*
+ * Returns the results of all requests with this `group_by`, in the order of the requests. Fails fatally if the group is missing or the name
+ * refers to a single request.
+ */
 CFGR_MUST_USE const cfgr_error *cfgr_input_group(const cfgr_input *input, const char *group_by, cfgr_results *group);
 
-/* The results of all requests with this `group_by`; none where no request had it. */
+/* Returns the results of all requests with this `group_by`, or an empty list if no request had it. */
 cfgr_results cfgr_input_find_group(const cfgr_input *input, const char *group_by);
 
-/* What the previous phase passed on under this key. Fatal when it passed on no such key. */
+/* Returns the argument that the previous phase passed under this key. Fails fatally if it is missing. */
 CFGR_MUST_USE const cfgr_error *cfgr_input_argument(const cfgr_input *input, const char *key, cfgr_json *value);
 
-/* The text that the previous phase passed on under this key, or NULL. */
+/* Returns the JSON text that the previous phase passed under this key, or NULL. */
 const char *cfgr_input_find_argument(const cfgr_input *input, const char *key);
 
-/* The Configurator's `spec.parameters`, with those of the node laid over; an empty object where it has none. */
+/* The Configurator's `spec.parameters`, overlaid with the parameters of the node. Missing parameters count as an empty object. */
 cfgr_json cfgr_input_parameters(const cfgr_input *input);
 
 /*
- * In a machine: the result of the request of this name that the entry before asked for. NULL on the first entry, where the request was
- * not asked for, and where the host does not remember: then ask again.
+ * In a machine: returns the result of the request with this name from the previous entry. Returns NULL in the first entry, if the request
+ * was not sent, or if the host no longer has the result. In that case, send the request again.
  */
 const cfgr_result *cfgr_input_answer(const cfgr_input *input, const char *request_name);
 
-/* In a machine: the results of all requests with this `group_by` that the entry before asked for; none where there is no answer. */
+/*
+ * In a machine: returns the results of all requests with this `group_by` from the previous entry. The list is empty if no results are
+ * available.
+ */
 cfgr_results cfgr_input_answers(const cfgr_input *input, const char *group_by);
 
-/* In a machine: what this handler has noted in the field `data` of its output; absent where it has noted nothing. */
+/* In a machine: returns the notes that this handler stored in the field `data` of its output. The value is absent if it stored none. */
 cfgr_json cfgr_input_notes(const cfgr_input *input);
 
 /*
- * In a machine: what the step at this path has left in the field `output` of its output. The path is that within the flow; outside a
- * flow it begins with the phase. Fatal when the step has left nothing; the message lists the steps that have.
+ * In a machine: returns the output that the step at this path stored in the field `output` of its output. The path is relative to the flow.
+ * Outside a flow, it starts with the phase. Fails fatally if the step has no output. The message lists the steps that have one.
  */
 CFGR_MUST_USE const cfgr_error *cfgr_input_output_of(const cfgr_input *input, const char *path, cfgr_json *output);
 

@@ -1,12 +1,12 @@
 /*
- * Documents in JSON: read and made.
+ * Parsing and building JSON documents.
  *
- * A value is small and is passed as such. There is no NULL: what is not there is a value of the type CFGR_TYPE_ABSENT, of which everything
- * can be asked, so a path is followed without a look at each step:
+ * A value is small, so you pass it by value. It is never NULL. A missing value has the type CFGR_TYPE_ABSENT and supports every query, so
+ * you can follow a path without checking each step:
  *
  *     const char *image = cfgr_string_or(cfgr_at(pod, "/spec/containers/0/image"), "");
  *
- * A value that was read is written as it stood in its text, byte for byte: numbers of any size, and order and spaces within it, survive.
+ * A parsed value is written back byte for byte. This preserves numbers of any size, the order of members, and whitespace.
  */
 #ifndef CONFIGURATOR_JSON_H
 #define CONFIGURATOR_JSON_H
@@ -22,19 +22,19 @@ typedef enum cfgr_json_type {
     CFGR_TYPE_STRING,
     CFGR_TYPE_ARRAY,
     CFGR_TYPE_OBJECT,
-    /* A text that was not read: cfgr_raw. */
+    /* Unparsed text, from cfgr_raw. */
     CFGR_TYPE_RAW,
-    /* The end of a list that a macro makes. */
+    /* Terminates a list that a macro builds. */
     CFGR_TYPE_END,
 } cfgr_json_type;
 
 typedef struct cfgr_json cfgr_json;
 typedef struct cfgr_member cfgr_member;
 
-/* A value. It does not change. */
+/* An immutable JSON value. */
 struct cfgr_json {
     cfgr_json_type type;
-    /* Items of an array, members of an object; otherwise 0. */
+    /* The number of items of an array, or of members of an object. Otherwise 0. */
     size_t count;
     union {
         bool is_true;
@@ -42,7 +42,7 @@ struct cfgr_json {
         const cfgr_json *items;
         const cfgr_member *members;
     };
-    /* As it is written, where that is known. */
+    /* The source text of the value, if it is known. */
     const char *source;
     size_t source_size;
 };
@@ -55,71 +55,75 @@ struct cfgr_member {
 
 /* --- Reading --- */
 
-/* Values may be this many levels deep. The host allows documents 100. */
+/* The maximum nesting depth of a value. The host allows 100 levels in documents. */
 #define CFGR_MAX_DEPTH 128
 
 /*
- * The document; absent where the text is NULL, is no JSON, or is too deep. Half of a pair of surrogates is read as U+FFFD.
+ * Parses a document. The result is absent if the text is NULL, is invalid JSON, or is nested too deeply. An unpaired surrogate becomes
+ * U+FFFD.
  */
 cfgr_json cfgr_parse(const char *text);
 
-/* As cfgr_parse, of so many bytes. Absent also where they are no UTF-8. */
+/* Like cfgr_parse, but for this many bytes. The result is also absent if the bytes are invalid UTF-8. */
 cfgr_json cfgr_parse_bytes(const void *bytes, size_t size);
 
-/* The member with this key; of several, the last. Absent where there is none, or the value is no object. */
+/* Returns the member with this key. The last duplicate wins. The result is absent if the key is missing or the value is not an object. */
 cfgr_json cfgr_get(cfgr_json object, const char *key);
 
-/* What a JSON pointer leads to: "/spec/containers/0/image". In keys, `~1` stands for `/` and `~0` for `~`. */
+/* Returns the value at a JSON pointer, such as "/spec/containers/0/image". In keys, `~1` stands for `/` and `~0` for `~`. */
 cfgr_json cfgr_at(cfgr_json value, const char *pointer);
 
-/* The item at this place, from 0. */
+/* Returns the item at this zero-based index. */
 cfgr_json cfgr_item(cfgr_json array, size_t place);
 
-/* The member at this place, from 0; its key is NULL where there is none. */
+/* Returns the member at this zero-based index. Its key is NULL if there is no such member. */
 cfgr_member cfgr_member_at(cfgr_json object, size_t place);
 
 static inline bool cfgr_is_absent(cfgr_json value) {
     return value.type == CFGR_TYPE_ABSENT;
 }
 
-/* The string; NULL where the value is none. */
+/* Returns the string, or NULL for any other type. */
 const char *cfgr_as_string(cfgr_json value);
 
-/* The string; this one where the value is none. */
+/* Returns the string, or this default for any other type. */
 const char *cfgr_string_or(cfgr_json value, const char *otherwise);
 
 /*
- * The number, or whether it is true. Where the value is no such thing, or a number that does not fit, these return false and leave
- * `result` as it is: set it to the default before. An integer is a number without fraction and exponent.
+ * These functions read a number or a boolean. If the value has another type or does not fit, they return false and leave `result`
+ * unchanged, so set it to your default first. An integer is a number without a fraction or an exponent.
  */
 bool cfgr_as_int64(cfgr_json value, int64_t *result);
 bool cfgr_as_uint64(cfgr_json value, uint64_t *result);
 bool cfgr_as_double(cfgr_json value, double *result);
 bool cfgr_as_bool(cfgr_json value, bool *result);
 
-/* The string that the pointer leads to. Fatal where there is none. */
+/* Reads the string at the pointer. Fails fatally if there is none. */
 CFGR_MUST_USE const cfgr_error *cfgr_need_string(cfgr_json value, const char *pointer, const char **result);
 
-/* --- Making --- */
+/* --- Building --- */
 
 cfgr_json cfgr_null(void);
 cfgr_json cfgr_bool(bool value);
 cfgr_json cfgr_integer(int64_t value);
 cfgr_json cfgr_unsigned(uint64_t value);
-/* In the fewest digits that give the same number again. Null for what JSON has no number for. It adds some 35 kB to a module. */
+/*
+ * Uses the fewest digits that parse back to the same number. Returns null for a number that JSON cannot represent. This function adds about
+ * 35 kB to a module.
+ */
 cfgr_json cfgr_double(double value);
-/* Null for NULL. */
+/* Returns JSON null for NULL. */
 cfgr_json cfgr_string(const char *text);
-/* A document as it stands, unread. The host refuses an output with one that is no JSON. Absent for NULL. */
+/* Wraps a document without parsing it. The host refuses an output that contains invalid JSON. Returns an absent value for NULL. */
 cfgr_json cfgr_raw(const char *text);
 
-/* An array: `CFGR_ARRAY(cfgr_integer(1), cfgr_null())`. What is absent becomes null. */
+/* An array: `CFGR_ARRAY(cfgr_integer(1), cfgr_null())`. Absent values become null. */
 #define CFGR_ARRAY(...) cfgr_array_of((const cfgr_json[]){__VA_ARGS__ __VA_OPT__(, ) {.type = CFGR_TYPE_END}})
 
-/* An object: `CFGR_OBJECT({"a", cfgr_integer(1)}, {"b", cfgr_null()})`. What is absent is left out. */
+/* An object: `CFGR_OBJECT({"a", cfgr_integer(1)}, {"b", cfgr_null()})`. Absent values are omitted. */
 #define CFGR_OBJECT(...) cfgr_object_of((const cfgr_member[]){__VA_ARGS__ __VA_OPT__(, ) {.value = {.type = CFGR_TYPE_END}}})
 
-/* Items of an array that grows. Begin with `cfgr_items items = {0}`. */
+/* A growable list of array items. Start with `cfgr_items items = {0}`. */
 typedef struct cfgr_items {
     cfgr_json *items;
     size_t count;
@@ -128,10 +132,10 @@ typedef struct cfgr_items {
 
 void cfgr_items_add(cfgr_items *items, cfgr_json value);
 
-/* The array of what was added so far. */
+/* Returns an array of the items added so far. */
 cfgr_json cfgr_array(const cfgr_items *items);
 
-/* Members of an object that grows. Begin with `cfgr_members members = {0}`. */
+/* A growable list of object members. Start with `cfgr_members members = {0}`. */
 typedef struct cfgr_members {
     cfgr_member *members;
     size_t count;
@@ -144,18 +148,18 @@ void cfgr_members_add(cfgr_members *members, const char *key, cfgr_json value);
 /* Adds a member, or changes the value of the one with this key. */
 void cfgr_members_set(cfgr_members *members, const char *key, cfgr_json value);
 
-/* Brings the members into the order of their keys, byte by byte. */
+/* Sorts the members by key, bytewise. */
 void cfgr_members_sort(cfgr_members *members);
 
-/* The object of what was added so far. */
+/* Returns an object of the members added so far. */
 cfgr_json cfgr_object(const cfgr_members *members);
 
 /* --- Writing --- */
 
-/* The value as a text without spaces. NULL for what is absent. */
+/* Serializes the value without whitespace. Returns NULL for an absent value. */
 const char *cfgr_json_text(cfgr_json value);
 
-/* What the macros call. */
+/* Used by the macros above. */
 cfgr_json cfgr_array_of(const cfgr_json *items);
 cfgr_json cfgr_object_of(const cfgr_member *members);
 

@@ -1,11 +1,11 @@
 /*
- * Requests to the Kubernetes API. Each verb has only the options that it knows.
+ * Requests to the Kubernetes API. Each verb accepts only the options that apply to it.
  *
  *     cfgr_kubernetes_get(CFGR_NODE, NULL, "worker-1", .cached = true)
  *     cfgr_kubernetes_list(CFGR_POD, "shop", .labels = "app=web")
  *     cfgr_kubernetes_apply(CFGR_CONFIG_MAP, "shop", "web", body, .force = true)
  *
- * The namespace is NULL for what has none.
+ * The namespace is NULL for a cluster-scoped object.
  */
 #ifndef CONFIGURATOR_KUBERNETES_H
 #define CONFIGURATOR_KUBERNETES_H
@@ -13,7 +13,7 @@
 #include "compiler.h"
 #include "json.h"
 
-/* A kind of object, and where the API serves it. Its texts must live as long as the program: make it a constant. */
+/* A kind of object and its location in the API. Its strings must live as long as the program, so make it a constant. */
 typedef struct cfgr_resource {
     /* Empty for the core group. */
     const char *group;
@@ -38,7 +38,7 @@ extern const cfgr_resource CFGR_DAEMON_SET;
 extern const cfgr_resource CFGR_JOB;
 extern const cfgr_resource CFGR_CRON_JOB;
 
-/* `group/version`, or only the version in the core group: what an object says in `apiVersion`. */
+/* Returns the `apiVersion` of an object: `group/version`, or only the version in the core group. */
 const char *cfgr_api_version(cfgr_resource resource);
 
 typedef enum cfgr_verb {
@@ -51,7 +51,7 @@ typedef enum cfgr_verb {
     CFGR_VERB_APPLY,
 } cfgr_verb;
 
-/* How a patch is written. Default: merge. */
+/* The format of a patch. Default: merge. */
 typedef enum cfgr_patch_type {
     CFGR_PATCH_UNSAID,
     CFGR_PATCH_MERGE,
@@ -59,7 +59,7 @@ typedef enum cfgr_patch_type {
     CFGR_PATCH_STRATEGIC,
 } cfgr_patch_type;
 
-/* What becomes of the objects that a deleted one owns. Default: deleted in the background. */
+/* What happens to the dependents of a deleted object. Default: deleted in the background. */
 typedef enum cfgr_propagation {
     CFGR_PROPAGATION_UNSAID,
     CFGR_PROPAGATION_BACKGROUND,
@@ -67,7 +67,7 @@ typedef enum cfgr_propagation {
     CFGR_PROPAGATION_ORPHAN,
 } cfgr_propagation;
 
-/* A request to the Kubernetes API; made by the functions below. What is not said is NULL, 0 or false. */
+/* A request to the Kubernetes API. The functions below create it. Unset fields are NULL, 0 or false. */
 typedef struct cfgr_kubernetes {
     cfgr_verb verb;
     cfgr_resource resource;
@@ -86,12 +86,14 @@ typedef struct cfgr_kubernetes {
     bool cached;
 } cfgr_kubernetes;
 
-/* What `get` may say. */
+/* Options of `get`. */
 typedef struct cfgr_get_options {
-    /* `status`, `scale` and the like. */
+    /* A subresource, such as `status` or `scale`. */
     const char *subresource;
-    /* May be answered from the host's watch cache, which can be a moment behind. Default: read at the server. A host of this version
-     * reads at the server all the same. */
+    /*
+     * Lets the host answer from its watch cache, which can be slightly stale. Default: read from the server. This version of the host
+     * always reads from the server.
+     */
     bool cached;
 } cfgr_get_options;
 
@@ -99,22 +101,22 @@ typedef struct cfgr_get_options {
 #define cfgr_kubernetes_get(resource, in_namespace, named, ...) \
     cfgr_kubernetes_get_with((resource), (in_namespace), (named), (cfgr_get_options){__VA_ARGS__})
 
-/* What `list` may say. */
+/* Options of `list`. */
 typedef struct cfgr_list_options {
     /* Only objects whose labels match. */
     const char *labels;
     /* Only objects whose fields match. */
     const char *fields;
     const char *subresource;
-    /* As for `get`. */
+    /* Same as for `get`. */
     bool cached;
 } cfgr_list_options;
 
-/* Reads the objects of a namespace; of the whole cluster where the namespace is NULL. */
+/* Reads the objects of a namespace, or of the whole cluster if the namespace is NULL. */
 #define cfgr_kubernetes_list(resource, in_namespace, ...) \
     cfgr_kubernetes_list_with((resource), (in_namespace), (cfgr_list_options){__VA_ARGS__})
 
-/* What `patch` may say. */
+/* Options of `patch`. */
 typedef struct cfgr_patch_options {
     cfgr_patch_type type;
     const char *subresource;
@@ -124,74 +126,74 @@ typedef struct cfgr_patch_options {
     const char *resource_version;
 } cfgr_patch_options;
 
-/* Changes parts of an object, by a merge patch unless `type` says otherwise. */
+/* Patches an object. Uses a merge patch unless you set `type`. */
 #define cfgr_kubernetes_patch(resource, in_namespace, named, patch, ...) \
     cfgr_kubernetes_patch_with((resource), (in_namespace), (named), (patch), (cfgr_patch_options){__VA_ARGS__})
 
-/* What `delete` may say. */
+/* Options of `delete`. */
 typedef struct cfgr_delete_options {
     cfgr_propagation propagation;
     const char *subresource;
-    /* As for `patch`. */
+    /* Same as for `patch`. */
     const char *uid;
     const char *resource_version;
 } cfgr_delete_options;
 
-/* Deletes an object. One that is absent is success. */
+/* Deletes an object. The request also succeeds if it is absent. */
 #define cfgr_kubernetes_delete(resource, in_namespace, named, ...) \
     cfgr_kubernetes_delete_with((resource), (in_namespace), (named), (cfgr_delete_options){__VA_ARGS__})
 
-/* What `create` may say. */
+/* Options of `create`. */
 typedef struct cfgr_create_options {
-    /* An object that exists is a conflict. Default: it is success, and is the result. */
+    /* Fails with a conflict if the object exists. By default, the request succeeds and returns the existing object. */
     bool must_not_exist;
     const char *subresource;
 } cfgr_create_options;
 
-/* Creates an object. One that exists is success, unless `must_not_exist` is set. */
+/* Creates an object. The request also succeeds if the object exists, unless `must_not_exist` is set. */
 #define cfgr_kubernetes_create(resource, in_namespace, named, object, ...) \
     cfgr_kubernetes_create_with((resource), (in_namespace), (named), (object), (cfgr_create_options){__VA_ARGS__})
 
-/* What `replace` may say. */
+/* Options of `replace`. */
 typedef struct cfgr_replace_options {
     const char *subresource;
-    /* As for `patch`. */
+    /* Same as for `patch`. */
     const char *uid;
     const char *resource_version;
 } cfgr_replace_options;
 
-/* Replaces an object as a whole. A custom resource needs its version: in the object, or as `resource_version`. */
+/* Replaces an entire object. A custom resource needs its resource version, either in the object or in `resource_version`. */
 #define cfgr_kubernetes_replace(resource, in_namespace, named, object, ...) \
     cfgr_kubernetes_replace_with((resource), (in_namespace), (named), (object), (cfgr_replace_options){__VA_ARGS__})
 
-/* What `apply` may say. */
+/* Options of `apply`. */
 typedef struct cfgr_apply_options {
-    /* Takes fields from other managers. Default: a field of another manager is a conflict. */
+    /* Takes ownership of fields from other managers. By default, a field that another manager owns is a conflict. */
     bool force;
     const char *subresource;
-    /* As for `patch`. */
+    /* Same as for `patch`. */
     const char *uid;
     const char *resource_version;
 } cfgr_apply_options;
 
-/* Server-side apply: the fields of `object` become ours, and those that we had applied before and that are missing now go. */
+/* Performs a server-side apply. Takes ownership of the fields in `object`, and removes previously applied fields that it omits. */
 #define cfgr_kubernetes_apply(resource, in_namespace, named, object, ...) \
     cfgr_kubernetes_apply_with((resource), (in_namespace), (named), (object), (cfgr_apply_options){__VA_ARGS__})
 
-/* Any object of the cluster. */
+/* Identifies any object in the cluster. */
 typedef struct cfgr_object_key {
     const char *group;
     const char *version;
     const char *plural;
-    /* Empty for an object without. */
+    /* Empty for a cluster-scoped object. */
     const char *namespace;
     const char *name;
 } cfgr_object_key;
 
-/* Names an object for cfgr_output_wait, to wait until it changes. */
+/* Identifies an object, so that cfgr_output_wait can wait until it changes. */
 cfgr_object_key cfgr_key(cfgr_resource resource, const char *namespace, const char *name);
 
-/* What the macros call. */
+/* Used by the macros above. */
 cfgr_kubernetes cfgr_kubernetes_get_with(cfgr_resource resource, const char *namespace, const char *name, cfgr_get_options options);
 cfgr_kubernetes cfgr_kubernetes_list_with(cfgr_resource resource, const char *namespace, cfgr_list_options options);
 cfgr_kubernetes cfgr_kubernetes_patch_with(

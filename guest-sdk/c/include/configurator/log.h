@@ -1,8 +1,8 @@
 /*
  * Log lines of a handler.
  *
- * The host adds the Configurator, the phase and the run's id to each line, and drops lines past its limit: 1,000 lines and 64 KiB a call,
- * 4 KiB a line. Natively, lines go to standard error.
+ * The host adds the Configurator, the phase and the run's id to each line. It drops lines that exceed its limits: 1,000 lines and 64 KiB
+ * per call, and 4 KiB per line. Natively, lines go to standard error.
  */
 #ifndef CONFIGURATOR_LOG_H
 #define CONFIGURATOR_LOG_H
@@ -10,29 +10,29 @@
 #include "compiler.h"
 
 typedef enum cfgr_log_level {
-    /* For a person who follows every step. */
+    /* For following every step. */
     CFGR_TRACE,
-    /* For a person who looks for a fault. */
+    /* For troubleshooting. */
     CFGR_DEBUG,
-    /* What is worth knowing when all is well. */
+    /* Normal operation. */
     CFGR_INFO,
-    /* What is odd and does no harm yet. */
+    /* Something unexpected but harmless so far. */
     CFGR_WARN,
-    /* What went wrong. */
+    /* A failure. */
     CFGR_ERROR,
 } cfgr_log_level;
 
-/* Stays apart from the message in structured logs. */
+/* A field, which stays separate from the message in structured logs. */
 typedef struct cfgr_log_field {
     const char *key;
     const char *value;
 } cfgr_log_field;
 
-/* A line, with fields: `cfgr_log(CFGR_INFO, "composed", {"layers", "3"}, {"keys", "12"})`. */
+/* Logs a line with fields: `cfgr_log(CFGR_INFO, "composed", {"layers", "3"}, {"keys", "12"})`. */
 #define cfgr_log(level, message, ...) \
     cfgr_log_line((level), (message), (const cfgr_log_field[]){__VA_ARGS__ __VA_OPT__(, ) {NULL, NULL}})
 
-/* What the macro calls; the field without a key is the end. */
+/* Used by the macro above. A field without a key terminates the list. */
 void cfgr_log_line(cfgr_log_level level, const char *message, const cfgr_log_field *fields);
 
 #endif

@@ -1,20 +1,20 @@
-/* Memory of a call: there is nothing to free. */
+/* The memory of a call. You never need to free it. */
 #ifndef CONFIGURATOR_MEMORY_H
 #define CONFIGURATOR_MEMORY_H
 
 #include "compiler.h"
 
 /*
- * A block of zeros, aligned for everything. It is never NULL: when memory is out, the call ends. In a module, malloc hands out the same
- * memory, and free does next to nothing, because an instance lives for one call.
+ * Allocates a zeroed block, aligned for any type. It never returns NULL. If memory runs out, the call aborts. In a module, malloc uses the
+ * same memory, and free does almost nothing, because an instance lives for only one call.
  */
 void *cfgr_alloc(size_t size);
 
-/* As cfgr_alloc, for this many items of this size. */
+/* Like cfgr_alloc, but for this many items of this size. */
 void *cfgr_alloc_items(size_t count, size_t size);
 
 /*
- * Frees all that the SDK has allocated, for a test that makes many calls. In a module it does nothing.
+ * Frees everything that the SDK has allocated. Use it in a test that makes many calls. In a module, it does nothing.
  */
 void cfgr_free_all(void);
 

@@ -1,5 +1,5 @@
 /*
- * The plan of a pipeline. A handler puts what it changes into its output, where it replaces what has the same name in the plan:
+ * The plan of a pipeline. A handler adds changed items to its output, where they replace the items with the same names in the plan:
  *
  *     cfgr_request changed = input->plan->requests.items[0];
  *     changed.timeout_ms = 1500;
@@ -12,7 +12,7 @@
 #include "desired.h"
 #include "request.h"
 
-/* What the handlers of a pipeline have planned so far. The host carries it out when the last one has returned. */
+/* The requests and the set that the handlers of a pipeline have planned so far. The host executes them after the last handler returns. */
 typedef struct cfgr_plan {
     cfgr_requests requests;
     cfgr_execute_strategy execute_strategy;

@@ -1,4 +1,4 @@
-/* One wish, and the options that every request has. */
+/* Requests, and the options that every request has. */
 #ifndef CONFIGURATOR_REQUEST_H
 #define CONFIGURATOR_REQUEST_H
 
@@ -11,7 +11,7 @@
 
 /* One object of a batch. */
 typedef struct cfgr_object_ref {
-    /* Empty or NULL for an object without. */
+    /* Empty or NULL for a cluster-scoped object. */
     const char *namespace;
     const char *name;
 } cfgr_object_ref;
@@ -25,18 +25,18 @@ typedef struct cfgr_names {
 #define CFGR_NAMES(...) \
     ((cfgr_names){(const char *const[]){__VA_ARGS__}, sizeof((const char *const[]){__VA_ARGS__}) / sizeof(const char *)})
 
-/* What becomes of a failed request. */
+/* What happens to a failed request. */
 typedef enum cfgr_on_error {
-    /* As CFGR_FAIL; with `group_by`, what the output's `batch_error_strategy` says. */
+    /* Like CFGR_FAIL. With `group_by`, the output's `batch_error_strategy` applies. */
     CFGR_ON_ERROR_UNSAID,
-    /* The phase fails with it. */
+    /* The phase fails. */
     CFGR_FAIL,
     /*
-     * The next handler gets its result with `error` set. In the last phase a caught failure fails the run. An outage of the Kubernetes API
-     * or of a store is not caught: nothing was answered, and the run waits.
+     * The next handler gets its result with `error` set. In the last phase, a caught failure fails the run. An outage of the Kubernetes API
+     * or of a store is not caught, because the server sent no response. The run waits instead.
      */
     CFGR_CATCH_ERROR,
-    /* The next handler gets no result. An outage of the Kubernetes API or of a store is not dropped: the run waits. */
+    /* The next handler gets no result. An outage of the Kubernetes API or of a store is not dropped. The run waits instead. */
     CFGR_DROP_ERROR,
 } cfgr_on_error;
 
@@ -48,7 +48,7 @@ typedef enum cfgr_readiness_kind {
     CFGR_READINESS_EXPRESSION,
 } cfgr_readiness_kind;
 
-/* When a thing is ready, so that what depends on it may go on. Made by the functions below. */
+/* The condition that a request or an entry must meet before its dependents proceed. The functions below create it. */
 typedef struct cfgr_readiness {
     cfgr_readiness_kind kind;
     const char *expression;
@@ -56,9 +56,12 @@ typedef struct cfgr_readiness {
 
 /* It exists. */
 cfgr_readiness cfgr_when_exists(void);
-/* It exists, and `status.observedGeneration`, where present, is its generation. This is the default of requests. */
+/* It exists, and `status.observedGeneration`, if present, equals its generation. This is the default for requests. */
 cfgr_readiness cfgr_when_observed(void);
-/* It is observed, and healthy by the rules of its kind: a Deployment has its replicas, a Job is complete, a volume claim is bound. */
+/*
+ * It is observed, and healthy by the rules of its kind. For example, a Deployment has its replicas, a Job is complete, a volume claim is
+ * bound.
+ */
 cfgr_readiness cfgr_when_healthy(void);
 /* A CEL expression over `object` is true. */
 cfgr_readiness cfgr_when(const char *expression);
@@ -84,34 +87,38 @@ typedef struct cfgr_operation {
     };
 } cfgr_operation;
 
-/* A request; added to an output by cfgr_output_request. */
+/* A request. Add it to an output with cfgr_output_request. */
 typedef struct cfgr_request {
-    /* Names the request and its result. Used once in an output, and different from every `group_by`: the host refuses it otherwise. */
+    /*
+     * Names the request and its result. It must be unique within the output and must differ from every `group_by`. Otherwise the host
+     * refuses the output.
+     */
     const char *name;
     cfgr_operation operation;
     /* The results of all requests with this key arrive together. */
     const char *group_by;
-    /* In a batch, the object that it is for: a failure is charged to it alone. `.of = {namespace, name}`. */
+    /* In a batch, the object that the request is for. A failure then affects only that object. `.of = {namespace, name}`. */
     cfgr_object_ref of;
     cfgr_on_error on_error;
-    /* Names of requests that must be ready first. Only with the strategy `graph`, and before a deletion,
-     * in cfgr_output_pre_terminate. */
+    /* Names of requests that must be ready first. Allowed only with the strategy `graph`, and in cfgr_output_pre_terminate. */
     cfgr_names depends_on;
-    /* When those that depend on it may go on. Only where there may be `depends_on`. */
+    /* When dependent requests may proceed. Allowed only where `depends_on` is. */
     cfgr_readiness ready_when;
-    /* How long one attempt may take; 0: as long as the sink says, which is 30 s. */
+    /* The timeout of one attempt. 0 selects the sink's timeout, which is 30 s. */
     uint64_t timeout_ms;
     /*
-     * For the config store and the secret store: the namespace whose partition is meant. NULL: the Configurator's own partition. A
-     * Configurator may name its own namespace only, and a ClusterConfigurator those that a rule of its capabilities names.
+     * For the config store and the secret store: the namespace that selects the partition, or NULL for the Configurator's own partition. A
+     * Configurator may name only its own namespace. A ClusterConfigurator may name the namespaces that a rule of its capabilities lists.
      */
     const char *partition;
-    /* The phase does not wait for it, and the host retries it by itself until a later one for the same target takes its place. Only for
-     * requests that change something. */
+    /*
+     * The phase does not wait for the request, and the host retries it until a later request for the same target replaces it. Only for
+     * requests that change something.
+     */
     bool is_declarative;
-    /* The host is not ready until it has succeeded for every object that existed at start. */
+    /* The host is not ready until this request has succeeded for every object that existed at startup. */
     bool bootstrap_dep;
-    /* Never sent a second time, even where the answer was lost. Refused in a chain: make the request one that may be sent again. */
+    /* The request is never sent twice, even if the response was lost. Refused in a chain: make the request safe to repeat instead. */
     bool once;
 } cfgr_request;
 
@@ -122,19 +129,19 @@ typedef struct cfgr_requests {
 } cfgr_requests;
 
 typedef enum cfgr_execute_strategy {
-    /* As CFGR_PARALLEL. */
+    /* Same as CFGR_PARALLEL. */
     CFGR_EXECUTE_UNSAID,
-    /* In order; the first failure that nothing catches (`on_error`, `group_by`) stops the rest. */
+    /* Sends the requests in order. The first failure that `on_error` or `group_by` does not catch stops the rest. */
     CFGR_SERIAL,
-    /* Side by side, within the configurator's concurrency limit. */
+    /* Sends the requests in parallel, within the Configurator's concurrency limit. */
     CFGR_PARALLEL,
-    /* Each when what it names in `depends_on` is ready. */
+    /* Sends each request when its dependencies in `depends_on` are ready. */
     CFGR_GRAPH,
 } cfgr_execute_strategy;
 
-/* What becomes of a failed request that has a `group_by` and says no `on_error`. */
+/* How the host handles a failed request that has a `group_by` and no `on_error`. */
 typedef enum cfgr_batch_error_strategy {
-    /* As CFGR_BATCH_CATCH_ERROR. */
+    /* Same as CFGR_BATCH_CATCH_ERROR. */
     CFGR_BATCH_UNSAID,
     /* Its result is left out of the group. */
     CFGR_BATCH_DROP_ERROR,
@@ -142,7 +149,7 @@ typedef enum cfgr_batch_error_strategy {
     CFGR_BATCH_CATCH_ERROR,
 } cfgr_batch_error_strategy;
 
-/* What a request asks for, of whichever store or server. */
+/* Converts an operation for any sink into the operation of a request. */
 #define CFGR_OPERATION(what)                             \
     _Generic((what),                                     \
         cfgr_kubernetes: cfgr_operation_of_kubernetes,   \
@@ -152,7 +159,7 @@ typedef enum cfgr_batch_error_strategy {
         cfgr_http_request: cfgr_operation_of_http,       \
         cfgr_extension: cfgr_operation_of_extension)(what)
 
-/* What the macro calls. */
+/* Used by the macro above. */
 cfgr_operation cfgr_operation_of_kubernetes(cfgr_kubernetes kubernetes);
 cfgr_operation cfgr_operation_of_config(cfgr_config config);
 cfgr_operation cfgr_operation_of_transaction(cfgr_transaction transaction);

@@ -1,4 +1,4 @@
-/* What a server answered to one request. */
+/* The result of one request. */
 #ifndef CONFIGURATOR_RESULT_H
 #define CONFIGURATOR_RESULT_H
 
@@ -16,7 +16,7 @@ typedef enum cfgr_sink {
     CFGR_SINK_EXTENSION,
 } cfgr_sink;
 
-/* What went wrong, in the words that every sink shares. */
+/* The kind of a failure. All sinks use the same kinds. */
 typedef enum cfgr_error_kind {
     CFGR_RETRY_EXCEED_LIMIT,
     CFGR_RESOURCE_GENERIC,
@@ -38,11 +38,11 @@ typedef struct cfgr_request_error {
     cfgr_error_kind kind;
     const char *message;
     bool retryable;
-    /* The server's own status: of HTTP, or the code of gRPC; 0: it has none. */
+    /* The server's HTTP status or gRPC code, or 0 if there is none. */
     uint16_t status;
 } cfgr_request_error;
 
-/* The answer of an HTTP endpoint. */
+/* The response of an HTTP endpoint. */
 typedef struct cfgr_http_response {
     uint16_t status;
     cfgr_headers headers;
@@ -51,24 +51,24 @@ typedef struct cfgr_http_response {
     size_t body_size;
 } cfgr_http_response;
 
-/* The value of the header of this name, in lower case; NULL where there is none. */
+/* Returns the value of the header with this lower-case name, or NULL if it is missing. */
 const char *cfgr_response_header(const cfgr_http_response *response, const char *name);
 
-/* The body as a document. A fatal error where it is no JSON. */
+/* Parses the body. Fails fatally if it is invalid JSON. */
 CFGR_MUST_USE const cfgr_error *cfgr_response_json(const cfgr_http_response *response, cfgr_json *json);
 
 typedef struct cfgr_result {
-    /* The request that this answers, or the entry of a set; tells the results of a group apart. */
+    /* The name of the request or set entry that this result belongs to. It distinguishes the results of a group. */
     const char *request_name;
     cfgr_sink sink;
     bool is_declarative;
-    /* What the server returned, as texts: one document for a `get` or a write, one for each item of a `list`; none for HTTP. */
+    /* The documents that the server returned, as JSON text: one for a `get` or a write, one per item for a `list`, and none for HTTP. */
     const char *const *objects;
     size_t object_count;
     const char *created_timestamp;
     /* NULL for a declarative request that has not finished. */
     const char *finished_timestamp;
-    /* NULL where the request succeeded. */
+    /* NULL if the request succeeded. */
     const cfgr_request_error *error;
     /* NULL unless the request went to an HTTP endpoint. */
     const cfgr_http_response *response;
@@ -80,25 +80,28 @@ typedef struct cfgr_results {
     size_t count;
 } cfgr_results;
 
-/* NULL where the request succeeded. Otherwise its error, with the name; fatal unless a retry may help. */
+/* Returns NULL if the request succeeded. Otherwise returns an error with the request's name. The error is fatal unless a retry may help. */
 CFGR_MUST_USE const cfgr_error *cfgr_result_succeeded(const cfgr_result *result);
 
 /*
- * The first document of the answer. When the request failed, its error, as cfgr_result_succeeded has it; fatal when the answer has no
- * document. Where absence is an ordinary answer, use cfgr_result_found.
+ * Reads the first document of the response. Fails like cfgr_result_succeeded if the request failed, and fatally if the response has no
+ * document. If the object may be absent, use cfgr_result_found.
  */
 CFGR_MUST_USE const cfgr_error *cfgr_result_object(const cfgr_result *result, cfgr_json *object);
 
-/* Every document of the answer, as an array: one for each item of a list. As cfgr_result_object, but no documents are an empty array. */
+/*
+ * Reads all documents of the response as an array, one per item of a list. Fails like cfgr_result_object, except that a response without
+ * documents gives an empty array.
+ */
 CFGR_MUST_USE const cfgr_error *cfgr_result_objects(const cfgr_result *result, cfgr_json *objects);
 
 /*
- * The first document of a `get`, or absent where the server has no such object: for requests with CFGR_CATCH_ERROR, whose target may be
- * absent. An error when the request failed for another reason.
+ * Reads the first document of a `get`, which is absent if the object does not exist. Use it for requests with CFGR_CATCH_ERROR whose target
+ * may be absent. Any other failure is an error.
  */
 CFGR_MUST_USE const cfgr_error *cfgr_result_found(const cfgr_result *result, cfgr_json *object);
 
-/* What an HTTP endpoint answered, whatever its status. Fatal when the request was none to an HTTP endpoint. */
+/* Reads the HTTP response, regardless of its status. Fails fatally if this was not an HTTP request. */
 CFGR_MUST_USE const cfgr_error *cfgr_result_response(const cfgr_result *result, const cfgr_http_response **response);
 
 #endif

@@ -12,38 +12,43 @@ typedef enum cfgr_secret_verb {
     CFGR_SECRET_DELETE,
 } cfgr_secret_verb;
 
-/* A request to the secret store; made by the functions below. */
+/* A request to the secret store. The functions below create it. */
 typedef struct cfgr_secret {
     cfgr_secret_verb verb;
     const char *name;
     /* A document, or NULL. */
     const char *value;
-    /* Of CFGR_SECRET_UPDATE: the version that is stored; 0: there is none. */
+    /* The stored version, for CFGR_SECRET_UPDATE. 0 means that the secret is absent. */
     uint64_t version;
 } cfgr_secret;
 
 /*
- * Reads the secret: `{"name", "version", "value"}`. Keep the value out of log lines, Events and statuses; the host redacts it there, and in
- * messages of faults, as a second line of defence.
+ * Reads the secret: `{"name", "version", "value"}`. Keep the value out of log lines, Events and statuses. The host redacts it there, and in
+ * fault messages, as a second line of defence.
  */
 cfgr_secret cfgr_secret_get(const char *name);
 
-/* Creates the secret with a value that the host generates; one that exists is success. */
+/* Creates the secret with a value that the host generates. The request also succeeds if it exists. */
 cfgr_secret cfgr_secret_create(const char *name);
 
-/* Creates the secret with this value; one that exists is success and keeps its value. A value that is absent is a mistake of the handler, and
- * ends the call: cfgr_null() is one. */
+/*
+ * Creates the secret with this value. If the secret exists, the request succeeds and the secret keeps its value. An absent value is a bug
+ * in the handler, and aborts the call. cfgr_null() is a valid value.
+ */
 cfgr_secret cfgr_secret_create_with(const char *name, cfgr_json value);
 
-/* Writes a value that the host generates in the place of this version; 0 stands for a secret that is absent. Another version is a
- * conflict. */
+/*
+ * Replaces this version with a value that the host generates. Use version 0 for an absent secret. A different stored version is a conflict.
+ */
 cfgr_secret cfgr_secret_update(const char *name, uint64_t version);
 
-/* Writes this value in the place of this version; 0 stands for a secret that is absent. Another version is a conflict, unless it has the
- * value already. A value that is absent is a mistake, as for cfgr_secret_create_with. */
+/*
+ * Replaces this version with this value. Use version 0 for an absent secret. A different stored version is a conflict, unless it already
+ * has this value. An absent value is a bug, as for cfgr_secret_create_with.
+ */
 cfgr_secret cfgr_secret_update_with(const char *name, uint64_t version, cfgr_json value);
 
-/* Deletes the secret. One that is absent is success. */
+/* Deletes the secret. The request also succeeds if it is absent. */
 cfgr_secret cfgr_secret_delete(const char *name);
 
 #endif
