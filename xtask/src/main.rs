@@ -1,6 +1,7 @@
 //! Development tasks: `cargo xtask …`.
 
 mod bench;
+mod book;
 mod controlplane;
 mod demo;
 mod guests;
@@ -40,6 +41,8 @@ enum Task {
     Test(test::Test),
     /// Check everything: format, lints, documentation, tests.
     Ci(test::Ci),
+    /// Build the documentation site, and print where it is.
+    Book(book::Book),
     /// Run benchmarks.
     Bench(bench::Bench),
     /// Start real servers: etcd, a Kubernetes control plane, Vault.
@@ -54,6 +57,7 @@ fn main() -> ExitCode {
         Task::Install(install) => install.run(),
         Task::Test(test) => test.run(),
         Task::Ci(ci) => ci.run(),
+        Task::Book(book) => book.run(),
         Task::Bench(bench) => bench.run(),
         Task::Controlplane(controlplane) => controlplane.run(),
         Task::Guests(guests) => guests.run(),

@@ -5,6 +5,7 @@ use std::thread::{self, ScopedJoinHandle};
 
 use anyhow::{Result, ensure};
 
+use crate::book::Book;
 use crate::languages::Tools;
 use crate::metadata::Metadata;
 use crate::{cargo, chainsaw, controlplane, debian, guests, java, kopf, languages, packages};
@@ -33,7 +34,7 @@ impl Test {
             "kubectl",
             &["version", "--client"],
             &["kubernetes-client"],
-            "a client that nobody here wrote",
+            "the tests use it as an independent client",
         )?;
         let tools = languages::tools()?;
         // Each build has long steps that use one processor or the network.
@@ -108,6 +109,7 @@ impl Ci {
             &["doc", "--workspace", "--no-deps"],
             &[("RUSTDOCFLAGS", "-D warnings")],
         )?;
+        Book::default().run()?;
         Test {}.run()
     }
 }

@@ -11,6 +11,7 @@ mod case;
 mod mistakes;
 mod scenarios;
 mod transcript;
+mod tutorials;
 mod walk;
 
 use std::path::{Path, PathBuf};

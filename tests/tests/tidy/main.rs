@@ -8,6 +8,7 @@
     reason = "tests"
 )]
 
+mod links;
 mod writing;
 
 use std::collections::BTreeSet;

@@ -24,7 +24,7 @@ const ALLOWED: [&str; 2] = [
 ];
 
 /// Returns the Rust files and the pages below a folder, without hidden folders and build outputs.
-fn files(folder: &Path) -> Vec<PathBuf> {
+pub fn files(folder: &Path) -> Vec<PathBuf> {
     let paths = fs::read_dir(folder)
         .unwrap()
         .map(|entry| entry.unwrap().path());
