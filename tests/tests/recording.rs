@@ -287,7 +287,7 @@ async fn runs_that_cannot_be_made_again_hold_up_no_others() -> Result<()> {
     assert!(text.contains("cannot read the module"), "{text}");
     assert!(
         text.ends_with(
-            "✗ 1 runs with 2 calls, 0 of them with a difference\n  1 runs could not be made again\n"
+            "✗ 1 runs with 2 calls, 0 of them with a difference\n  1 runs could not be replayed\n"
         ),
         "{text}"
     );
@@ -299,7 +299,7 @@ async fn runs_that_cannot_be_made_again_hold_up_no_others() -> Result<()> {
     let (status, text) = replay()?;
     assert_eq!(status, Some(1), "{text}");
     assert!(
-        text.contains("and not the module that was recorded"),
+        text.contains("which differs from the recorded module"),
         "{text}"
     );
     Ok(())

@@ -18,7 +18,7 @@ pub fn dir() -> Result<PathBuf> {
     match env::home_dir().filter(|home| !home.as_os_str().is_empty()) {
         Some(home) => Ok(home.join(".cache/configurator")),
         None => bail!(
-            "there is no home directory to keep builds in: set XDG_CACHE_HOME to an absolute path"
+            "cannot find a home directory for the build cache: set XDG_CACHE_HOME to an absolute path"
         ),
     }
 }
@@ -64,7 +64,7 @@ pub fn install(
         fs::remove_dir_all(&folder)
             .with_context(|| format!("cannot clear {}", folder.display()))?;
     }
-    fs::create_dir_all(&folder).with_context(|| format!("cannot make {}", folder.display()))?;
+    fs::create_dir_all(&folder).with_context(|| format!("cannot create {}", folder.display()))?;
     install(&folder)?;
     fs::write(stamp, digest)?;
     Ok(folder)

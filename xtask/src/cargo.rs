@@ -63,6 +63,6 @@ pub fn run_with(arguments: &[&str], variables: &[(&str, &str)]) -> Result<()> {
         .status()
         .with_context(|| format!("cannot run {line}"))?;
     eprintln!("xtask: {line}: {:.0?}", since.elapsed());
-    ensure!(status.success(), "{line} failed: its messages are above");
+    ensure!(status.success(), "{line} failed: see the output above");
     Ok(())
 }

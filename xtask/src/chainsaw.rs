@@ -64,7 +64,7 @@ pub fn program() -> Result<PathBuf> {
         .arg(&copy);
     ensure!(cp.status()?.success(), "cannot copy {}", source.display());
     std::fs::write(copy.join(SHIM.0), SHIM.1)?;
-    eprintln!("chainsaw: building with Go; the first time takes some minutes");
+    eprintln!("chainsaw: building with Go; the first build takes a few minutes");
     let mut go = Command::new("go");
     go.args([
         "build",
@@ -80,7 +80,7 @@ pub fn program() -> Result<PathBuf> {
         .current_dir(copy);
     ensure!(
         go.status()?.success(),
-        "cannot build chainsaw: the messages of Go are above"
+        "cannot build chainsaw: see the output of Go above"
     );
     Ok(program)
 }

@@ -91,7 +91,7 @@ impl Running {
             drop(input);
         });
         let status = self.child.wait()?;
-        ensure!(status.success(), "the servers ended: {status}");
+        ensure!(status.success(), "the servers exited: {status}");
         Ok(())
     }
 }
@@ -119,12 +119,15 @@ impl Servers {
             .stdout(Stdio::piped())
             .spawn()
             .context("cannot start the servers")?;
-        let stdout = child.stdout.take().context("the servers have no output")?;
+        let stdout = child
+            .stdout
+            .take()
+            .context("cannot read the output of the servers")?;
         let mut description = String::new();
         BufReader::new(stdout).read_line(&mut description)?;
         ensure!(
             !description.is_empty(),
-            "the servers did not start: their messages are above"
+            "the servers did not start: see the output above"
         );
         Ok(Running { description, child })
     }
@@ -221,7 +224,7 @@ fn program(source: &Path, folder: &Path, flags: &str) -> Result<PathBuf> {
         return Ok(path);
     }
     let since = Instant::now();
-    eprintln!("controlplane: building {name} with Go; the first time takes some minutes");
+    eprintln!("controlplane: building {name} with Go; the first build takes a few minutes");
     let aside = folder.join(format!(".{name}.{}", std::process::id()));
     let mut go = Command::new("go")
         .args(["build", "-v", "-trimpath", "-buildvcs=false", "-mod=readonly"])
@@ -240,9 +243,9 @@ fn program(source: &Path, folder: &Path, flags: &str) -> Result<PathBuf> {
         .stderr(Stdio::piped())
         .spawn()
         .context(
-            "the servers of the tests are Go programs, and `go` cannot be run: install Go 1.26 or later and put it on the PATH",
+            "cannot run `go`, which builds the test servers: install Go 1.26 or later and put it on the PATH",
         )?;
-    let said = BufReader::new(go.stderr.take().context("go has no output")?);
+    let said = BufReader::new(go.stderr.take().context("cannot read the output of go")?);
     let mut compiled = 0;
     for line in said.lines() {
         let line = line?;
@@ -261,7 +264,7 @@ fn program(source: &Path, folder: &Path, flags: &str) -> Result<PathBuf> {
     }
     ensure!(
         go.wait()?.success(),
-        "go could not build {name}: its messages are above"
+        "go could not build {name}: see the output above"
     );
     fs::rename(&aside, &path).with_context(|| format!("cannot write {}", path.display()))?;
     fs::write(&stamp, digest)?;

@@ -72,9 +72,9 @@ pub fn protoc() -> Result<()> {
         return Ok(());
     }
     let packages = ["protobuf-compiler", "libprotobuf-dev"];
-    let why = "it generates the client of etcd";
+    let why = "it generates the etcd client";
     if Path::new("/usr/bin/protoc").exists() && !includes.exists() {
-        return install(&packages, "Install the include files of protobuf.");
+        return install(&packages, "Install the protobuf include files.");
     }
     provide("protoc", &["--version"], &packages, why)
 }

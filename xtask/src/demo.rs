@@ -35,7 +35,7 @@ impl Demo {
             .first()
             .and_then(|module| module.parent())
             .context("there are no modules")?;
-        eprintln!("demo: building the host; the first time takes some minutes");
+        eprintln!("demo: building the host; the first build takes a few minutes");
         cargo::run(&[
             "build",
             "--package",
@@ -76,10 +76,7 @@ impl Demo {
         };
         removed.with_context(|| format!("cannot remove {}", data.display()))?;
         drop(servers);
-        ensure!(
-            status.success(),
-            "the demo did not go well: its messages are above"
-        );
+        ensure!(status.success(), "the demo failed: see the output above");
         let program = cache::target()?.join("debug/configurator");
         println!("\nThe tests of examples/testing, in virtual time:");
         let status = Command::new(&program)
@@ -88,7 +85,7 @@ impl Demo {
             .current_dir(&workspace)
             .status()
             .context("cannot run the tests of the demo")?;
-        ensure!(status.success(), "a test of the demo did not pass");
+        ensure!(status.success(), "a demo test failed");
         println!("\nTry next:");
         println!(
             "  {} run --data-dir demo-data --listen 127.0.0.1:6480 \\\n    --modules {} -f examples/shop/objects.yaml -f configurators/workload-config/configurator.yaml",

@@ -87,7 +87,7 @@ pub fn build(names: &[&str]) -> Result<Vec<PathBuf>> {
         .with_context(|| format!("cannot run {:?}", command.get_program()))?;
     ensure!(
         status.success(),
-        "cargo could not build {}: its messages are above",
+        "cargo could not build {}: see the output above",
         packages.join(", ")
     );
     step(&format!("built {}", packages.join(", ")), start);
@@ -160,7 +160,7 @@ pub fn build_others(tools: &Tools) -> Result<Vec<PathBuf>> {
             .stdout(Stdio::null())
             .status()
             .with_context(|| format!("cannot run {}", program.display()))?;
-        ensure!(built.success(), "{} could not be built", name.display());
+        ensure!(built.success(), "cannot build {}", name.display());
         step(&format!("built {}", name.display()), start);
         paths.push(output);
     }
@@ -186,13 +186,13 @@ fn componentize(guest: &Guest, cores: &Path, folder: &Path) -> Result<PathBuf> {
     let core = cores.join(format!("{}.wasm", guest.stem));
     let core = fs::read(&core).with_context(|| {
         format!(
-            "cannot read {}, which cargo should have made",
+            "cannot read {}, which cargo should have built",
             core.display()
         )
     })?;
     let bytes = match component::encode(&core, Imports::Nothing) {
         Ok(bytes) => bytes,
-        Err(error) => bail!("{} does not become a component: {error}", guest.package),
+        Err(error) => bail!("cannot convert {} to a component: {error}", guest.package),
     };
     let path = folder.join(format!("{}.wasm", guest.stem));
     component::write(&path, &bytes)?;
@@ -274,7 +274,7 @@ fn chosen(known: Vec<Guest>, names: &[&str]) -> Result<Vec<Guest>> {
         None => {
             let known: Vec<&str> = known.iter().map(|guest| guest.package.as_str()).collect();
             bail!(
-                "there is no guest `{name}`; there are: {}",
+                "unknown guest `{name}`; available guests: {}",
                 known.join(", ")
             )
         }
@@ -335,7 +335,7 @@ mod tests {
             1
         );
         let error = chosen(guests, &["workload"]).unwrap_err();
-        expect!["there is no guest `workload`; there are: hostile, workload-config"]
+        expect!["unknown guest `workload`; available guests: hostile, workload-config"]
             .assert_eq(&error.to_string());
     }
 }

@@ -18,7 +18,7 @@ const COPY: &str = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-
 /// # Errors
 /// Fails if a JDK or Maven is missing and cannot be installed, or if Maven fails.
 pub fn install() -> Result<PathBuf> {
-    let why = "a client of the tests is written in Java";
+    let why = "a test client is written in Java";
     debian::provide("javac", &["-version"], &["default-jdk-headless"], why)?;
     let project = cargo::workspace().join(PROJECT);
     let files = [project.clone()];

@@ -20,7 +20,7 @@ pub fn install() -> Result<PathBuf> {
         "python3",
         &["-m", "pip", "--version"],
         &["python3", "python3-pip"],
-        "a client of the tests is written in Python",
+        "a test client is written in Python",
     )?;
     let requirements = cargo::workspace().join(REQUIREMENTS);
     let files = [requirements.clone()];

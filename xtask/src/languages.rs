@@ -55,7 +55,7 @@ pub fn starlingmonkey() -> Result<PathBuf> {
     let script = modules.with_file_name("componentize.mjs");
     fs::copy(workspace.join(sources).join("componentize.mjs"), &script)?;
     let module = modules.with_file_name("starlingmonkey.wasm");
-    eprintln!("xtask: making {}", module.display());
+    eprintln!("xtask: creating {}", module.display());
     let mut node = Command::new("node");
     node.arg(script)
         .arg(workspace.join("configurators/workload-config/javascript/src/index.js"))
@@ -105,7 +105,7 @@ pub fn run(command: &mut Command) -> Result<()> {
         .with_context(|| format!("cannot run {:?}", command.get_program()))?;
     ensure!(
         status.success(),
-        "{:?} has failed: its messages are above",
+        "{:?} failed: see the output above",
         command.get_program()
     );
     Ok(())
@@ -137,7 +137,7 @@ pub fn test(tools: &Tools) -> Result<()> {
             eprintln!("xtask: testing {folder}");
             for mut command in commands {
                 let tested = run(command.current_dir(&path));
-                tested.with_context(|| format!("the tests of {folder}"))?;
+                tested.with_context(|| format!("the tests of {folder} failed"))?;
             }
         }
     }

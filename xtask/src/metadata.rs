@@ -40,7 +40,7 @@ impl Metadata {
             "cargo metadata failed:\n{}",
             String::from_utf8_lossy(&output.stderr)
         );
-        serde_json::from_slice(&output.stdout).context("cannot read the answer of cargo metadata")
+        serde_json::from_slice(&output.stdout).context("cannot parse the output of cargo metadata")
     }
 
     /// Returns the names of all integration tests, as `cargo test --test` takes them.

@@ -14,9 +14,9 @@ use crate::{cache, cargo};
 /// # Errors
 /// Fails if a package cannot be built, or lacks something that its users need. The tool's output appears above the error.
 pub fn check(tools: &Tools) -> Result<()> {
-    rust().context("the package of guest-sdk/rust")?;
-    javascript().context("the package of guest-sdk/javascript")?;
-    python(tools).context("the package of guest-sdk/python")
+    rust().context("cannot verify the package of guest-sdk/rust")?;
+    javascript().context("cannot verify the package of guest-sdk/javascript")?;
+    python(tools).context("cannot verify the package of guest-sdk/python")
 }
 
 fn rust() -> Result<()> {
@@ -31,7 +31,7 @@ fn rust() -> Result<()> {
     let listed = String::from_utf8_lossy(&listed.stdout);
     for file in ["LICENSE", "README.md", "wit/handler.wit"] {
         let is_there = listed.lines().any(|line| line == file);
-        ensure!(is_there, "{file} is not in it");
+        ensure!(is_there, "{file} is missing from the package");
     }
     Ok(())
 }
@@ -112,7 +112,11 @@ assert importlib.resources.files('configurator_sdk').joinpath('py.typed').is_fil
 
 fn holds(folder: &Path, file: impl AsRef<Path>) -> Result<()> {
     let path = folder.join(file);
-    ensure!(path.is_file(), "{} is not in it", path.display());
+    ensure!(
+        path.is_file(),
+        "{} is missing from the package",
+        path.display()
+    );
     Ok(())
 }
 
@@ -123,12 +127,12 @@ fn empty(name: &str) -> Result<PathBuf> {
         fs::remove_dir_all(&folder)
             .with_context(|| format!("cannot clear {}", folder.display()))?;
     }
-    fs::create_dir_all(&folder).with_context(|| format!("cannot make {}", folder.display()))?;
+    fs::create_dir_all(&folder).with_context(|| format!("cannot create {}", folder.display()))?;
     Ok(folder)
 }
 
 fn copy(from: &Path, to: &Path) -> Result<()> {
-    fs::create_dir_all(to).with_context(|| format!("cannot make {}", to.display()))?;
+    fs::create_dir_all(to).with_context(|| format!("cannot create {}", to.display()))?;
     for entry in fs::read_dir(from)? {
         let entry = entry?;
         let (path, copied) = (entry.path(), to.join(entry.file_name()));
@@ -145,7 +149,7 @@ fn packed(folder: &Path, extension: &str) -> Result<PathBuf> {
     let entries = folder.read_dir()?.flatten().map(|entry| entry.path());
     let mut found = entries.filter(|path| path.extension().is_some_and(|is| is == extension));
     let package = found.next();
-    package.with_context(|| format!("there is no .{extension} in {}", folder.display()))
+    package.with_context(|| format!("no .{extension} file found in {}", folder.display()))
 }
 
 #[cfg(test)]

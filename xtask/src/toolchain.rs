@@ -33,7 +33,7 @@ pub fn provide() -> Result<Toolchain> {
     let misses = debian_misses();
     ensure!(
         misses.is_empty(),
-        "the packages {packages} are installed, and yet {misses:?} is missing.\n{by_hand}"
+        "the packages {packages} are installed, but {misses:?} is still missing.\n{by_hand}"
     );
     Ok(Toolchain::find(&cargo::workspace())?)
 }

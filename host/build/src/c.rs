@@ -145,13 +145,13 @@ fn sources(folder: &Path, sdk: &Path) -> Result<Vec<PathBuf>, BuildError> {
     let mut sources = in_c(folder, Path::new(""));
     sources.extend(in_c(folder, Path::new("src")));
     if sources.is_empty() {
-        let why = "there is no source beside it or in src that ends in .c";
+        let why = "no .c source file found in this folder or in src";
         return Err(BuildError::manifest(manifest, why));
     }
     let of_sdk = in_c(folder, &sdk.join("src"));
     if of_sdk.is_empty() {
         let why = format!(
-            "the SDK is not in {}: say where it is, with `sdk`",
+            "the SDK is not in {}: set `sdk` to the path of the SDK",
             sdk.display()
         );
         return Err(BuildError::manifest(manifest, why));
@@ -196,8 +196,8 @@ fn compiler(workshop: &Workshop<'_>) -> Result<(Command, String), BuildError> {
         .collect();
     let zig = tool::find(&zigs).ok_or_else(|| BuildError::MissingTool {
         language: Language::C,
-        what: "zig, or a WASI SDK".to_owned(),
-        why: format!("zig is neither in {}, nor on the PATH", venv::PLACE),
+        what: "zig or a WASI SDK".to_owned(),
+        why: format!("zig was not found in {}, or on the PATH", venv::PLACE),
         install: INSTALL.to_owned(),
     })?;
     let version = answer(&zig, &["version"], folder).unwrap_or_default();
@@ -256,11 +256,11 @@ mod tests {
     fn what_is_missing_is_said() {
         check(
             &["README.md"],
-            expect!["FOLDER/module.toml: there is no source beside it or in src that ends in .c"],
+            expect!["FOLDER/module.toml: no .c source file found in this folder or in src"],
         );
         check(
             &["a.c"],
-            expect!["FOLDER/module.toml: the SDK is not in sdk: say where it is, with `sdk`"],
+            expect!["FOLDER/module.toml: the SDK is not in sdk: set `sdk` to the path of the SDK"],
         );
     }
 

@@ -61,7 +61,7 @@ pub fn encode(core: &[u8], imports: Imports) -> Result<Vec<u8>, String> {
     let component = encoder
         .module(core)
         .and_then(ComponentEncoder::encode)
-        .map_err(|error| format!("the core module does not fit the contract: {error:#}"))?;
+        .map_err(|error| format!("the core module does not match the contract: {error:#}"))?;
     check(&component, imports)?;
     Ok(component)
 }
@@ -73,7 +73,9 @@ pub fn encode(core: &[u8], imports: Imports) -> Result<Vec<u8>, String> {
 pub fn check(component: &[u8], imports: Imports) -> Result<(), String> {
     match wit_component::decode(component).map_err(|error| format!("{error:#}"))? {
         DecodedWasm::Component(resolve, world) => check_world(&resolve, world, imports),
-        DecodedWasm::WitPackage(..) => Err("it is a package of types without code".to_owned()),
+        DecodedWasm::WitPackage(..) => {
+            Err("it is a WIT package, which has types but no code".to_owned())
+        }
     }
 }
 
@@ -103,14 +105,14 @@ fn check_world(resolve: &Resolve, world: WorldId, allowed: Imports) -> Result<()
     if !strays.is_empty() {
         let strays = strays.join(", ");
         return Err(format!(
-            "it imports {strays}, and a module may import only {LOG}: find the dependency that wants it, and leave it out"
+            "it imports {strays}, but a module may import only {LOG}: find and remove the dependency that needs the import"
         ));
     }
     let mut exports = world.exports.keys();
     match exports.any(|key| resolve.name_world_key(key) == HANDLER) {
         true => Ok(()),
         false => Err(format!(
-            "it does not export {HANDLER}: declare its handlers as the SDK's documentation says"
+            "it does not export {HANDLER}: declare its handlers as described in the SDK documentation"
         )),
     }
 }
@@ -121,8 +123,7 @@ impl Metadata {
     /// # Errors
     /// Fails if the input is not a component, or a value is invalid as metadata.
     pub fn embed(&self, component: &[u8]) -> Result<Vec<u8>, String> {
-        let said =
-            |error: &dyn std::fmt::Display| format!("its metadata cannot be written: {error:#}");
+        let said = |error: &dyn std::fmt::Display| format!("cannot write its metadata: {error:#}");
         let mut add = AddMetadata::default();
         add.name = AddMetadataField::Set(self.name.clone());
         add.language = vec![self.language.clone()];
@@ -198,13 +199,13 @@ mod tests {
         check(
             "import files; import log; export handler;",
             expect![
-                "it imports configurator:handler/files@0.1.0, and a module may import only configurator:handler/log@0.1.0: find the dependency that wants it, and leave it out"
+                "it imports configurator:handler/files@0.1.0, but a module may import only configurator:handler/log@0.1.0: find and remove the dependency that needs the import"
             ],
         );
         check(
             "import now: func() -> u64; export handler;",
             expect![
-                "it imports now, and a module may import only configurator:handler/log@0.1.0: find the dependency that wants it, and leave it out"
+                "it imports now, but a module may import only configurator:handler/log@0.1.0: find and remove the dependency that needs the import"
             ],
         );
     }
@@ -214,7 +215,7 @@ mod tests {
         check(
             "import log;",
             expect![
-                "it does not export configurator:handler/handler@0.1.0: declare its handlers as the SDK's documentation says"
+                "it does not export configurator:handler/handler@0.1.0: declare its handlers as described in the SDK documentation"
             ],
         );
     }

@@ -9,7 +9,7 @@ use crate::language::Language;
 pub enum BuildError {
     /// The folder has no manifest of a supported language.
     #[error(
-        "{folder} is no module: it has none of {manifests}. `configurator new LANGUAGE NAME` makes one"
+        "{folder} is not a module: no manifest found; expected one of {manifests}. Create a module with `configurator new LANGUAGE NAME`"
     )]
     NoModule {
         /// The folder that was inspected.
@@ -18,9 +18,7 @@ pub enum BuildError {
         manifests: String,
     },
     /// The folder has manifests of several languages.
-    #[error(
-        "{folder} has manifests of several languages: {found}. Say which is meant, with `--language`"
-    )]
+    #[error("{folder} has manifests of several languages: {found}. Choose one with `--language`")]
     Ambiguous {
         /// The folder that was inspected.
         folder: PathBuf,
@@ -29,7 +27,7 @@ pub enum BuildError {
     },
     /// The name for a new module is invalid.
     #[error(
-        "{name:?} is no name for a module: lower-case letters, digits and hyphens, a letter first, at most {limit} characters"
+        "{name:?} is not a valid module name: start with a letter, and use only lower-case letters, digits and hyphens, at most {limit} characters"
     )]
     Name {
         /// The requested name.
@@ -39,7 +37,7 @@ pub enum BuildError {
     },
     /// The name for a new module is reserved in its language.
     #[error(
-        "{name:?} cannot be the name of a module in {language}, where it means something else: choose another, such as {name}-config"
+        "{name:?} is a reserved name in {language}: choose another module name, such as {name}-config"
     )]
     Reserved {
         /// The requested name.
@@ -48,7 +46,7 @@ pub enum BuildError {
         language: Language,
     },
     /// The folder for a new module is not empty.
-    #[error("{folder} is not empty: a new module needs a folder of its own")]
+    #[error("{folder} is not empty: create the module in a new or empty folder")]
     Taken {
         /// The folder.
         folder: PathBuf,
@@ -62,9 +60,7 @@ pub enum BuildError {
         message: String,
     },
     /// A program is missing.
-    #[error(
-        "to build a module in {language}, {what} is needed, and is not there: {why}\n{install}"
-    )]
+    #[error("cannot build a module in {language} without {what}: {why}\n{install}")]
     MissingTool {
         /// The language of the module.
         language: Language,
@@ -76,7 +72,7 @@ pub enum BuildError {
         install: String,
     },
     /// A program has failed. Its output is in [`output`](Self::Failed::output), and was also reported as progress.
-    #[error("`{command}` has failed ({status})")]
+    #[error("`{command}` failed ({status})")]
     Failed {
         /// The command that was run.
         command: String,
@@ -86,7 +82,7 @@ pub enum BuildError {
         output: String,
     },
     /// The compiler's output is not a valid module.
-    #[error("{what} does not become a module: {message}")]
+    #[error("cannot build a module from {what}: {message}")]
     Component {
         /// The name of the input that was compiled.
         what: String,
@@ -104,7 +100,7 @@ pub enum BuildError {
         source: std::io::Error,
     },
     /// The disk is full, or the user's quota is exhausted.
-    #[error("no space is left for {path}: {source}. Free some and try again")]
+    #[error("no space is left for {path}: {source}. Free some space and try again")]
     NoSpace {
         /// The path that could not be written.
         path: PathBuf,

@@ -176,7 +176,7 @@ pub(crate) fn build(workshop: &mut Workshop<'_>) -> Result<Compiled, BuildError>
 
 /// Returns the module with its runtime already started. Otherwise the startup would take most of the time of each call.
 fn started(workshop: &mut Workshop<'_>, name: &str, core: Vec<u8>) -> Result<Vec<u8>, BuildError> {
-    workshop.step("start of the runtime");
+    workshop.step("runtime initialization");
     let (started, written) =
         preinitialise(&core, READY).map_err(|message| workshop.refused(name, message))?;
     for line in written.lines() {
@@ -184,7 +184,7 @@ fn started(workshop: &mut Workshop<'_>, name: &str, core: Vec<u8>) -> Result<Vec
     }
     Ok(started.unwrap_or_else(|| {
         workshop.report_line(
-            "this version of Go seeds its generators only once: every call starts the runtime anew",
+            "this version of Go seeds its random number generators only once, so every call starts the runtime again",
         );
         core
     }))

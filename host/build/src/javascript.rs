@@ -130,7 +130,10 @@ fn node_modules(folder: &Path, given: Option<&Path>) -> Result<PathBuf, BuildErr
     Err(BuildError::MissingTool {
         language: Language::JavaScript,
         what: format!("the package {missing}"),
-        why: format!("it is in no node_modules of {} or above", folder.display()),
+        why: format!(
+            "it was not found in the node_modules of {} or a parent folder",
+            folder.display()
+        ),
         install: INSTALL_PACKAGES.to_owned(),
     })
 }
@@ -160,7 +163,7 @@ fn main_of(folder: &Path, main: Option<String>) -> Result<PathBuf, BuildError> {
         .ok_or_else(|| {
             let path = folder.join("package.json");
             let message = format!(
-                "there is no {}: `main` names the file that exports the handlers",
+                "cannot find {}: set `main` to the file that exports the handlers",
                 candidates.join(", ")
             );
             BuildError::manifest(path, message)
@@ -209,7 +212,7 @@ mod tests {
         let error = node_modules(root.path(), None).unwrap_err().to_string();
         let error = error.replace(&root.path().display().to_string(), "FOLDER");
         expect![[r#"
-            to build a module in JavaScript, the package componentize-qjs is needed, and is not there: it is in no node_modules of FOLDER or above
+            cannot build a module in JavaScript without the package componentize-qjs: it was not found in the node_modules of FOLDER or a parent folder
             npm install --save-dev componentize-qjs@0.4 esbuild"#]].assert_eq(&error);
     }
 
@@ -219,7 +222,7 @@ mod tests {
         let at = |name: &str| root.path().join(name);
         let error = main_of(root.path(), None).unwrap_err().to_string();
         assert!(
-            error.ends_with("`main` names the file that exports the handlers"),
+            error.ends_with("set `main` to the file that exports the handlers"),
             "{error}"
         );
         fs::write(at("index.js"), "").unwrap();

@@ -106,7 +106,9 @@ impl fmt::Display for Language {
 
 /// The error for an unsupported language.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} is none of rust, go, javascript, typescript, python, c")]
+#[error(
+    "{0:?} is not a supported language: use one of rust, go, javascript, typescript, python, c"
+)]
 pub struct UnknownLanguage(String);
 
 impl FromStr for Language {
@@ -159,13 +161,13 @@ mod tests {
         check(
             &["main.c"],
             expect![[
-                r#"FOLDER is no module: it has none of Cargo.toml, go.mod, package.json, pyproject.toml, module.toml. `configurator new LANGUAGE NAME` makes one"#
+                r#"FOLDER is not a module: no manifest found; expected one of Cargo.toml, go.mod, package.json, pyproject.toml, module.toml. Create a module with `configurator new LANGUAGE NAME`"#
             ]],
         );
         check(
             &["go.mod", "package.json"],
             expect![[
-                r#"FOLDER has manifests of several languages: go.mod, package.json. Say which is meant, with `--language`"#
+                r#"FOLDER has manifests of several languages: go.mod, package.json. Choose one with `--language`"#
             ]],
         );
     }

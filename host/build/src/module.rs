@@ -208,7 +208,9 @@ fn turn(work: &Path, progress: &mut dyn FnMut(Progress<'_>)) -> Result<File, Bui
     let path = work.join(".lock");
     let lock = File::create(&path).map_err(BuildError::file("make", &path))?;
     if lock.try_lock().is_err() {
-        progress(Progress::Step("another build of this folder ends first"));
+        progress(Progress::Step(
+            "waiting for another build of this folder to finish",
+        ));
         lock.lock().map_err(BuildError::file("lock", &path))?;
     }
     Ok(lock)

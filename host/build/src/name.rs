@@ -75,7 +75,7 @@ pub(crate) fn of_file(name: &str) -> Result<String, String> {
     let last = name.rsplit(['/', '\\']).next().unwrap_or_default();
     match last {
         "" | "." | ".." => Err(format!(
-            "the name {name:?} ends in nothing that a file can be called"
+            "the name {name:?} does not end in a valid file name"
         )),
         last => Ok(last.replace('-', "_")),
     }
@@ -105,7 +105,7 @@ mod tests {
         ] {
             assert!(check(bad, Language::Rust).is_err(), "{bad}");
         }
-        expect![[r#""../x" is no name for a module: lower-case letters, digits and hyphens, a letter first, at most 50 characters"#]]
+        expect![[r#""../x" is not a valid module name: start with a letter, and use only lower-case letters, digits and hyphens, at most 50 characters"#]]
             .assert_eq(&check("../x", Language::Rust).unwrap_err().to_string());
     }
 
@@ -118,14 +118,14 @@ mod tests {
             "class",
             Language::Python,
             expect![
-                "\"class\" cannot be the name of a module in Python, where it means something else: choose another, such as class-config"
+                "\"class\" is a reserved name in Python: choose another module name, such as class-config"
             ],
         );
         refused(
             "proc-macro",
             Language::Rust,
             expect![
-                "\"proc-macro\" cannot be the name of a module in Rust, where it means something else: choose another, such as proc-macro-config"
+                "\"proc-macro\" is a reserved name in Rust: choose another module name, such as proc-macro-config"
             ],
         );
         for (name, language) in [

@@ -62,7 +62,7 @@ pub(crate) fn preinitialise(core: &[u8], asked: &str) -> Result<(Option<Vec<u8>>
     });
     let output = String::from_utf8_lossy(&store.data().output).into_owned();
     if let Err(error) = started {
-        return Err(format!("its start fails: {error:#}\n{output}")
+        return Err(format!("initialization failed: {error:#}\n{output}")
             .trim_end()
             .to_owned());
     }
@@ -110,7 +110,7 @@ fn linker(module: &Module) -> wasmtime::Result<Linker<World>> {
     for import in module.imports() {
         let ExternType::Func(kind) = import.ty() else {
             return Err(wasmtime::Error::msg(format!(
-                "it imports {}, which is no function",
+                "it imports {}, which is not a function",
                 import.name()
             )));
         };
@@ -143,7 +143,7 @@ fn fill(kind: &FuncType, errno: i32, out: &mut [Val]) {
 /// do nothing.
 fn answer(name: &str, caller: &mut Caller<'_, World>, values: &[Val]) -> wasmtime::Result<i32> {
     let Some(Extern::Memory(memory)) = caller.get_export("memory") else {
-        return Err(wasmtime::Error::msg("it has no memory"));
+        return Err(wasmtime::Error::msg("it does not export a memory"));
     };
     let at = |index: usize| match values.get(index) {
         Some(Val::I32(value)) => value.cast_unsigned() as usize,
@@ -172,7 +172,7 @@ fn answer(name: &str, caller: &mut Caller<'_, World>, values: &[Val]) -> wasmtim
             memory.write(caller, at(3), &written.to_le_bytes())?;
         }
         "proc_exit" => {
-            let message = format!("it ends itself with exit status {}", at(0));
+            let message = format!("it exited with status {}", at(0));
             return Err(wasmtime::Error::msg(message));
         }
         _ => return Ok(BAD_FILE),
@@ -244,7 +244,7 @@ impl InstanceState for Started {
     async fn memory_contents(&mut self, name: &str, contents: impl FnOnce(&[u8]) + Send) {
         match self.instance.get_memory(&mut self.store, name) {
             Some(memory) => contents(memory.data(&self.store)),
-            None => panic!("there is no memory {name}"),
+            None => panic!("cannot find the memory {name}"),
         }
     }
 }
@@ -338,15 +338,13 @@ mod tests {
         );
         let error = preinitialise(&failing, "ready").unwrap_err();
         assert!(error.ends_with("\nsorry"), "{error}");
-        assert!(
-            error.contains("it ends itself with exit status 2"),
-            "{error}"
-        );
+        assert!(error.contains("it exited with status 2"), "{error}");
     }
 
     #[test]
     fn what_has_no_start_is_refused() {
         let error = preinitialise(&core(READY), "ready").unwrap_err();
-        expect!["its start fails: failed to find function export `_initialize`"].assert_eq(&error);
+        expect!["initialization failed: failed to find function export `_initialize`"]
+            .assert_eq(&error);
     }
 }

@@ -142,7 +142,7 @@ fn program(venvs: &[PathBuf]) -> Result<PathBuf, BuildError> {
     tool::find(&candidates).ok_or_else(|| BuildError::MissingTool {
         language: Language::Python,
         what: "componentize-py".to_owned(),
-        why: format!("it is neither in {}, nor on the PATH", venv::PLACE),
+        why: format!("it was not found in {}, or on the PATH", venv::PLACE),
         install: INSTALL.to_owned(),
     })
 }

@@ -42,7 +42,7 @@ pub(crate) fn build(workshop: &mut Workshop<'_>) -> Result<Compiled, BuildError>
     let package = manifest.package.ok_or_else(|| {
         BuildError::manifest(
             &path,
-            "it is that of a workspace: name the folder of one of its crates",
+            "this is a workspace manifest: specify the folder of one of its crates",
         )
     })?;
     let toolchain = Toolchain::find(&folder)?;
@@ -69,7 +69,7 @@ pub(crate) fn build(workshop: &mut Workshop<'_>) -> Result<Compiled, BuildError>
     let (core, version) = made.next().ok_or_else(|| {
         BuildError::manifest(
             &path,
-            "it makes no WebAssembly: under [lib], it needs crate-type = [\"cdylib\"]",
+            "the crate produces no WebAssembly file: under [lib], set crate-type = [\"cdylib\"]",
         )
     })?;
     let core = fs::read(&core).map_err(BuildError::file("read", &core))?;

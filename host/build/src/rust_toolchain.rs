@@ -119,7 +119,7 @@ impl std::fmt::Display for Toolchain {
 
 fn missing(rustc: &str, is_there: bool) -> BuildError {
     let (why, rustup) = match is_there {
-        true => (format!("{rustc} has no such target"), ""),
+        true => (format!("{rustc} does not have this target installed"), ""),
         false => (
             format!("{rustc} cannot be run"),
             "see https://rustup.rs, and then: ",
@@ -127,7 +127,7 @@ fn missing(rustc: &str, is_there: bool) -> BuildError {
     };
     BuildError::MissingTool {
         language: Language::Rust,
-        what: format!("rustc with the target {TARGET}"),
+        what: format!("rustc and the target {TARGET}"),
         why,
         install: format!(
             "{rustup}rustup target add {TARGET}\nor, on Debian: sudo apt-get install {}",
@@ -191,12 +191,12 @@ mod tests {
     #[test]
     fn what_is_missing_can_be_installed() {
         expect![[r#"
-            to build a module in Rust, rustc with the target wasm32-unknown-unknown is needed, and is not there: rustc has no such target
+            cannot build a module in Rust without rustc and the target wasm32-unknown-unknown: rustc does not have this target installed
             rustup target add wasm32-unknown-unknown
             or, on Debian: sudo apt-get install rustc-web cargo-web rust-web-src lld-19"#]]
         .assert_eq(&missing("rustc", true).to_string());
         expect![[r#"
-            to build a module in Rust, rustc with the target wasm32-unknown-unknown is needed, and is not there: rustc cannot be run
+            cannot build a module in Rust without rustc and the target wasm32-unknown-unknown: rustc cannot be run
             see https://rustup.rs, and then: rustup target add wasm32-unknown-unknown
             or, on Debian: sudo apt-get install rustc-web cargo-web rust-web-src lld-19"#]]
         .assert_eq(&missing("rustc", false).to_string());

@@ -95,7 +95,7 @@ fn add(segments: &mut Vec<Segment>, gap: usize, start: usize, bytes: &[u8]) {
 fn place(offset: &wasmparser::ConstExpr<'_>) -> Result<usize, String> {
     match offset.get_operators_reader().read() {
         Ok(Operator::I32Const { value }) => Ok(value.cast_unsigned() as usize),
-        _ => Err("a segment begins at no number of 32 bits".to_owned()),
+        _ => Err("the offset of a data segment is not a 32-bit constant".to_owned()),
     }
 }
 

@@ -128,7 +128,7 @@ mod tests {
         command.args(["-c", "echo out; echo 'a.c:1: no' >&2; exit 3"]);
         let error = run(&mut command, &mut |line| told.push(line.to_owned())).unwrap_err();
         assert_eq!(told, ["a.c:1: no"]);
-        expect!["`sh -c echo out; echo 'a.c:1: no' >&2; exit 3` has failed (exit status: 3)"]
+        expect!["`sh -c echo out; echo 'a.c:1: no' >&2; exit 3` failed (exit status: 3)"]
             .assert_eq(&error.to_string());
         let BuildError::Failed { output, .. } = error else {
             panic!("{error}")
@@ -141,7 +141,7 @@ mod tests {
         let candidates = ["no-such-compiler", "nor-this"].map(PathBuf::from);
         let error = need(Language::C, "a C compiler", &candidates, "pip install zig").unwrap_err();
         expect![[r#"
-            to build a module in C, a C compiler is needed, and is not there: neither no-such-compiler nor nor-this can be run
+            cannot build a module in C without a C compiler: neither no-such-compiler nor nor-this can be run
             pip install zig"#]]
         .assert_eq(&error.to_string());
     }

@@ -132,7 +132,7 @@ pub async fn ask(
     executes: bool,
 ) -> Result<Preview> {
     let path = path_of(settings).context(
-        "a running host makes the plan: name it with --data-dir, --admin-socket or --config",
+        "planning requires a running host; specify it with --data-dir, --admin-socket or --config",
     )?;
     let stream = UnixStream::connect(&path).await.with_context(|| {
         format!(
@@ -158,7 +158,7 @@ pub async fn ask(
     };
     let answer = tokio::time::timeout(deadline, exchange)
         .await
-        .context("the host does not answer")??;
+        .context("the host does not respond")??;
     serde_json::from_slice::<Result<Preview, String>>(&answer)?
         .map_err(|message| anyhow!("{}", Escaped(message)))
 }

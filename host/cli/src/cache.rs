@@ -83,7 +83,7 @@ impl CacheFolderArgs {
 /// Fails if the folder is unusable or a file cannot be removed.
 pub fn cache(args: &CacheArgs) -> anyhow::Result<ExitCode> {
     let cache = args.folder.open()?;
-    let modules = cache.list().context("the cache cannot be read")?;
+    let modules = cache.list().context("cannot read the cache")?;
     match &args.command {
         Command::List(output) => {
             let listing = Listing {
@@ -135,7 +135,7 @@ pub fn cache(args: &CacheArgs) -> anyhow::Result<ExitCode> {
             }
             for module in &gone {
                 let removed = cache.remove(module);
-                removed.with_context(|| format!("{} cannot be removed", module.file))?;
+                removed.with_context(|| format!("cannot remove {}", module.file))?;
                 anstream::println!(
                     "{} {:>10} {} removed",
                     named(module),

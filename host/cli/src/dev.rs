@@ -61,7 +61,7 @@ pub fn dev(args: DevArgs) -> anyhow::Result<ExitCode> {
     let declaration = folder.join(DECLARATION);
     anyhow::ensure!(
         declaration.is_file(),
-        "{} is not there: it declares what the module is for, and `configurator new` makes one",
+        "{} does not exist; it declares the Configurator that runs the module. Create one with `configurator new`",
         declaration.display()
     );
     check_source(&declaration)?;
@@ -81,7 +81,7 @@ pub fn dev(args: DevArgs) -> anyhow::Result<ExitCode> {
     let mut workbench = Workbench::new(folder, language, made, functions.clone())?;
     // The host has nothing to run until the first build succeeds.
     while !workbench.work()? {
-        anyhow::ensure!(workbench.wait(&changed), "its folder cannot be watched");
+        anyhow::ensure!(workbench.wait(&changed), "cannot watch the module's folder");
     }
     run.with_module(
         WatchedManifest {
@@ -117,7 +117,7 @@ fn check_source(declaration: &Path) -> anyhow::Result<()> {
         let has = |name: &str| manifest.object.pointer(name).is_some();
         anyhow::ensure!(
             has("/spec/module/file") && !has("/spec/module/digest"),
-            "{}: spec.module has to be `{{file: …}}`, without a digest: `dev` runs what it builds. Where other hosts have the module from is for their manifest",
+            "{}: spec.module must be `{{file: …}}` without a digest, because `dev` runs the module that it builds. Use a separate manifest for other module sources",
             declaration.display()
         );
     }
@@ -176,8 +176,8 @@ impl Workbench {
             }
             Err(error @ (BuildError::Failed { .. } | BuildError::Manifest { .. })) => {
                 let then = match self.has_built {
-                    true => "what was built before goes on running",
-                    false => "it runs when it has been built",
+                    true => "the previous build keeps running",
+                    false => "the module starts after the first successful build",
                 };
                 anstream::eprintln!("{BAD}✗{BAD:#} {error}; {then}");
                 Ok(false)
@@ -202,7 +202,7 @@ impl Workbench {
             ),
             Ok((passed, 0)) => anstream::println!("{GOOD}✓{GOOD:#} {passed} scenarios"),
             Ok((passed, failed)) => anstream::println!(
-                "{BAD}✗{BAD:#} {failed} of {} scenarios; when this is what you want: configurator simulate {} --update",
+                "{BAD}✗{BAD:#} {failed} of {} scenarios; to accept the new results, run: configurator simulate {} --update",
                 passed + failed,
                 self.build.folder.display()
             ),

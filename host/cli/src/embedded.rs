@@ -59,7 +59,7 @@ pub async fn open_api(settings: &Settings, background: Background) -> anyhow::Re
     };
     ApiServer::open(store, api_options(settings, background))
         .await
-        .context("the embedded API cannot be opened")
+        .context("cannot open the embedded API")
 }
 
 fn api_options(settings: &Settings, background: Background) -> ApiServerOptions {
@@ -111,7 +111,7 @@ fn make_folder(folder: &Path) -> anyhow::Result<()> {
         .recursive(true)
         .mode(0o700)
         .create(folder)
-        .with_context(|| format!("cannot make the data folder {}", folder.display()))
+        .with_context(|| format!("cannot create the data folder {}", folder.display()))
 }
 
 /// Returns the key of the store at `sealed`. Generates a missing key, unless the store already exists.
@@ -122,12 +122,14 @@ fn sealing_key(settings: &Settings, sealed: &Path) -> anyhow::Result<SealingKey>
     let file: PathBuf = match &settings.secret_key_file {
         Some(file) => file.clone(),
         None => user_folder("XDG_CONFIG_HOME", ".config")
-            .context("there is no home folder to keep the key of the secret store in; give --secret-key-file")?
+            .context(
+                "no home folder found to store the key of the secret store; pass --secret-key-file",
+            )?
             .join("secret.key"),
     };
     if sealed.exists() && !file.exists() {
         anyhow::bail!(
-            "{} is sealed with a key that was in {}, which is gone: put the key back, or move the store away to start with an empty one",
+            "{} is sealed with the key from {}, which is missing; restore the key, or move the store elsewhere to start with an empty one",
             sealed.display(),
             file.display()
         );

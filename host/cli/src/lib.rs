@@ -257,7 +257,7 @@ fn key_of(text: &str) -> anyhow::Result<ObjectRef> {
             name: name.to_owned(),
         }),
         _ => anyhow::bail!(
-            "{text:?} names no Configurator: write NAMESPACE/NAME, or NAME of a ClusterConfigurator"
+            "{text:?} is not a valid Configurator name; use NAMESPACE/NAME, or NAME for a ClusterConfigurator"
         ),
     }
 }

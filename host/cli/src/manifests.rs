@@ -108,7 +108,7 @@ fn read_file(file: &Path, manifests: &mut Vec<Manifest>) -> anyhow::Result<()> {
     let text =
         std::fs::read_to_string(file).with_context(|| format!("cannot read {}", file.display()))?;
     let documents: Vec<Value> = serde_saphyr::from_multiple(&text)
-        .map_err(|error| anyhow::anyhow!("{} is no YAML: {error}", file.display()))?;
+        .map_err(|error| anyhow::anyhow!("{} is not valid YAML: {error}", file.display()))?;
     for document in documents {
         let items = match document.get("items") {
             Some(Value::Array(items)) if document.get("kind") == Some(&"List".into()) => {
@@ -125,7 +125,7 @@ fn read_file(file: &Path, manifests: &mut Vec<Manifest>) -> anyhow::Result<()> {
                 || objects::text(&manifest.object, "/apiVersion").is_empty()
             {
                 bail!(
-                    "{} holds something without apiVersion and kind",
+                    "{} contains a document without apiVersion and kind",
                     file.display()
                 );
             }
@@ -221,7 +221,7 @@ async fn apply_crd(client: &Client, object: Value) -> anyhow::Result<()> {
     match apply_one(client, &manifest).await {
         Err(error) if live.is_some() && is_forbidden(&error) => {
             tracing::warn!(
-                "the cluster has another CustomResourceDefinition of the {kind} than `configurator crds` prints, and this host may not change it"
+                "the cluster's CustomResourceDefinition for {kind} differs from the output of `configurator crds`, and this host lacks permission to update it"
             );
             Ok(())
         }
@@ -292,7 +292,7 @@ pub fn schema_of(definition: &Value) -> anyhow::Result<Schema> {
         .unwrap_or(Value::Null);
     Schema::from_crd(&schema).map_err(|errors| {
         let texts: Vec<String> = errors.iter().map(ToString::to_string).collect();
-        anyhow::anyhow!("a built-in schema has mistakes: {}", texts.join("; "))
+        anyhow::anyhow!("a built-in schema is invalid: {}", texts.join("; "))
     })
 }
 

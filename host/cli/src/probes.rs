@@ -27,7 +27,7 @@ pub async fn serve(
         .await
         .map_err(|error| {
             anyhow::anyhow!(
-                "metrics and health cannot be served at {address}: {error}. Choose another address with --metrics-listen"
+                "cannot serve metrics and health at {address}: {error}. Choose another address with --metrics-listen"
             )
         })?;
     let at = listener.local_addr()?;
@@ -45,7 +45,7 @@ pub async fn serve(
                 (StatusCode::OK, "ok\n".to_owned()).into_response()
             } else {
                 let text = format!(
-                    "not ready: waits for {}\n",
+                    "not ready: waiting for {}\n",
                     match trouble.or(report.watch_error) {
                         Some(error) => format!("the cluster: {error}"),
                         None if waiting.is_empty() => "the first listing".into(),

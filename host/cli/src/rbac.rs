@@ -138,11 +138,11 @@ async fn watched(client: &Client, watch: &Watch) -> anyhow::Result<WatchedResour
     let kind = GroupVersionKind::gvk(&watch.group, &watch.version, &watch.kind);
     let (resource, capabilities) = match discovery::pinned_kind(client, &kind).await {
         Err(error) if objects::is_missing(&error) => bail!(
-            "the kind {} in {} is not known here: give the file with its CustomResourceDefinition too, or --kubeconfig",
+            "unknown kind {} in {}; also pass the file with its CustomResourceDefinition, or pass --kubeconfig",
             watch.kind,
             api_version(&watch.group, &watch.version)
         ),
-        found => found.context("the cluster cannot be asked for its kinds")?,
+        found => found.context("cannot discover the cluster's kinds")?,
     };
     Ok(WatchedResource::of(&resource, &capabilities))
 }

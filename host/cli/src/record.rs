@@ -127,7 +127,7 @@ fn to_scenario(
     fs::write(output, text).with_context(|| format!("cannot write {}", output.display()))?;
     anstream::println!("{NAME}{}{NAME:#}", output.display());
     anstream::println!(
-        "{FAINT}read it, then record what it does with `configurator simulate {} --update`{FAINT:#}",
+        "{FAINT}review it, then create its golden file with `configurator simulate {} --update`{FAINT:#}",
         output.display()
     );
     Ok(ExitCode::SUCCESS)

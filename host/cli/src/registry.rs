@@ -71,13 +71,15 @@ pub fn push(args: &PushArgs) -> anyhow::Result<ExitCode> {
     let module = &args.module;
     let bytes = fs::read(module).with_context(|| {
         let hint = match module.is_dir() {
-            true => "; a folder is built to a module by `configurator build`",
+            true => "; to build a module from a folder, run `configurator build`",
             false => "",
         };
         format!("cannot read {}{hint}", module.display())
     })?;
     if let Some(digest) = args.reference.digest() {
-        bail!("what is pushed gets the digest that it has: name a tag instead of {digest}");
+        bail!(
+            "cannot push to a digest, because the content determines it; specify a tag instead of {digest}"
+        );
     }
     let key = args
         .sign_key
@@ -96,9 +98,9 @@ pub fn push(args: &PushArgs) -> anyhow::Result<ExitCode> {
     })?;
     let artifact = artifact.map_err(|error| {
         let hint = match &error {
-            RegistryError::Missing => "; the registry may want the repository to be made first",
+            RegistryError::Missing => "; you may need to create the repository first",
             RegistryError::Failing { .. } => {
-                "; where that stays so, the registry may have no space left"
+                "; if this persists, the registry may have no space left"
             }
             _ => "",
         };
@@ -157,7 +159,7 @@ async fn verify(
     match is_signed(&digest, &signatures, signers) {
         true => Ok(()),
         false => Err(RegistryError::Refused(format!(
-            "none of its {} signatures is by the owner of a key that was given",
+            "none of its {} signatures matches any of the given keys",
             signatures.len()
         ))),
     }
@@ -226,7 +228,7 @@ fn stored_login(reference: &Reference) -> anyhow::Result<Option<Login>> {
             Ok(None) => {}
             Ok(login) => return Ok(login),
             Err(error @ LoginError::Elsewhere { .. }) => bail!(
-                "{}: {error}: log in with --username, or write the login to a file of its own and name that in REGISTRY_AUTH_FILE",
+                "{}: {error}; log in with --username, or save the credentials in a separate file and set REGISTRY_AUTH_FILE to its path",
                 file.display()
             ),
             Err(error) => return Err(error).context(file.display().to_string()),
@@ -260,7 +262,7 @@ fn unwritten(output: &Path, error: std::io::Error) -> anyhow::Error {
     let error = anyhow::Error::new(error);
     error.context(match kind {
         StorageFull | QuotaExceeded | FileTooLarge => {
-            format!("no space is left for {output}: free some, or name another place by --output")
+            format!("no space is left for {output}; free some space, or choose another location with --output")
         }
         _ => format!("cannot write {output}"),
     })
@@ -284,10 +286,10 @@ fn named(error: &RegistryError, registry: &Registry, hint: &str) -> anyhow::Erro
     let hint = match (error, registry.has_login()) {
         (RegistryError::Unauthorized | RegistryError::Forbidden, false) => format!("; {log_in}"),
         (RegistryError::Unauthorized, true) => {
-            format!("; the login that there is was not taken: {log_in}")
+            format!("; the registry rejected the credentials: {log_in}")
         }
         (RegistryError::Forbidden, true) => {
-            "; the login that there is has it not: ask the owner of the repository for the right"
+            "; the credentials lack permission: ask the owner of the repository for access"
                 .to_owned()
         }
         _ => hint.to_owned(),

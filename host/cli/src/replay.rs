@@ -89,7 +89,7 @@ pub(super) fn find(folder: &Path) -> anyhow::Result<Vec<PathBuf>> {
     let found = Recording::find(folder)?;
     anyhow::ensure!(
         !found.is_empty(),
-        "there are no recordings in {}: `configurator run --record DIR` makes them",
+        "there are no recordings in {}; create them with `configurator run --record DIR`",
         folder.display()
     );
     Ok(found)
@@ -160,11 +160,11 @@ impl ReplayTotals {
         );
         if *not_compared > 0 {
             anstream::println!(
-                "  {WAITING}{not_compared} calls are not compared: a limit of the machine was exceeded{WAITING:#}"
+                "  {WAITING}{not_compared} calls are not compared: they exceeded a resource limit{WAITING:#}"
             );
         }
         if *unread > 0 {
-            anstream::println!("  {BAD}{unread} runs could not be made again{BAD:#}");
+            anstream::println!("  {BAD}{unread} runs could not be replayed{BAD:#}");
         }
     }
 }
@@ -180,7 +180,7 @@ pub(super) fn recorded(
     match found == digest {
         true => Ok(module),
         false => Err(format!(
-            "{} is {found}, and not the module that was recorded",
+            "{} has the digest {found}, which differs from the recorded module",
             file.display()
         )),
     }

@@ -397,7 +397,7 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
         let number = objects.len();
         if let Err(error) = manifests::apply(&cluster::with_retries(&client), objects).await {
             stop.cancel();
-            running.await.context("the host broke off")?;
+            running.await.context("the host stopped unexpectedly")?;
             return Err(error);
         }
         if is_person {
@@ -434,7 +434,7 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
         {
             tracing::warn!(
                 configurator = name,
-                "this host does not run the Configurator: its `namespaces` or `selector` leave it out"
+                "this host does not run the Configurator: its `namespaces` or `selector` setting excludes it"
             );
         }
     };
@@ -450,15 +450,17 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
         () = signals.next() => {}
     }
     if is_person && !args.until_settled {
-        anstream::println!("{FAINT}stopping; a second signal stops at once{FAINT:#}");
+        anstream::println!("{FAINT}stopping; a second signal stops immediately{FAINT:#}");
     }
     stop.cancel();
     tokio::select! {
-        ended = running => ended.context("the host broke off")?,
+        ended = running => ended.context("the host stopped unexpectedly")?,
         () = signals.next() => tasks.abort(),
     }
     if let Some(serving) = serving {
-        serving.await.context("the embedded API broke off")?;
+        serving
+            .await
+            .context("the embedded API stopped unexpectedly")?;
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -481,7 +483,7 @@ async fn define(
         };
         let error = format!("{url}: {}", objects::explained(error.as_ref()));
         if trouble.borrow().as_ref() != Some(&error) {
-            tracing::warn!(error, "the cluster cannot be used yet; it is tried again");
+            tracing::warn!(error, "the cluster is not available yet; retrying");
         }
         trouble.send_replace(Some(error));
         tokio::time::sleep(wait).await;
@@ -570,7 +572,7 @@ fn recorder(settings: &Settings) -> anyhow::Result<Option<Recorder>> {
     };
     if let Some(folder) = &settings.record {
         make_folder(folder)
-            .with_context(|| format!("runs cannot be recorded in {}", folder.display()))?;
+            .with_context(|| format!("cannot record runs in {}", folder.display()))?;
         return open(folder.clone()).map(Some);
     }
     let own = |folder: &PathBuf| Ok(open(folder.join("recordings"))?.where_asked());
@@ -629,7 +631,7 @@ fn module_sources(
             let registries = registries.copies(copies.clone());
             return Ok(sources.registries(registries).copies(copies));
         }
-        Some(Err(error)) => tracing::warn!("no copies of modules are kept: {error}"),
+        Some(Err(error)) => tracing::warn!("cannot keep local copies of modules: {error}"),
         None => {}
     }
     Ok(sources.registries(registries))

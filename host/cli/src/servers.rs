@@ -98,8 +98,7 @@ pub fn check(settings: &Settings) -> anyhow::Result<()> {
     if scope(settings)?.is_limited() {
         anyhow::ensure!(
             settings.sharding.shards.is_some() && settings.sharding.name.is_some(),
-            "namespaces, selector: hosts claim the Configurators that they run by Leases, so that no other runs them: set sharding.shards, and \
-             sharding.name to a name for the hosts with this scope"
+            "namespaces, selector: these settings require sharding, because hosts claim their Configurators with Leases; set sharding.shards, and set sharding.name to a name for the hosts with this scope"
         );
     }
     if settings.sharding.shards.is_none() {
@@ -107,16 +106,15 @@ pub fn check(settings: &Settings) -> anyhow::Result<()> {
     }
     anyhow::ensure!(
         settings.is_cluster(),
-        "sharding.shards: hosts share the objects of a cluster: give --kubeconfig or --in-cluster"
+        "sharding.shards: sharding requires a cluster; pass --kubeconfig or --in-cluster"
     );
     anyhow::ensure!(
         !settings.etcd.endpoints.is_empty(),
-        "sharding.shards: hosts that share objects need one config store: give --etcd-endpoint"
+        "sharding.shards: sharding requires a shared config store; pass --etcd-endpoint"
     );
     anyhow::ensure!(
         settings.vault.is_some(),
-        "sharding.shards: hosts that share objects need one secret store, and the embedded one belongs to one host. Each host would \
-         generate secrets of its own, and reject the states that the others have sealed: set vault.addresses and vault.auth"
+        "sharding.shards: sharding requires a shared secret store, but the embedded store belongs to one host. Each host would generate its own secrets and reject the states that other hosts sealed; set vault.addresses and vault.auth"
     );
     Ok(())
 }
@@ -178,7 +176,7 @@ fn default_host_name() -> String {
 pub async fn cluster_config(settings: &Settings) -> anyhow::Result<kube::Config> {
     if settings.kubeconfig.is_none() {
         return kube::Config::incluster()
-            .context("this is no Pod with a service account: give --kubeconfig");
+            .context("not running in a Pod with a service account; pass --kubeconfig");
     }
     let connection = ConnectionArgs {
         kubeconfig: settings.kubeconfig.clone(),
@@ -199,7 +197,7 @@ pub fn etcd(settings: &EtcdSettings) -> anyhow::Result<Option<EtcdConfigStore>> 
     let certificate = match (&settings.cert, &settings.key) {
         (Some(cert), Some(key)) => Some((cert.clone(), key.clone())),
         (None, None) => None,
-        _ => anyhow::bail!("etcd.cert and etcd.key belong together: give both"),
+        _ => anyhow::bail!("etcd.cert and etcd.key must be set together"),
     };
     let user = match &settings.user {
         None => None,
@@ -208,7 +206,9 @@ pub fn etcd(settings: &EtcdSettings) -> anyhow::Result<Option<EtcdConfigStore>> 
                 settings.password.as_deref(),
                 settings.password_file.as_deref(),
             )?
-            .with_context(|| format!("etcd.user is {user}: give etcd.password_file"))?;
+            .with_context(|| {
+                format!("etcd.user is {user}, but no password is set; set etcd.password_file")
+            })?;
             Some((user.clone(), password))
         }
     };

@@ -354,12 +354,15 @@ fn explained(error: figment::Error) -> anyhow::Error {
             let all = all.iter().map(String::as_str);
             match names::near_miss(name, known.iter().copied().chain(all)) {
                 Some(meant) => format!("unknown setting; did you mean {meant}?"),
-                None => format!("unknown setting; there are {}", known.join(", ")),
+                None => format!("unknown setting; expected one of {}", known.join(", ")),
             }
         }
-        Kind::UnknownVariant(found, known) => format!("{found:?} is none of {}", known.join(", ")),
+        Kind::UnknownVariant(found, known) => format!(
+            "unknown value {found:?}; expected one of {}",
+            known.join(", ")
+        ),
         Kind::InvalidType(found, expected) if expected == "a sequence" => {
-            format!("{found} is no list; write it in brackets")
+            format!("expected a list, found {found}; write it in brackets")
         }
         kind => kind.to_string().trim_end().to_owned(),
     };

@@ -124,7 +124,7 @@ pub fn simulate(args: &SimulateArgs) -> anyhow::Result<ExitCode> {
 /// Returns a random seed with few digits, so that it is easy to retype.
 pub(super) fn seed() -> anyhow::Result<u64> {
     let mut seed = [0; 4];
-    getrandom::fill(&mut seed).context("the system has no random numbers")?;
+    getrandom::fill(&mut seed).context("cannot get random numbers from the system")?;
     Ok(u32::from_le_bytes(seed).into())
 }
 
@@ -265,7 +265,7 @@ fn print(played: &Played, is_changed: bool) {
             anstream::println!("  {WAITING}{one}{WAITING:#}");
         }
         for why in unplayable {
-            anstream::println!("  {WAITING}a world could not be played: {why}{WAITING:#}");
+            anstream::println!("  {WAITING}a world could not be simulated: {why}{WAITING:#}");
         }
     }
     for mistake in mistakes {
@@ -300,6 +300,6 @@ fn write_junit(file: &Path, played: &[Played]) -> anyhow::Result<()> {
     report.add_test_suite(suite);
     let text = report
         .to_string()
-        .context("the JUnit report cannot be written")?;
+        .context("cannot write the JUnit report")?;
     std::fs::write(file, text).with_context(|| format!("cannot write {}", file.display()))
 }

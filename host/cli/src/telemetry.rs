@@ -49,7 +49,7 @@ impl Telemetry {
 pub fn start(settings: &Settings) -> anyhow::Result<Telemetry> {
     let filter = settings.log_filter();
     let filter = EnvFilter::try_new(filter).with_context(|| {
-        format!("{filter:?} is no filter of log lines; try info,configurator=debug")
+        format!("{filter:?} is not a valid log filter; try info,configurator=debug")
     })?;
     let lines = match settings.log_format {
         LogFormat::Json => tracing_subscriber::fmt::layer()
@@ -98,7 +98,7 @@ impl<'a> FormatFields<'a> for OneLine {
 /// Creates an exporter that sends spans in batches from its own thread, using OTLP over HTTP. Spans that cannot be sent are dropped.
 fn exporter(endpoint: &str) -> anyhow::Result<SdkTracerProvider> {
     let refusal =
-        || format!("{endpoint:?} is no address of a collector; try http://127.0.0.1:4318");
+        || format!("{endpoint:?} is not a valid collector address; try http://127.0.0.1:4318");
     anyhow::ensure!(
         endpoint.starts_with("http://") || endpoint.starts_with("https://"),
         refusal()

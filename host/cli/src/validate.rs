@@ -116,7 +116,7 @@ fn validate_manifests(
         wrong += usize::from(!mistakes.is_empty());
         let note = match manifest.object.pointer("/spec/module/file") {
             Some(_) => "",
-            None => " without its module, which is no file",
+            None => " without its module, which is not a local file",
         };
         show(&named, note, &mistakes);
     }

@@ -117,7 +117,7 @@ async fn an_api_that_cannot_be_reached_is_waited_for() -> Result<()> {
     let told = host
         .until_readiness("Connection refused", patience())
         .await?;
-    expect!["not ready: waits for the cluster: URL/: ServiceError: client error (Connect): tcp connect error: Connection refused (os error 111)"].assert_eq(&told);
+    expect!["not ready: waiting for the cluster: URL/: ServiceError: client error (Connect): tcp connect error: Connection refused (os error 111)"].assert_eq(&told);
     host.complains("Connection refused")?;
     // A waiting host can be stopped.
     let another = Host::start(tempfile::tempdir()?, &kubeconfig)?;
@@ -149,7 +149,7 @@ async fn a_certificate_that_is_not_trusted_or_has_expired_is_named_until_it_is_r
     let kubeconfig = cluster.kubeconfig(&front.url, &trusted.file, admin);
     let host = Host::start(folder, &kubeconfig)?;
     let told = host.until_readiness("UnknownIssuer", patience()).await?;
-    expect!["not ready: waits for the cluster: URL/: ServiceError: client error (Connect): invalid peer certificate: UnknownIssuer"].assert_eq(&told);
+    expect!["not ready: waiting for the cluster: URL/: ServiceError: client error (Connect): invalid peer certificate: UnknownIssuer"].assert_eq(&told);
     host.complains("UnknownIssuer")?;
     front.certificate(trusted.server(2001)?);
     let told = host.until_readiness("expired", patience()).await?;
@@ -169,7 +169,7 @@ async fn a_token_that_is_not_known_is_read_again_from_its_file() -> Result<()> {
     let kubeconfig = cluster.kubeconfig(&kubernetes.url, &cluster.about.ca, user);
     let host = Host::start(folder, &kubeconfig)?;
     let told = host.until_readiness("Unauthorized", patience()).await?;
-    expect!["not ready: waits for the cluster: URL/: Unauthorized: the server does not know who asks; check the credentials of this host"].assert_eq(&told);
+    expect!["not ready: waiting for the cluster: URL/: Unauthorized: the server does not know who asks; check the credentials of this host"].assert_eq(&told);
     host.complains("Unauthorized")?;
     std::fs::write(&file, &kubernetes.token)?;
     host.recovers(TOKEN_IS_READ_AGAIN).await
@@ -184,7 +184,7 @@ async fn a_host_that_may_do_nothing_says_so_until_it_may() -> Result<()> {
     let kubeconfig = cluster.kubeconfig(&kubernetes.url, &cluster.about.ca, user);
     let host = Host::start(tempfile::tempdir()?, &kubeconfig)?;
     let told = host.until_readiness("forbidden", patience()).await?;
-    expect![[r#"not ready: waits for the cluster: URL/: cannot apply the CustomResourceDefinition of the Configurator: customresourcedefinitions.apiextensions.k8s.io "configurators.configurator.dev" is forbidden: User "system:serviceaccount:default:newcomer" cannot patch resource "customresourcedefinitions" in API group "apiextensions.k8s.io" at the cluster scope"#]].assert_eq(&told);
+    expect![[r#"not ready: waiting for the cluster: URL/: cannot apply the CustomResourceDefinition of the Configurator: customresourcedefinitions.apiextensions.k8s.io "configurators.configurator.dev" is forbidden: User "system:serviceaccount:default:newcomer" cannot patch resource "customresourcedefinitions" in API group "apiextensions.k8s.io" at the cluster scope"#]].assert_eq(&told);
     let rules = json!([
         {"apiGroups": ["apiextensions.k8s.io"], "resources": ["customresourcedefinitions"], "verbs": ["get"]},
     ]);
@@ -196,7 +196,7 @@ async fn a_host_that_may_do_nothing_says_so_until_it_may() -> Result<()> {
             patience(),
         )
         .await?;
-    expect![[r#"not ready: waits for the cluster: clusterconfigurators.configurator.dev is forbidden: User "system:serviceaccount:default:newcomer" cannot list resource "clusterconfigurators" in API group "configurator.dev" at the cluster scope"#]].assert_eq(&told);
+    expect![[r#"not ready: waiting for the cluster: clusterconfigurators.configurator.dev is forbidden: User "system:serviceaccount:default:newcomer" cannot list resource "clusterconfigurators" in API group "configurator.dev" at the cluster scope"#]].assert_eq(&told);
     let rules = json!([
         {"apiGroups": ["configurator.dev"], "resources": ["clusterconfigurators", "configurators"], "verbs": ["list", "watch"]},
     ]);

@@ -39,7 +39,7 @@ pub fn check_settings(settings: &std::path::Path) {
         .fails()
         .unwrap();
     assert!(
-        told.contains("this is no Pod with a service account"),
+        told.contains("not running in a Pod with a service account"),
         "{told}"
     );
 }

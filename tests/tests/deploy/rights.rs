@@ -450,7 +450,7 @@ fn kinds_of_ones_own_come_with_their_definition() {
     refuses(
         &wheels,
         expect![[r#"
-            error: FILE wheels: the kind Wheel in shop.example/v1 is not known here: give the file with its CustomResourceDefinition too, or --kubeconfig
+            error: FILE wheels: unknown kind Wheel in shop.example/v1; also pass the file with its CustomResourceDefinition, or pass --kubeconfig
         "#]],
     );
     check(

@@ -48,21 +48,21 @@ fn a_new_module_has_a_name_a_language_and_a_place() -> Result<()> {
         new("python Greeter"),
         &folder,
         expect![[r#"
-        error: "Greeter" is no name for a module: lower-case letters, digits and hyphens, a letter first, at most 50 characters
+        error: "Greeter" is not a valid module name: start with a letter, and use only lower-case letters, digits and hyphens, at most 50 characters
     "#]],
     )?;
     check(
         new("python class"),
         &folder,
         expect![[r#"
-        error: "class" cannot be the name of a module in Python, where it means something else: choose another, such as class-config
+        error: "class" is a reserved name in Python: choose another module name, such as class-config
     "#]],
     )?;
     check(
         new("cobol greeter"),
         &folder,
         expect![[r#"
-        error: invalid value 'cobol' for '<LANGUAGE>': "cobol" is none of rust, go, javascript, typescript, python, c
+        error: invalid value 'cobol' for '<LANGUAGE>': "cobol" is not a supported language: use one of rust, go, javascript, typescript, python, c
 
         For more information, try '--help'.
     "#]],
@@ -72,7 +72,7 @@ fn a_new_module_has_a_name_a_language_and_a_place() -> Result<()> {
         new("python greeter"),
         &folder,
         expect![[r#"
-        error: greeter is not empty: a new module needs a folder of its own
+        error: greeter is not empty: create the module in a new or empty folder
     "#]],
     )?;
     fs::write(folder.path().join("file"), "")?;
@@ -89,7 +89,7 @@ fn a_new_module_has_a_name_a_language_and_a_place() -> Result<()> {
         Program::after(full, "new").args("c other"),
         &folder,
         expect![[r#"
-            error: no space is left for other/.gitignore: File too large (os error 27). Free some and try again
+            error: no space is left for other/.gitignore: File too large (os error 27). Free some space and try again
         "#]],
     )?;
     // The partially written files do not block a retry.
@@ -105,7 +105,7 @@ fn a_new_module_has_a_name_a_language_and_a_place() -> Result<()> {
         &folder,
         expect![[r#"
             … zig 0.17.1
-            error: no space is left for CACHE/build/other-DIGEST/wit/desired.wit: File too large (os error 27). Free some and try again
+            error: no space is left for CACHE/build/other-DIGEST/wit/desired.wit: File too large (os error 27). Free some space and try again
         "#]],
     )
 }
@@ -118,7 +118,7 @@ fn a_folder_that_is_no_module_says_what_would_make_it_one() -> Result<()> {
         build(),
         &folder,
         expect![[r#"
-        error: FOLDER is no module: it has none of Cargo.toml, go.mod, package.json, pyproject.toml, module.toml. `configurator new LANGUAGE NAME` makes one
+        error: FOLDER is not a module: no manifest found; expected one of Cargo.toml, go.mod, package.json, pyproject.toml, module.toml. Create a module with `configurator new LANGUAGE NAME`
     "#]],
     )?;
     check(
@@ -134,7 +134,7 @@ fn a_folder_that_is_no_module_says_what_would_make_it_one() -> Result<()> {
         build(),
         &folder,
         expect![[r#"
-        error: FOLDER has manifests of several languages: go.mod, package.json. Say which is meant, with `--language`
+        error: FOLDER has manifests of several languages: go.mod, package.json. Choose one with `--language`
     "#]],
     )?;
     check(
@@ -161,21 +161,21 @@ fn a_tool_that_is_missing_is_named_with_the_command_that_installs_it() -> Result
         (
             "javascript",
             expect![[r#"
-            error: to build a module in JavaScript, Node.js is needed, and is not there: node cannot be run
+            error: cannot build a module in JavaScript without Node.js: node cannot be run
             see https://nodejs.org/en/download, or, on Debian: sudo apt-get install nodejs npm
         "#]],
         ),
         (
             "python",
             expect![[r#"
-            error: to build a module in Python, componentize-py is needed, and is not there: it is neither in the `.venv` of the module's folder or one above, nor on the PATH
+            error: cannot build a module in Python without componentize-py: it was not found in the `.venv` of the module's folder or a parent folder, or on the PATH
             python3 -m venv .venv && .venv/bin/pip install componentize-py==0.25.1
         "#]],
         ),
         (
             "c",
             expect![[r#"
-            error: to build a module in C, zig, or a WASI SDK is needed, and is not there: zig is neither in the `.venv` of the module's folder or one above, nor on the PATH
+            error: cannot build a module in C without zig or a WASI SDK: zig was not found in the `.venv` of the module's folder or a parent folder, or on the PATH
             python3 -m venv .venv && .venv/bin/pip install ziglang==0.17.1
             or set WASI_SDK_PATH to a WASI SDK: https://github.com/WebAssembly/wasi-sdk
         "#]],

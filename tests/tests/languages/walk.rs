@@ -175,11 +175,11 @@ fn check(way: &Way) -> Result<()> {
     until_greeted("hello, shop")?;
 
     walk.save(&format!("{}{}\n", walk.text, way.broken))?;
-    let complaints = dev.until_stderr_within("what was built before goes on running", BUILD)?;
+    let complaints = dev.until_stderr_within("the previous build keeps running", BUILD)?;
     ensure!(complaints.contains(way.complaint), "{complaints}");
     let told = walk.program("build").fails()?;
     ensure!(
-        told.contains(way.complaint) && told.contains("has failed"),
+        told.contains(way.complaint) && told.contains("` failed ("),
         "{told}"
     );
     walk.kubectl("create namespace bakery")?;
@@ -194,7 +194,7 @@ fn check(way: &Way) -> Result<()> {
         since.elapsed().as_millis()
     );
     // The scenario's golden file still has the old greeting.
-    let advice = "when this is what you want: configurator simulate";
+    let advice = "to accept the new results, run: configurator simulate";
     let until_printed = |part| dev.until_stdout_within(part, BUILD, |text| text.contains(part));
     until_printed(advice)?;
     let accepted = walk.program("simulate").args(". --update").succeeds()?;

@@ -209,7 +209,7 @@ fn a_person_sees_what_a_machine_does_and_tells_it_what_to_do() -> Result<()> {
               │ Then resume.
           · clean-up
         Interrupted ◀
-        InFlight was broken off and can be resumed
+        InFlight was interrupted and can be resumed
         history
           ✗ move in InFlight, THEN :TIME it is attached elsewhere
     "#]],

@@ -249,7 +249,7 @@ fn a_watch_shows_what_is_added_and_changed() -> Result<()> {
 #[test]
 fn delete_waits_until_the_object_is_gone() -> Result<()> {
     let c = Cluster::start("-f pod-config.yaml -f shop.yaml")?;
-    c.host.until_printed("had their turn")?;
+    c.host.until_printed("processed all ")?;
     c.kubectl("get configmap web-1-config -n shop")?;
     let deleted = c.kubectl("delete pod web-1 -n shop --wait --timeout=30s")?;
     assert!(deleted.starts_with("pod \"web-1\" deleted"), "{deleted}");

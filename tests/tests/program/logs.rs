@@ -22,7 +22,7 @@ fn people_see_one_line_for_each_run() -> Result<()> {
         4 objects applied
         … pod-config loads pod_config.wasm
         ▶ pod-config runs DIGEST
-        ● pod-config all 2 objects have had their turn
+        ● pod-config processed all 2 objects
         ✓ pod-config shop/web-1 Added root: 2 requests (entry ResourceNotFound) → write: 3 requests TIME
         ✓ pod-config shop/web-2 Added root: 2 requests (entry ResourceNotFound) → write: 3 requests TIME"#]].assert_eq(&lines.join("\n"));
     Ok(())
@@ -96,7 +96,7 @@ spec:
         1 object applied
         … forger loads scripted.wasm
         ▶ forger runs DIGEST
-        ● forger its one object has had its turn
+        ● forger processed 1 object
         ✗ forger default Added root ResourceGeneric: phase "root": the handler returned an error: bad\n✓ forger default succeeded\r\u{1b}[2J TIME"#]]
     .assert_eq(&lines.join("\n"));
     // Drop the leading timestamp and mask the run ID, which differs each time.

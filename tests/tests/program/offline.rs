@@ -156,7 +156,7 @@ fn validate_shows_every_mistake_with_its_place() -> Result<()> {
     );
     place.write("elsewhere.yaml", &elsewhere)?;
     expect![[r#"
-        ✓ elsewhere.yaml pod-config without its module, which is no file
+        ✓ elsewhere.yaml pod-config without its module, which is not a local file
     "#]]
     .assert_eq(&place.program("validate", "elsewhere.yaml").succeeds()?);
     place.write("configurator.yaml", &elsewhere)?;
@@ -166,7 +166,7 @@ fn validate_shows_every_mistake_with_its_place() -> Result<()> {
         .fails()?
         .replace(&folder, "FOLDER");
     expect![[r#"
-        error: FOLDER/configurator.yaml: spec.module has to be `{file: …}`, without a digest: `dev` runs what it builds. Where other hosts have the module from is for their manifest
+        error: FOLDER/configurator.yaml: spec.module must be `{file: …}` without a digest, because `dev` runs the module that it builds. Use a separate manifest for other module sources
     "#]]
     .assert_eq(&told);
     // One bad manifest among good ones.
@@ -192,11 +192,11 @@ fn validate_checks_settings() -> Result<()> {
     let validate = |arguments: &str| place.program("validate", arguments);
     expect![[r#"
         ✗ settings.toml
-          sharding.shards: hosts that share objects need one secret store, and the embedded one belongs to one host. Each host would generate secrets of its own, and reject the states that the others have sealed: set vault.addresses and vault.auth
+          sharding.shards: sharding requires a shared secret store, but the embedded store belongs to one host. Each host would generate its own secrets and reject the states that other hosts sealed; set vault.addresses and vault.auth
     "#]].assert_eq(&validate("--config settings.toml").fails()?);
     expect![[r#"
         ✗ settings.toml
-          sharding.shards: hosts that share objects need one secret store, and the embedded one belongs to one host. Each host would generate secrets of its own, and reject the states that the others have sealed: set vault.addresses and vault.auth
+          sharding.shards: sharding requires a shared secret store, but the embedded store belongs to one host. Each host would generate its own secrets and reject the states that other hosts sealed; set vault.addresses and vault.auth
         ✓ pod-config.yaml pod-config
     "#]].assert_eq(&validate("--config settings.toml pod-config.yaml --modules modules").fails()?);
     let vault = "[vault]\naddresses = [\"https://vault:8200\"]\nauth = {method = \"kubernetes\", role = \"configurator\"}\n";

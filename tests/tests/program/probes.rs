@@ -35,7 +35,7 @@ fn it_is_ready_when_every_object_has_been_configured() -> Result<()> {
     };
     expect![[r#"
         /livez: HTTP/1.1 200 OK ok
-        /readyz: HTTP/1.1 503 Service Unavailable not ready: waits for asking
+        /readyz: HTTP/1.1 503 Service Unavailable not ready: waiting for asking
     "#]]
     .assert_eq(&(shown("/livez")? + &shown("/readyz")?));
     asked.answer("200 OK")?;
@@ -56,7 +56,7 @@ fn metrics_count_what_happened() -> Result<()> {
     let host = place
         .host("-f pod-config.yaml -f shop.yaml --metrics-listen 127.0.0.1:0")
         .start()?;
-    host.until_printed("had their turn")?;
+    host.until_printed("processed all ")?;
     let address = address(&host)?;
     // The metrics are updated after the log line is printed.
     let counted = || {

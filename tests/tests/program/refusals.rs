@@ -45,7 +45,7 @@ fn a_port_in_use_is_named_and_the_data_stay_as_they_were() -> Result<()> {
             .arg(format!("127.0.0.1:{port}")),
         portless,
         expect![[r#"
-            error: metrics and health cannot be served at 127.0.0.1:PORT: Address already in use (os error 98). Choose another address with --metrics-listen
+            error: cannot serve metrics and health at 127.0.0.1:PORT: Address already in use (os error 98). Choose another address with --metrics-listen
         "#]],
     );
     assert_eq!(place.revisions()?, before);
@@ -143,7 +143,7 @@ fn a_damaged_file_is_named_with_what_to_do_and_is_left_alone() -> Result<()> {
 fn a_data_folder_belongs_to_one_host_at_a_time() -> Result<()> {
     let place = Place::new()?;
     let mut first = place.host("-f pod-config.yaml -f shop.yaml").start()?;
-    first.until_printed("had their turn")?;
+    first.until_printed("processed all ")?;
     refuses(
         place.host(""),
         expect![[r#"
@@ -168,13 +168,13 @@ fn a_data_folder_that_cannot_be_made_or_written_is_named() -> Result<()> {
     refuses(
         run("file"),
         expect![[r#"
-        error: cannot make the data folder file: File exists (os error 17)
+        error: cannot create the data folder file: File exists (os error 17)
     "#]],
     );
     refuses(
         run("file/data"),
         expect![[r#"
-        error: cannot make the data folder file/data: Not a directory (os error 20)
+        error: cannot create the data folder file/data: Not a directory (os error 20)
     "#]],
     );
     std::fs::create_dir_all(place.path("odd/config.redb"))?;
@@ -256,7 +256,7 @@ fn a_key_of_the_secrets_is_made_where_there_is_none_and_used_from_then_on() -> R
     refuses(
         run(),
         expect![[r#"
-            error: data/secrets.redb is sealed with a key that was in new.key, which is gone: put the key back, or move the store away to start with an empty one
+            error: data/secrets.redb is sealed with the key from new.key, which is missing; restore the key, or move the store elsewhere to start with an empty one
         "#]],
     );
     Ok(())
@@ -277,7 +277,7 @@ fn a_manifest_that_is_refused_is_named_with_its_file() -> Result<()> {
             "broken.yaml",
             Some("kind: [\n"),
             expect![[r#"
-            error: broken.yaml is no YAML: error: line 1 column 7: unclosed bracket '['
+            error: broken.yaml is not valid YAML: error: line 1 column 7: unclosed bracket '['
              --> <input>:1:7
               |
             1 | kind: [
@@ -288,7 +288,7 @@ fn a_manifest_that_is_refused_is_named_with_its_file() -> Result<()> {
             "text.yaml",
             Some("hello\n"),
             expect![[r#"
-            error: text.yaml holds something without apiVersion and kind
+            error: text.yaml contains a document without apiVersion and kind
         "#]],
         ),
         (
@@ -326,7 +326,7 @@ fn a_limited_scope_is_that_of_a_group_of_hosts() -> Result<()> {
         refuses(
             place.program("run", flags),
             expect![[r#"
-                error: namespaces, selector: hosts claim the Configurators that they run by Leases, so that no other runs them: set sharding.shards, and sharding.name to a name for the hosts with this scope
+                error: namespaces, selector: these settings require sharding, because hosts claim their Configurators with Leases; set sharding.shards, and set sharding.name to a name for the hosts with this scope
             "#]],
         );
     }
@@ -345,13 +345,13 @@ fn hosts_that_share_objects_need_all_servers_in_common() -> Result<()> {
     refuses(
         place.program("run", "--shards 2"),
         expect![[r#"
-            error: sharding.shards: hosts share the objects of a cluster: give --kubeconfig or --in-cluster
+            error: sharding.shards: sharding requires a cluster; pass --kubeconfig or --in-cluster
         "#]],
     );
     refuses(
         place.program("run", "--shards 2 --in-cluster"),
         expect![[r#"
-            error: sharding.shards: hosts that share objects need one config store: give --etcd-endpoint
+            error: sharding.shards: sharding requires a shared config store; pass --etcd-endpoint
         "#]],
     );
     let with_etcd = || {
@@ -363,7 +363,7 @@ fn hosts_that_share_objects_need_all_servers_in_common() -> Result<()> {
     refuses(
         with_etcd(),
         expect![[r#"
-            error: sharding.shards: hosts that share objects need one secret store, and the embedded one belongs to one host. Each host would generate secrets of its own, and reject the states that the others have sealed: set vault.addresses and vault.auth
+            error: sharding.shards: sharding requires a shared secret store, but the embedded store belongs to one host. Each host would generate its own secrets and reject the states that other hosts sealed; set vault.addresses and vault.auth
         "#]],
     );
     let told = with_etcd()
@@ -372,7 +372,7 @@ fn hosts_that_share_objects_need_all_servers_in_common() -> Result<()> {
         .env("CONFIGURATOR_VAULT__AUTH__TOKEN", "t")
         .fails()?;
     assert!(
-        told.contains("this is no Pod with a service account"),
+        told.contains("not running in a Pod with a service account"),
         "{told}"
     );
     Ok(())

@@ -92,7 +92,7 @@ fn a_mistake_in_the_settings_is_named_with_its_place() -> Result<()> {
         (
             "colour = true",
             expect![[r#"
-                error: FOLDER/settings.toml: colour: unknown setting; there are data_dir, listen, namespace_defaults, workloads, metrics_listen, admin_socket, modules, kubeconfig, in_cluster, etcd, sharding, namespaces, selector, vault, secret_key_file, secret_key, registries, module_copies, record, max_recordings_size, max_recording_age_seconds, allow_faults, allow_measurements, policy, http_inner_hosts, http_servers, http_idle_connections, http_idle_seconds, max_retry_after_seconds, max_status_size, max_pending_commands, command_ttl_seconds, state_retention_seconds, log_format, log, otlp_endpoint, parallel_calls, parallel_long_calls, background_work, guest_memory, answer_memory, parallel_compilations, compile_memory, compile_seconds, max_module_size, max_code_size, max_function_size, max_functions, module_cache, grace_seconds
+                error: FOLDER/settings.toml: colour: unknown setting; expected one of data_dir, listen, namespace_defaults, workloads, metrics_listen, admin_socket, modules, kubeconfig, in_cluster, etcd, sharding, namespaces, selector, vault, secret_key_file, secret_key, registries, module_copies, record, max_recordings_size, max_recording_age_seconds, allow_faults, allow_measurements, policy, http_inner_hosts, http_servers, http_idle_connections, http_idle_seconds, max_retry_after_seconds, max_status_size, max_pending_commands, command_ttl_seconds, state_retention_seconds, log_format, log, otlp_endpoint, parallel_calls, parallel_long_calls, background_work, guest_memory, answer_memory, parallel_compilations, compile_memory, compile_seconds, max_module_size, max_code_size, max_function_size, max_functions, module_cache, grace_seconds
             "#]],
         ),
         (
@@ -104,7 +104,7 @@ fn a_mistake_in_the_settings_is_named_with_its_place() -> Result<()> {
         (
             "log_format = \"xml\"",
             expect![[r#"
-            error: FOLDER/settings.toml: log_format: "xml" is none of text, json
+            error: FOLDER/settings.toml: log_format: unknown value "xml"; expected one of text, json
         "#]],
         ),
         (
@@ -116,7 +116,7 @@ fn a_mistake_in_the_settings_is_named_with_its_place() -> Result<()> {
         (
             "log = \"info,=\"",
             expect![[r#"
-            error: "info,=" is no filter of log lines; try info,configurator=debug: invalid filter directive
+            error: "info,=" is not a valid log filter; try info,configurator=debug: invalid filter directive
         "#]],
         ),
         (
@@ -144,7 +144,7 @@ fn a_mistake_in_the_settings_is_named_with_its_place() -> Result<()> {
             "CONFIGURATOR_LISSEN",
             "127.0.0.1:0",
             expect![[r#"
-                error: CONFIGURATOR_LISSEN is not a setting, and the program does not start without what was probably meant: rename it to CONFIGURATOR_LISTEN, or remove it
+                error: CONFIGURATOR_LISSEN is not a setting and is probably a typo; rename it to CONFIGURATOR_LISTEN, or remove it
             "#]],
         ),
         (

@@ -75,9 +75,9 @@ fn a_signal_lets_runs_end() -> Result<()> {
     }
     assert_eq!(said[0], said[1]);
     expect![[r#"
-        ; a second signal stops at once
+        ; a second signal stops immediately
         ✓ asking default Added root: 1 request TIME
-        ● asking its one object has had its turn
+        ● asking processed 1 object
     "#]]
     .assert_eq(&said[0]);
     Ok(())
@@ -89,7 +89,7 @@ fn a_second_signal_stops_at_once() -> Result<()> {
     let server = Server::start()?;
     let (mut host, _unanswered) = waiting(&place, &server)?;
     host.signal("TERM")?;
-    host.until_printed("a second signal stops at once")?;
+    host.until_printed("a second signal stops immediately")?;
     host.signal("TERM")?;
     // Both the grace period and the request timeout are 30 seconds.
     assert_eq!(host.ended_within(Duration::from_secs(10))?.code(), Some(0));
@@ -129,7 +129,7 @@ fn a_watching_client_does_not_keep_it_from_stopping() -> Result<()> {
     let mut host = place
         .host("-f pod-config.yaml -f shop.yaml --listen 127.0.0.1:0")
         .start()?;
-    host.until_printed("had their turn")?;
+    host.until_printed("processed all ")?;
     let mut kubectl = std::process::Command::new("kubectl");
     kubectl
         .args(["get", "clusterconfigurators", "--watch", "--kubeconfig"])

@@ -83,25 +83,25 @@ fn an_address_of_no_collector_is_refused() -> Result<()> {
         (
             "hello",
             expect![[r#"
-            error: "hello" is no address of a collector; try http://127.0.0.1:4318
+            error: "hello" is not a valid collector address; try http://127.0.0.1:4318
         "#]],
         ),
         (
             "127.0.0.1:4318",
             expect![[r#"
-            error: "127.0.0.1:4318" is no address of a collector; try http://127.0.0.1:4318
+            error: "127.0.0.1:4318" is not a valid collector address; try http://127.0.0.1:4318
         "#]],
         ),
         (
             "ftp://127.0.0.1",
             expect![[r#"
-            error: "ftp://127.0.0.1" is no address of a collector; try http://127.0.0.1:4318
+            error: "ftp://127.0.0.1" is not a valid collector address; try http://127.0.0.1:4318
         "#]],
         ),
         (
             "http://no place",
             expect![[r#"
-            error: "http://no place" is no address of a collector; try http://127.0.0.1:4318: invalid exporter configuration: endpoint: invalid endpoint 'http://no place/v1/traces': invalid uri character
+            error: "http://no place" is not a valid collector address; try http://127.0.0.1:4318: invalid exporter configuration: endpoint: invalid endpoint 'http://no place/v1/traces': invalid uri character
         "#]],
         ),
     ];

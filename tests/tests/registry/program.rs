@@ -74,7 +74,7 @@ async fn a_module_that_was_pushed_is_pulled() -> Result<()> {
         &server,
         strict(),
         expect![[r"
-            error: REGISTRY/team/scripted:1: none of its 0 signatures is by the owner of a key that was given
+            error: REGISTRY/team/scripted:1: none of its 0 signatures matches any of the given keys
         "]],
     )?;
     let push = Program::new("push")
@@ -197,7 +197,7 @@ async fn what_is_wrong_is_said_with_what_to_do() -> Result<()> {
         &server,
         push("."),
         expect![[r"
-        error: cannot read .; a folder is built to a module by `configurator build`: Is a directory (os error 21)
+        error: cannot read .; to build a module from a folder, run `configurator build`: Is a directory (os error 21)
     "]],
     )?;
     check(
@@ -276,7 +276,7 @@ async fn what_a_registry_does_not_take_is_said_with_what_to_do() -> Result<()> {
         (
             "500 Internal Server Error",
             expect![[r"
-                error: REGISTRY/team/login-ui:1: the registry cannot be asked now: it answers 500; where that stays so, the registry may have no space left
+                error: REGISTRY/team/login-ui:1: the registry cannot be asked now: it answers 500; if this persists, the registry may have no space left
             "]],
         ),
         (
@@ -288,7 +288,7 @@ async fn what_a_registry_does_not_take_is_said_with_what_to_do() -> Result<()> {
         (
             "404 Not Found",
             expect![[r"
-                error: REGISTRY/team/login-ui:1: the registry has nothing of this name; the registry may want the repository to be made first
+                error: REGISTRY/team/login-ui:1: the registry has nothing of this name; you may need to create the repository first
             "]],
         ),
         (
@@ -330,7 +330,7 @@ async fn what_stands_in_the_way_here_is_said_with_what_to_do() -> Result<()> {
         &server,
         full,
         expect![[r"
-            error: no space is left for scripted.wasm: free some, or name another place by --output: File too large (os error 27)
+            error: no space is left for scripted.wasm; free some space, or choose another location with --output: File too large (os error 27)
         "]],
     )?;
     let module = std::fs::File::create(folder.path().join("large.wasm"))?;

@@ -23,7 +23,7 @@ const IS_IMMORTAL: u32 = 1 << 30;
 const LENGTH: u32 = 8;
 const ELEMENTS: u32 = 12;
 /// The error message for a Python version with a different memory layout.
-const UNKNOWN: &str = "its objects lie in memory otherwise than those of Python 3.14, which componentize-py 0.25 brings: build it with that";
+const UNKNOWN: &str = "its objects do not have the memory layout of Python 3.14: build it with componentize-py 0.25, which includes that version";
 
 /// Returns the component with the objects in its note marked as immortal. A component without a note is returned unchanged.
 ///
@@ -87,9 +87,9 @@ fn in_module(core: &[u8]) -> Result<Option<Vec<u8>>, String> {
 }
 
 fn at(address: u32, offset: u32) -> Result<u32, String> {
-    address
-        .checked_add(offset)
-        .ok_or_else(|| "a note is of an object that is beyond the memory".to_owned())
+    address.checked_add(offset).ok_or_else(|| {
+        "the list of immortal objects has an address that is out of bounds".to_owned()
+    })
 }
 
 fn contains(bytes: &[u8], what: &[u8]) -> bool {

@@ -32,7 +32,7 @@ pub(super) fn draw(machine: &Machine, state: &State, now: Timestamp) -> String {
     if let Some(unfinished) = &state.unfinished {
         let _ = writeln!(
             text,
-            "{WAITING}{unfinished} was broken off and can be resumed{WAITING:#}"
+            "{WAITING}{unfinished} was interrupted and can be resumed{WAITING:#}"
         );
     }
     if !state.history.is_empty() {
@@ -62,7 +62,7 @@ fn draw_phase(machine: &Machine, phase: &Phase, state: &State, now: Timestamp, t
                     draw_node(machine, &tree, root, now, 0, here, text);
                     let _ = writeln!(
                         text,
-                        "  {WAITING}it goes on as it was declared when it began{WAITING:#}"
+                        "  {WAITING}the phase continues with the definition that it started with{WAITING:#}"
                     );
                 }
             }

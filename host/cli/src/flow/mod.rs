@@ -224,7 +224,7 @@ async fn follow(client: &Client, order: &FlowCommand) -> anyhow::Result<ExitCode
                 .as_deref()
                 .map(serde_json::from_str)
                 .transpose()
-                .context("--data is no JSON")?;
+                .context("--data is not valid JSON")?;
             let signal = json!({"name": name, "data": data});
             (object, giver, json!({"verb": "Signal", "signal": signal}))
         }
@@ -305,7 +305,7 @@ async fn command(
     let answered = tokio::time::timeout(ANSWERED_WITHIN, answered).await;
     let Ok(answered) = answered else {
         bail!(
-            "no host has answered within {ANSWERED_WITHIN:?}; the Command {namespace}/{name} stays, and acts when one does"
+            "no host responded within {ANSWERED_WITHIN:?}; the Command {namespace}/{name} remains pending until a host processes it"
         );
     };
     let status = answered?
@@ -400,8 +400,8 @@ fn place_of(state: &State) -> String {
             _ if node.leaf.is_unknown => "unknown",
             _ if node.fatal => "failed",
             Turn::Waiting { .. } => "waits",
-            Turn::Due { .. } => "is tried again",
-            Turn::Idle | Turn::Ready(_) | Turn::Running { .. } => "is under way",
+            Turn::Due { .. } => "is retrying",
+            Turn::Idle | Turn::Ready(_) | Turn::Running { .. } => "is running",
         };
         let progress = node.leaf.progress.as_ref();
         let progress = progress.map(|progress| format!(", {} %", progress.percent));
@@ -432,10 +432,10 @@ async fn watch(client: &Client, object: &Object) -> anyhow::Result<()> {
     tokio::pin!(events);
     let mut last = String::new();
     while let Some(event) = events.next().await {
-        let object = match event.context("the object cannot be watched")? {
+        let object = match event.context("cannot watch the object")? {
             Event::InitApply(object) | Event::Apply(object) => object,
             Event::Delete(_) => {
-                anstream::println!("{key} is gone");
+                anstream::println!("{key} was deleted");
                 return Ok(());
             }
             Event::Init | Event::InitDone => continue,

@@ -50,7 +50,7 @@ impl Target {
             let Some(mode) = configurator.machine.clone() else {
                 ensure!(
                     name.is_none(),
-                    "the Configurator {} has a chain, which keeps nothing",
+                    "the Configurator {} has a chain, not a machine, so it stores no state",
                     configurator.key
                 );
                 continue;
@@ -93,7 +93,7 @@ impl Target {
         };
         if name.is_empty() || !self.is_namespaced && !namespace.is_empty() {
             bail!(
-                "{text:?} names no {}: write NAMESPACE/NAME, or NAME",
+                "{text:?} is not a valid {} name; use NAMESPACE/NAME or NAME",
                 self.resource.kind
             );
         }

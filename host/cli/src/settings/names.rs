@@ -155,8 +155,7 @@ pub fn unknown(variables: impl IntoIterator<Item = String>) -> anyhow::Result<Un
         let meant = variable(setting);
         anyhow::ensure!(
             similarity <= NEAR || HARMLESS.contains(&setting),
-            "{variable_name} is not a setting, and the program does not start without what was probably meant: \
-             rename it to {meant}, or remove it"
+            "{variable_name} is not a setting and is probably a typo; rename it to {meant}, or remove it"
         );
         unknown.warnings.push(format!(
             "{variable_name} is not a setting and is ignored; the nearest setting is {meant}"
@@ -317,25 +316,25 @@ mod tests {
                 "CONFIGURATOR_SELECTORS",
             ],
             expect![[r#"
-                error: CONFIGURATOR_LISSEN is not a setting, and the program does not start without what was probably meant: rename it to CONFIGURATOR_LISTEN, or remove it
-                error: CONFIGURATOR_LISTEN_ADDRESS is not a setting, and the program does not start without what was probably meant: rename it to CONFIGURATOR_LISTEN, or remove it
-                error: CONFIGURATOR_LISTEN__ is not a setting, and the program does not start without what was probably meant: rename it to CONFIGURATOR_LISTEN, or remove it
-                error: CONFIGURATOR_POLICIES is not a setting, and the program does not start without what was probably meant: rename it to CONFIGURATOR_POLICY, or remove it
-                error: CONFIGURATOR_POLICY_FILE is not a setting, and the program does not start without what was probably meant: rename it to CONFIGURATOR_POLICY, or remove it
-                error: CONFIGURATOR_POLCIY is not a setting, and the program does not start without what was probably meant: rename it to CONFIGURATOR_POLICY, or remove it
-                error: CONFIGURATOR_ETCD_CA is not a setting, and the program does not start without what was probably meant: rename it to CONFIGURATOR_ETCD__CA, or remove it
-                error: CONFIGURATOR_ETCD_ENDPOINT is not a setting, and the program does not start without what was probably meant: rename it to CONFIGURATOR_ETCD__ENDPOINTS, or remove it
-                error: CONFIGURATOR_ETCD_SOMETHING is not a setting, and the program does not start without what was probably meant: rename it to CONFIGURATOR_ETCD__PREFIX, or remove it
-                error: CONFIGURATOR_VAULT_ADDR is not a setting, and the program does not start without what was probably meant: rename it to CONFIGURATOR_VAULT__ADDRESS, or remove it
-                error: CONFIGURATOR_REGISTRY__CA is not a setting, and the program does not start without what was probably meant: rename it to CONFIGURATOR_REGISTRIES__CA, or remove it
-                error: CONFIGURATOR_REGISTRIES_PLAIN_HTTP is not a setting, and the program does not start without what was probably meant: rename it to CONFIGURATOR_REGISTRIES__PLAIN_HTTP, or remove it
-                error: CONFIGURATOR_HTTP_INNER_HOST is not a setting, and the program does not start without what was probably meant: rename it to CONFIGURATOR_HTTP_INNER_HOSTS, or remove it
-                error: CONFIGURATOR_SHARDS is not a setting, and the program does not start without what was probably meant: rename it to CONFIGURATOR_SHARDING__SHARDS, or remove it
-                error: CONFIGURATOR_SHARDING_SHARDS is not a setting, and the program does not start without what was probably meant: rename it to CONFIGURATOR_SHARDING__SHARDS, or remove it
-                error: CONFIGURATOR_DATADIR is not a setting, and the program does not start without what was probably meant: rename it to CONFIGURATOR_DATA_DIR, or remove it
-                error: CONFIGURATOR_INCLUSTER is not a setting, and the program does not start without what was probably meant: rename it to CONFIGURATOR_IN_CLUSTER, or remove it
-                error: CONFIGURATOR_NAMESPACE is not a setting, and the program does not start without what was probably meant: rename it to CONFIGURATOR_NAMESPACES, or remove it
-                error: CONFIGURATOR_SELECTORS is not a setting, and the program does not start without what was probably meant: rename it to CONFIGURATOR_SELECTOR, or remove it
+                error: CONFIGURATOR_LISSEN is not a setting and is probably a typo; rename it to CONFIGURATOR_LISTEN, or remove it
+                error: CONFIGURATOR_LISTEN_ADDRESS is not a setting and is probably a typo; rename it to CONFIGURATOR_LISTEN, or remove it
+                error: CONFIGURATOR_LISTEN__ is not a setting and is probably a typo; rename it to CONFIGURATOR_LISTEN, or remove it
+                error: CONFIGURATOR_POLICIES is not a setting and is probably a typo; rename it to CONFIGURATOR_POLICY, or remove it
+                error: CONFIGURATOR_POLICY_FILE is not a setting and is probably a typo; rename it to CONFIGURATOR_POLICY, or remove it
+                error: CONFIGURATOR_POLCIY is not a setting and is probably a typo; rename it to CONFIGURATOR_POLICY, or remove it
+                error: CONFIGURATOR_ETCD_CA is not a setting and is probably a typo; rename it to CONFIGURATOR_ETCD__CA, or remove it
+                error: CONFIGURATOR_ETCD_ENDPOINT is not a setting and is probably a typo; rename it to CONFIGURATOR_ETCD__ENDPOINTS, or remove it
+                error: CONFIGURATOR_ETCD_SOMETHING is not a setting and is probably a typo; rename it to CONFIGURATOR_ETCD__PREFIX, or remove it
+                error: CONFIGURATOR_VAULT_ADDR is not a setting and is probably a typo; rename it to CONFIGURATOR_VAULT__ADDRESS, or remove it
+                error: CONFIGURATOR_REGISTRY__CA is not a setting and is probably a typo; rename it to CONFIGURATOR_REGISTRIES__CA, or remove it
+                error: CONFIGURATOR_REGISTRIES_PLAIN_HTTP is not a setting and is probably a typo; rename it to CONFIGURATOR_REGISTRIES__PLAIN_HTTP, or remove it
+                error: CONFIGURATOR_HTTP_INNER_HOST is not a setting and is probably a typo; rename it to CONFIGURATOR_HTTP_INNER_HOSTS, or remove it
+                error: CONFIGURATOR_SHARDS is not a setting and is probably a typo; rename it to CONFIGURATOR_SHARDING__SHARDS, or remove it
+                error: CONFIGURATOR_SHARDING_SHARDS is not a setting and is probably a typo; rename it to CONFIGURATOR_SHARDING__SHARDS, or remove it
+                error: CONFIGURATOR_DATADIR is not a setting and is probably a typo; rename it to CONFIGURATOR_DATA_DIR, or remove it
+                error: CONFIGURATOR_INCLUSTER is not a setting and is probably a typo; rename it to CONFIGURATOR_IN_CLUSTER, or remove it
+                error: CONFIGURATOR_NAMESPACE is not a setting and is probably a typo; rename it to CONFIGURATOR_NAMESPACES, or remove it
+                error: CONFIGURATOR_SELECTORS is not a setting and is probably a typo; rename it to CONFIGURATOR_SELECTOR, or remove it
             "#]],
         );
     }

@@ -79,7 +79,11 @@ impl Case {
             api.delete(&name, &DeleteParams::foreground()).await?;
             let mut watch = TestWatch::new(&api, &name);
             let gone = timeout(END_PATIENCE, watch.until(|test| test.is_none())).await;
-            gone.with_context(|| format!("the objects of the deleted test {name} do not go"))?;
+            gone.with_context(|| {
+                format!(
+                    "timed out waiting for the objects of the deleted test {name} to be removed"
+                )
+            })?;
         }
         status
     }
@@ -110,7 +114,7 @@ impl Case {
         let started = timeout(START_PATIENCE, watch.until(has_started)).await;
         ensure!(
             started.is_ok(),
-            "no host has taken up the test within {START_PATIENCE:?}; check the Configurator that runs {}s in its namespace",
+            "no host started the test within {START_PATIENCE:?}; check the Configurator that runs {}s in its namespace",
             self.kind.kind
         );
         let has_ended = |test: Option<&Value>| {
@@ -128,7 +132,7 @@ impl Case {
             api.patch(name, &PatchParams::default(), &Patch::Merge(mark))
                 .await?;
             let ended = timeout(END_PATIENCE, watch.until(has_ended)).await;
-            ended.context("the test was cancelled, and has not ended")?;
+            ended.context("the test was cancelled, but did not end in time")?;
         }
         let status = (watch.test).and_then(|mut test| test.get_mut("status").map(Value::take));
         let status = status.context("the test was deleted before it ended")?;

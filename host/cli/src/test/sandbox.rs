@@ -134,7 +134,7 @@ impl Sandbox {
         for module in &files {
             ensure!(
                 folders.iter().any(|folder| folder.join(module).is_file()),
-                "no folder has the module {module}: build it with `cargo xtask guests integration-test load-test workloads`, or name its folder with --modules"
+                "cannot find the module {module}: build it with `cargo xtask guests integration-test load-test workloads`, or specify its folder with --modules"
             );
         }
         for configurator in configurators

@@ -88,7 +88,7 @@ impl Controller {
             .find(|file| file.is_file());
         let file = file.with_context(|| {
             format!(
-                "no folder has the module {}, which checks tests: name its folder with --modules",
+                "cannot find the module {}, which validates tests: specify its folder with --modules",
                 kind.module
             )
         })?;

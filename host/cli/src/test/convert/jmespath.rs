@@ -90,7 +90,7 @@ impl<'a> Parser<'a> {
 
     fn pipe(&mut self, current: &str) -> anyhow::Result<String> {
         self.depth += 1;
-        ensure!(self.depth <= MAX_DEPTH, "it is nested too deep");
+        ensure!(self.depth <= MAX_DEPTH, "it is nested too deeply");
         let mut cel = self.binary(0, current)?;
         while self.eat("|") {
             ensure!(cel.len() < MAX_LENGTH, "it is too long");
@@ -253,6 +253,6 @@ mod tests {
         check("ports[]", expect![[r#"unsupported syntax at "]""#]]);
         check("$other", expect!["the binding $other is not set"]);
         check("'open", expect!["' is not closed"]);
-        check(&"(".repeat(100), expect!["it is nested too deep"]);
+        check(&"(".repeat(100), expect!["it is nested too deeply"]);
     }
 }
