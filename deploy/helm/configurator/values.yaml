@@ -30,7 +30,17 @@ settings:
   parallel_compilations: 2
   compile_memory: 640Mi
 
-# The location of modules: a ConfigMap that contains them as files, or any other volume.
+# The host's policy, which limits all Configurators. If it is empty, the host has no policy. docs/program.md describes the fields. For example:
+#   modules: {registries: [ghcr.io/team/*]}
+policy: {}
+
+# With a volume, the host records the runs of all Configurators, except those with `spec.record: false`. The volume must be larger than
+# settings.max_recordings_size, which defaults to 1Gi. Replicas must not share it. For example:
+#   volume: {emptyDir: {sizeLimit: 2Gi}}
+recordings:
+  volume: {}
+
+# Modules from a registry need nothing here. For `spec.module.file`, put the files in this optional ConfigMap, or in any other volume.
 #   kubectl create configmap configurator-modules --from-file=pod_config.wasm
 modules:
   configMap: configurator-modules

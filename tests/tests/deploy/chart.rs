@@ -135,16 +135,70 @@ async fn replicas_without_stores_in_common_are_refused_by_the_chart() {
             .map(str::to_owned)
             .unwrap_or(told)
     };
-    expect!["replicas share objects by a config store in common: set etcd.endpoints, or replicas: 1 and shards: 0"]
-        .assert_eq(&refused(""));
+    expect![
+        "sharding needs a shared config store; set etcd.endpoints, or replicas: 1 and shards: 0"
+    ]
+    .assert_eq(&refused(""));
     let etcd = "etcd: {endpoints: ['https://etcd:2379']}";
-    expect!["replicas need one secret store: without it each generates secrets of its own and rejects the states that the others have sealed: set settings.vault, or replicas: 1 and shards: 0"]
+    expect!["sharding needs a shared secret store, so that all replicas use the same secrets and seal key; set settings.vault, or replicas: 1 and shards: 0"]
         .assert_eq(&refused(etcd));
-    expect!["replicas need one secret store: without it each generates secrets of its own and rejects the states that the others have sealed: set settings.vault, or replicas: 1 and shards: 0"]
+    expect!["sharding needs a shared secret store, so that all replicas use the same secrets and seal key; set settings.vault, or replicas: 1 and shards: 0"]
         .assert_eq(&refused(&format!("replicas: 1\n{etcd}")));
-    expect!["more than one replica would do everything more than once: set shards, or replicas: 1"]
+    expect!["without shards, every replica would process every object; set shards, or replicas: 1"]
         .assert_eq(&refused("shards: 0"));
     cluster.helm(&render, "{replicas: 1, shards: 0}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_chart_mounts_a_policy_and_a_volume_for_recordings() {
+    let cluster = Cluster::new().await;
+    let chart = file("deploy/helm/configurator");
+    let install = format!(
+        "upgrade --install team {} --namespace team --create-namespace --values -",
+        chart.display()
+    );
+    let values = |registry: &str| {
+        format!(
+            "{{replicas: 1, shards: 0, recordings: {{volume: {{emptyDir: {{}}}}}}, policy: {{modules: {{registries: ['{registry}']}}}}}}"
+        )
+    };
+    let get = |kind: &str| -> Value {
+        let text = cluster.kubectl(
+            &format!("get {kind} team-configurator --namespace team --output json"),
+            "",
+        );
+        serde_json::from_str(&text).unwrap()
+    };
+    let notes = cluster.helm(&install, &values("example.org/a/*"));
+    assert!(
+        notes.contains("--name team-configurator --namespace team"),
+        "{notes}"
+    );
+    assert_eq!(notes.matches("WARNING").count(), 2, "{notes}");
+
+    let files = &get("configmap")["data"];
+    let settings = files["config.toml"].as_str().unwrap();
+    for line in [
+        "policy = \"/config/policy.yaml\"",
+        "record = \"/recordings/runs\"",
+    ] {
+        assert!(settings.contains(line), "{settings}");
+    }
+    assert_eq!(
+        files["policy.yaml"],
+        "modules:\n  registries:\n  - example.org/a/*\n"
+    );
+    let pod = get("deployment")["spec"]["template"].take();
+    assert_eq!(pod["spec"]["volumes"][1]["configMap"]["optional"], true);
+    assert_eq!(
+        pod["spec"]["containers"][0]["volumeMounts"][3]["mountPath"],
+        "/recordings"
+    );
+
+    // A new policy restarts the host.
+    cluster.helm(&install, &values("example.org/b/*"));
+    assert_ne!(get("deployment")["spec"]["template"], pod);
+    cluster.helm("uninstall team --namespace team --wait", "");
 }
 
 #[track_caller]

@@ -19,7 +19,7 @@ app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
 
-{{- /* The settings file: what the chart decides, over what the values say. Tables come last, as TOML wants it. */ -}}
+{{- /* The settings file. The chart's own settings override those in the values. */ -}}
 {{- define "configurator.settings" -}}
 {{- $etcd := deepCopy (.Values.settings.etcd | default dict) }}
 {{- if .Values.etcd.endpoints }}
@@ -38,6 +38,12 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- $_ := set $settings "module_cache" "/cache/modules" }}
 {{- $_ := set $settings "module_copies" "/cache/copies" }}
 {{- $_ := set $settings "admin_socket" "/cache/admin.sock" }}
+{{- if .Values.policy }}
+{{- $_ := set $settings "policy" "/config/policy.yaml" }}
+{{- end }}
+{{- if .Values.recordings.volume }}
+{{- $_ := set $settings "record" "/recordings/runs" }}
+{{- end }}
 {{- if not (hasKey $settings "log_format") }}
 {{- $_ := set $settings "log_format" "json" }}
 {{- end }}
@@ -46,18 +52,18 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
 {{- if .Values.shards }}
 {{- if not $etcd }}
-{{- fail "replicas share objects by a config store in common: set etcd.endpoints, or replicas: 1 and shards: 0" }}
+{{- fail "sharding needs a shared config store; set etcd.endpoints, or replicas: 1 and shards: 0" }}
 {{- end }}
 {{- if not $settings.vault }}
-{{- fail "replicas need one secret store: without it each generates secrets of its own and rejects the states that the others have sealed: set settings.vault, or replicas: 1 and shards: 0" }}
+{{- fail "sharding needs a shared secret store, so that all replicas use the same secrets and seal key; set settings.vault, or replicas: 1 and shards: 0" }}
 {{- end }}
 {{- $sharding := deepCopy (.Values.settings.sharding | default dict) }}
 {{- $_ := set $sharding "shards" .Values.shards }}
 {{- $_ := set $sharding "name" (include "configurator.name" .) }}
 {{- $_ := set $settings "sharding" $sharding }}
 {{- else if gt (int .Values.replicas) 1 }}
-{{- fail "more than one replica would do everything more than once: set shards, or replicas: 1" }}
+{{- fail "without shards, every replica would process every object; set shards, or replicas: 1" }}
 {{- end }}
-{{- /* To Helm every number of a values file is a fraction; no setting is one. */}}
+{{- /* Helm parses all numbers in a values file as floats, but the settings need integers. */}}
 {{- regexReplaceAll "(?m)^(\\s*\\w+ = -?[0-9]+)\\.0$" (toToml $settings | trim) "${1}" }}
 {{- end }}

@@ -8,3 +8,7 @@ metadata:
 data:
   config.toml: |
     {{- include "configurator.settings" . | nindent 4 }}
+  {{- with .Values.policy }}
+  policy.yaml: |
+    {{- toYaml . | nindent 4 }}
+  {{- end }}

@@ -15,8 +15,8 @@ spec:
       labels:
         {{- include "configurator.labels" . | nindent 8 }}
       annotations:
-        # New settings are read at the next start.
-        checksum/config: {{ include "configurator.settings" . | sha256sum }}
+        # The host reads its settings and its policy only when it starts.
+        checksum/config: {{ print (include "configurator.settings" .) (toYaml .Values.policy) | sha256sum }}
         {{- with .Values.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -120,6 +120,10 @@ spec:
             {{- end }}
             - name: cache
               mountPath: /cache
+            {{- if .Values.recordings.volume }}
+            - name: recordings
+              mountPath: /recordings
+            {{- end }}
             {{- with .Values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -133,6 +137,7 @@ spec:
           {{- else }}
           configMap:
             name: {{ .Values.modules.configMap }}
+            optional: true
           {{- end }}
         {{- with .Values.etcd.tlsSecret }}
         - name: etcd
@@ -147,6 +152,10 @@ spec:
           emptyDir:
             sizeLimit: 2560Mi
           {{- end }}
+        {{- with .Values.recordings.volume }}
+        - name: recordings
+          {{- toYaml . | nindent 10 }}
+        {{- end }}
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
