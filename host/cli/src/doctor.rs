@@ -244,6 +244,12 @@ mod tests {
                 times.map(|second| Timestamp::from_second(second).unwrap());
             check_skew(server, sent, received).unwrap_or_else(|error| error.to_string()) + "\n"
         });
-        expect![[]].assert_eq(&lines.concat());
+        expect![[r#"
+            within 10 s of the API server
+            within 10 s of the API server
+            this machine and the API server differ by 60 s; synchronize both with NTP
+            this machine and the API server differ by 60 s; synchronize both with NTP
+        "#]]
+        .assert_eq(&lines.concat());
     }
 }

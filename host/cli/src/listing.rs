@@ -110,6 +110,37 @@ mod tests {
         };
         let texts = Format::value_variants().iter();
         let texts = Vec::from_iter(texts.map(|format| listing.text(*format).unwrap()));
-        expect![[]].assert_eq(&texts.join("\n"));
+        expect![[r#"
+            NAME      STATE
+            shop/web  Ready
+            db        a\n\u{1b}[2J
+
+            NAME      STATE         MORE
+            shop/web  Ready         detail
+            db        a\n\u{1b}[2J  detail
+
+            shop/web
+            db
+
+            {
+              "apiVersion": "v1",
+              "items": [
+                {
+                  "state": "Ready"
+                },
+                {
+                  "state": "a\n\u001b[2J"
+                }
+              ],
+              "kind": "List"
+            }
+
+            apiVersion: v1
+            items:
+            - state: Ready
+            - state: "a\n\e[2J"
+            kind: List
+        "#]]
+        .assert_eq(&texts.join("\n"));
     }
 }

@@ -95,6 +95,7 @@ impl Cache {
 fn an_operator_sees_and_removes_what_is_no_good() -> Result<()> {
     let cache = Cache::new()?;
     expect![[r#"
+        MODULE BYTES LAST USED NOTE
         SCRIPTED SIZE TIME
         NOTHING SIZE TIME
         2 files, SIZE bytes
@@ -179,6 +180,7 @@ fn what_is_too_much_or_old_is_removed() -> Result<()> {
     let cache = Cache::new()?;
     cache.program("prune --all").succeeds()?;
     expect![[r#"
+        MODULE BYTES LAST USED NOTE
         0 files, 0 bytes
     "#]]
     .assert_eq(&cache.shown(&cache.program("list").succeeds()?));

@@ -301,8 +301,8 @@ fn a_person_sees_what_a_machine_does_and_tells_it_what_to_do() -> Result<()> {
     check(
         &host.refused("show others web")?,
         expect![[r#"
-        error: there is no ClusterConfigurator "others"
-    "#]],
+            error: "others" not found in the namespace "default" or among the ClusterConfigurators; `configurator get -A` lists the Configurators
+        "#]],
     );
     Ok(())
 }

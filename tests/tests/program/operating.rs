@@ -22,7 +22,7 @@ spec:
   watch: {apiVersion: v1, kind: Pod, fieldSelector: metadata.name=web-1}
   module: {file: scripted.wasm}
   chain: {phases: [{name: root}]}
-  retry: {threshold: 1}
+  retry: {maxAttempts: 1}
   parameters: {root: {requests: [{name: read, getConfigMap: source}]}}
   capabilities: {kubernetes: [{apiGroups: [""], resources: [configmaps], namespaces: [shop], verbs: [get]}]}
 "#;
@@ -95,15 +95,30 @@ fn an_operator_finds_a_failed_object_and_retries_it() -> Result<()> {
             .split("\n\n")
             .filter(|text| !text.starts_with("CONDITION")),
     );
-    expect![[]].assert_eq(&stable(&sections.join("\n\n")));
-    expect![[]].assert_eq(&stable(&until_printed(
+    expect![[r#"
+        ClusterConfigurator reader
+        Objects:  1 (1 failed, 0 delayed)
+        Module:  DIGEST
+
+        FAILED  FAULT  REQUEST  ATTEMPTS  MESSAGE
+        shop/web-1  RetryExceedLimit  read  1  still failing after 1 attempt: ResourceNotFound: get configmaps shop/source: configmaps "source" not found (NotFound)
+
+        After you fix the cause, run `configurator retry reader`.
+    "#]].assert_eq(&stable(&sections.join("\n\n")));
+    expect![[r#"
+        TIME  TYPE  REASON  OBJECT  MESSAGE
+        TIME  Warning  RetryExceedLimitError  Pod shop/web-1  RetryExceedLimit: still failing after 1 attempt: ResourceNotFound: get configmaps shop/source: configmaps "source" not found (NotFound)
+    "#]].assert_eq(&stable(&until_printed(
         &cluster,
         "events reader --warnings",
         "web-1",
     )?));
 
     cluster.kubectl("create configmap source -n shop")?;
-    expect![[]].assert_eq(&run(&cluster, "retry reader").succeeds()?);
+    expect![[r#"
+        ✓ reader: retry requested
+    "#]]
+    .assert_eq(&run(&cluster, "retry reader").succeeds()?);
     until_printed(&cluster, "status reader", "(0 failed")?;
     Ok(())
 }
@@ -122,7 +137,16 @@ fn suspend_and_resume_report_the_previous_state() -> Result<()> {
     lines += &run(&cluster, "retry reader").fails()?;
     lines += &run(&cluster, "resume reader").succeeds()?;
     lines += &run(&cluster, "resume reader").succeeds()?;
-    expect![[]].assert_eq(&lines);
+    expect![[r#"
+        ✓ reader: suspended
+        NAME WATCHES READY REASON
+        reader Pod False Suspended
+        ✓ reader: already suspended
+        error: reader is suspended; run `configurator resume reader` first
+        ✓ reader: resumed
+        ✓ reader: not suspended
+    "#]]
+    .assert_eq(&lines);
     until_printed(&cluster, "status reader", "(1 failed")?;
     Ok(())
 }
@@ -150,7 +174,18 @@ fn namespaces_select_configurators_and_an_ambiguous_name_is_refused() -> Result<
     ] {
         lines += &format!("{line}: {}", run(&cluster, line).fails()?);
     }
-    expect![[]].assert_eq(&lines);
+    expect![[r#"
+        get -o name: "reader\n"
+        get -o name -n shop: "reader\nshop/reader\n"
+        get -o name -A: "reader\nshop/reader\n"
+        status reader: ClusterConfigurator reader
+        status /reader -n shop: ClusterConfigurator reader
+        status shop/reader: Configurator shop/reader
+        resume reader -n shop: error: "reader" is ambiguous; write shop/reader for the Configurator, or /reader for the ClusterConfigurator
+        status other: error: "other" not found in the namespace "default" or among the ClusterConfigurators; `configurator get -A` lists the Configurators
+        status shop/other: error: "shop/other" not found; `configurator get -A` lists the Configurators
+        status a/b/c: error: invalid Configurator name "a/b/c"; write NAME or NAMESPACE/NAME
+    "#]].assert_eq(&lines);
 
     let json: Value = serde_json::from_str(&run(&cluster, "get -A -o json").succeeds()?)?;
     let yaml: Value = serde_saphyr::from_str(&run(&cluster, "get -A -o yaml").succeeds()?)?;
@@ -190,7 +225,17 @@ fn the_kubeconfig_is_found_like_kubectl_finds_it() -> Result<()> {
     }
     lines += &get("--context other").fails()?;
     lines += &get("--kubeconfig missing").fails()?;
-    expect![[]].assert_eq(&lines);
+    expect![[r#"
+        error: no kubeconfig found, and this process does not run in a Pod; pass --kubeconfig or set KUBECONFIG
+        KUBECONFIG= : "reader\n"
+        KUBECONFIG=missing:kubeconfig:shop : "reader\n"
+        KUBECONFIG=shop:kubeconfig : "reader\nshop/reader\n"
+        KUBECONFIG=kubeconfig:shop --context shop: "reader\nshop/reader\n"
+        KUBECONFIG=shop:kubeconfig --namespace default: "reader\n"
+        KUBECONFIG=shop --kubeconfig kubeconfig: "reader\n"
+        error: the kubeconfig has no context "other"; `kubectl config get-contexts` lists the contexts
+        error: cannot read missing: failed to read kubeconfig from '"missing"': No such file or directory (os error 2)
+    "#]].assert_eq(&lines);
     Ok(())
 }
 
@@ -205,7 +250,18 @@ fn doctor_explains_how_to_fix_each_problem() -> Result<()> {
             output.status
         ))
     };
-    expect![[]].assert_eq(&doctor(run(&cluster, "doctor"))?);
+    expect![[r#"
+        ! cargo: not found; to build modules in Rust, install it and add it to PATH
+        ! go: not found; to build modules in Go, install it and add it to PATH
+        ! node: not found; to build modules in JavaScript or TypeScript, install it and add it to PATH
+        ! python3: not found; to build modules in Python or C, install it and add it to PATH
+        ✓ cache: 0 compiled modules
+        ✓ cluster: Kubernetes v1.33.0+configurator
+        ✓ clock: within 10 s of the API server
+        ✓ resources: all kinds of configurator.dev are installed
+        ✓ permissions: you can manage Configurators in the namespace "default"
+        exit status: 0
+    "#]].assert_eq(&doctor(run(&cluster, "doctor"))?);
     let problems = |program| {
         let printed = doctor(program)?;
         let lines = printed.split_inclusive('\n');
@@ -217,7 +273,13 @@ fn doctor_explains_how_to_fix_each_problem() -> Result<()> {
     lines += &problems(isolated(&cluster.place, "doctor --no-cluster"))?;
     cluster.kubectl("delete crd commands.configurator.dev")?;
     lines += &problems(run(&cluster, "doctor"))?;
-    expect![[]].assert_eq(&lines);
+    expect![[r#"
+        ✗ cluster: no kubeconfig found, and this process does not run in a Pod; pass --kubeconfig or set KUBECONFIG
+        exit status: 1
+        exit status: 0
+        ✗ resources: the cluster does not serve commands; run `configurator crds | kubectl apply --server-side -f -`
+        exit status: 1
+    "#]].assert_eq(&lines);
     let place = cluster.kill()?;
     let printed = problems(isolated(&place, "doctor --kubeconfig kubeconfig"))?;
     assert!(

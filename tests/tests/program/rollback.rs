@@ -40,7 +40,7 @@ fn the_module_before_takes_over_again_and_stays() -> Result<()> {
     };
     runs(&one)?;
     expect![[r#"
-        error: no other module of pod-config is known: none has run before; name one by --to, as `configurator inspect` prints its digest
+        error: pod-config has no previous module; pass --to with a digest from `configurator inspect`
     "#]]
     .assert_eq(&rollback("pod-config").fails()?);
 
@@ -48,7 +48,7 @@ fn the_module_before_takes_over_again_and_stays() -> Result<()> {
     runs(&two)?;
     expect![[r#"
         pod-config is pinned to ONE
-        what its source has is taken again once spec.module.digest is removed, or names another
+        to follow the source again, remove spec.module.digest
     "#]]
     .assert_eq(&shown(rollback("pod-config").succeeds()?));
     runs(&one)?;
@@ -61,7 +61,7 @@ fn the_module_before_takes_over_again_and_stays() -> Result<()> {
     })?;
     runs(&one)?;
     expect![[r#"
-        error: pod-config is pinned to ONE already
+        error: pod-config is already pinned to ONE
     "#]]
     .assert_eq(&shown(
         rollback("pod-config")
@@ -69,7 +69,7 @@ fn the_module_before_takes_over_again_and_stays() -> Result<()> {
             .fails()?,
     ));
     expect![[r#"
-        error: there is no ClusterConfigurator "none"
+        error: "none" not found in the namespace "default" or among the ClusterConfigurators; `configurator get -A` lists the Configurators
     "#]]
     .assert_eq(&rollback("none").fails()?);
 

@@ -104,7 +104,7 @@ fn a_person_sees_what_sets_wait_for() -> Result<()> {
     "#]]
     .assert_eq(&sets("why default/books page").succeeds()?);
     expect![[r#"
-        error: no Shop "nothing" in the namespace "default" has a set; `configurator sets list` lists the owners
+        error: no Shop "nothing" in the namespace "default" has a set; `configurator sets list -A` lists the owners
     "#]].assert_eq(&sets("tree nothing --kind Shop").fails()?);
     Ok(())
 }

@@ -251,6 +251,8 @@ fn help_begins_with_a_sentence() -> Result<()> {
     expect![[r#"
         error: unrecognized subcommand 'start'
 
+          tip: a similar subcommand exists: 'status'
+
         Usage: configurator <COMMAND>
 
         For more information, try '--help'.

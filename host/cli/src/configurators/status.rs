@@ -105,7 +105,7 @@ fn summary(status: &ConfiguratorStatus) -> Vec<[String; 2]> {
     facts.into_iter().filter_map(known).collect()
 }
 
-/// Returns a table after a blank line, or nothing if there are no rows.
+/// Returns a table after a blank line, or nothing for an empty list.
 fn section<const N: usize>(
     header: [&str; N],
     rows: impl ExactSizeIterator<Item = [String; N]>,
