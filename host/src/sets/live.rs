@@ -11,7 +11,7 @@ use configurator_core::document::Document;
 use configurator_core::field;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::members::Members;
-use configurator_core::graph::observation::{Found, Health, Present, Rejection, RejectionKind};
+use configurator_core::graph::observation::{Found, Health, MemberOwner, Present, Rejection, RejectionKind};
 use configurator_core::request::Readiness;
 use configurator_core::retry::Tries;
 use configurator_core::time::Timestamp;
@@ -364,6 +364,24 @@ impl LiveSet {
         let keys: Vec<MemberKey> = self.without_kind().cloned().collect();
         for key in keys {
             self.members.get_mut(&key).observation.found = Found::Unknown;
+        }
+    }
+
+    /// Forgets the causes of failure whose end no watch reports: final rejections, and objects of others, which lack the set's label. The
+    /// next run then sends the write or reads the object again.
+    pub(super) fn forget_failures(&mut self) {
+        let keys = Vec::from_iter(self.members.iter().map(|(key, _)| key.clone()));
+        for key in keys {
+            let observation = &mut self.members.get_mut(&key).observation;
+            let is_final = |rejection: &mut Rejection| rejection.kind == RejectionKind::Permanent;
+            if observation.rejection.take_if(is_final).is_some() {
+                self.tries.remove(&key);
+            }
+            if let Found::Present(present) = &observation.found
+                && !matches!(present.owner, MemberOwner::ThisSet { .. })
+            {
+                observation.found = Found::Unknown;
+            }
         }
     }
 

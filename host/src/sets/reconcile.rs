@@ -144,7 +144,7 @@ impl<'a> SetRun<'a> {
         if let Some(reason) = abandonment::reason_of(&object) {
             self.abandon(member, &reason).await?;
             return Err(invalid(format!(
-                "the set was given up, because the owner has the annotation {}; it begins anew when the annotation is gone",
+                "the set was abandoned, because the owner has the annotation {}; it starts again when you remove the annotation",
                 marks::ABANDON
             )));
         }
@@ -227,6 +227,9 @@ impl<'a> SetRun<'a> {
         };
         let rest = redacting.turn(&mut set, &inbox, goal, hold).await?;
         let lacks_kind = set.lacks_kind();
+        if let Rest::Failed(_) = rest {
+            set.forget_failures();
+        }
         if let (Rest::Complete, false) = (&rest, request.is_partial) {
             self.keep_pre_terminate(&mut set, &request.set.pre_terminate)
                 .await?;

@@ -142,3 +142,30 @@ on_both!(
         scene.world.stop().await
     }
 );
+
+on_both!(
+    /// No watch reports that an object of others is gone, or that the server would now accept a write.
+    a_retry_reads_a_foreign_object_and_sends_a_rejected_write_again,
+    async |scene: Scene| {
+        let one_attempt = |object: &mut Value| object["spec"]["retry"] = json!({"maxAttempts": 1});
+        scene.configure(one_attempt).await?;
+        let metadata = json!({"name": "taken", "namespace": scene.name});
+        scene.world.apply(&json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata})).await?;
+        let namespace = format!("{}-late", scene.name);
+        let mut rejected = entry("rejected", "1");
+        rejected["object"]["metadata"]["namespace"] = json!(namespace);
+        scene.owner("web", json!([entry("taken", "1"), rejected])).await?;
+        let failure = scene.failure("web").await?;
+        assert!(failure.contains("entry \"taken\"") && failure.contains("entry \"rejected\""), "{failure}");
+
+        scene.api("v1", "ConfigMap").await?.delete("taken", &Default::default()).await?;
+        scene.world.apply(&json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": namespace}})).await?;
+        let retry = scene.declaration(|object| {
+            one_attempt(object);
+            object["metadata"]["annotations"] = json!({"configurator.dev/retry": "1"});
+        });
+        scene.world.apply(&retry).await?;
+        scene.until_state("web", "Ready").await?;
+        scene.world.stop().await
+    }
+);
