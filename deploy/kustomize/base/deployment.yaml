@@ -9,14 +9,14 @@ spec:
       serviceAccountName: configurator
       automountServiceAccountToken: true
       enableServiceLinks: false
-      # Runs get 30 s to end (grace_seconds), and statuses are written after that.
+      # Runs get 30 s to end (grace_seconds). The host writes statuses after that.
       terminationGracePeriodSeconds: 40
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
         runAsGroup: 65532
         fsGroup: 65532
-        # What the host makes for itself alone in a volume that outlives the Pod stays so.
+        # Keeps the host's private files private in a volume that outlives the Pod.
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
@@ -40,7 +40,7 @@ spec:
           ports:
             - name: metrics
               containerPort: 9090
-          # Modules are compiled at the first start.
+          # The host compiles modules when it first starts.
           startupProbe:
             httpGet:
               path: /livez
@@ -89,11 +89,11 @@ spec:
         - name: modules
           configMap:
             name: configurator-modules
-        # The certificate of a client of etcd, as cert-manager writes it.
+        # The etcd client certificate, as cert-manager writes it.
         - name: etcd
           secret:
             secretName: configurator-etcd
         - name: cache
           emptyDir:
-            # 1Gi of compiled modules, 1Gi of copies, and what is written aside.
+            # 1Gi of compiled modules, 1Gi of copies, and space for temporary files.
             sizeLimit: 2560Mi

@@ -1,5 +1,5 @@
-# The host in a cluster: everything but its rights, which depend on the Configurators that it runs. The folder beside this
-# one shows how they are added.
+# Deploys the host in a cluster, without its permissions, which depend on the Configurators that it runs.
+# ../pod-config shows how to add them.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: configurator

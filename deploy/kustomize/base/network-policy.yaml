@@ -23,7 +23,7 @@ spec:
           protocol: UDP
         - port: 53
           protocol: TCP
-    # The Kubernetes API, etcd and Vault; the first is no Pod, so it has no selector.
+    # The Kubernetes API, etcd and Vault. The rule has no selector, because a Pod selector cannot match the Kubernetes API.
     - ports:
         - port: 443
         - port: 6443

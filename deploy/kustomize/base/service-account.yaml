@@ -2,5 +2,5 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: configurator
-# The Deployment asks for the token; nothing else that runs under this account gets it.
+# The Deployment requests the token explicitly. Other Pods that use this account do not get it.
 automountServiceAccountToken: false

@@ -1,5 +1,5 @@
-# The API server checks who creates a Command: spec.requestedBy must be that user, who needs the right to create the subresource with
-# the name of the verb: commands/approve, for example. The policy holds for the whole cluster. Several releases may
+# The API server checks who creates a Command. spec.requestedBy must be that user, who needs permission to create the subresource
+# named after the verb, such as commands/approve. The policy applies to the whole cluster. Several releases may
 # install it.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy

@@ -10,6 +10,6 @@ metadata:
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}
-# The Deployment asks for the token; nothing else that runs under this account gets it.
+# The Deployment requests the token explicitly. Other Pods that use this account do not get it.
 automountServiceAccountToken: false
 {{- end }}
