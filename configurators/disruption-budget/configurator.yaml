@@ -7,7 +7,7 @@ spec:
   watch:
     apiVersion: apps/v1
     kind: Deployment
-    # What the handler reads, beside the identity. So a new status starts no run.
+    # The fields that the handler reads, besides the object's identity. A status change therefore triggers no run.
     fields: [.spec.selector]
   module: {file: disruption_budget.wasm}
   chain:

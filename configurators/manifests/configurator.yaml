@@ -27,7 +27,7 @@ spec:
       - {apiGroups: [networking.k8s.io], resources: [ingresses, networkpolicies], namespaces: *all, verbs: *verbs}
       - {apiGroups: [policy], resources: [poddisruptionbudgets], namespaces: *all, verbs: *verbs}
       - {apiGroups: [storage.k8s.io], resources: [storageclasses], namespaces: *all, verbs: *verbs}
-      # These kinds extend rights. Remove those that your manifests do not have.
+      # These kinds grant permissions. Remove any that your manifests do not contain.
       - apiGroups: [rbac.authorization.k8s.io]
         resources: [clusterrolebindings, clusterroles, rolebindings, roles]
         namespaces: *all

@@ -7,7 +7,7 @@ spec:
     apiVersion: network.example.org/v1
     kind: MoveToVpc
   module: {file: move_to_vpc.wasm}
-  # Where the cloud is, how often an operation is looked at, and how many network interfaces are asked for where there are too few.
+  # The cloud's endpoint, the polling interval for operations, and how many network interfaces to request when there are too few.
   parameters: {endpoint: "https://api.cloud.example.org", pollMilliseconds: 2000, interfaceQuota: 200}
   machine:
     requeueAfter: 1m
@@ -54,12 +54,12 @@ spec:
           - {handler: migrateInstances, description: Change the network of the instances, timeout: 1h}
           - {handler: attachENIs, description: Attach network interfaces, timeout: 30m}
           - {handler: unbindEIPs, description: Unbind public addresses, timeout: 30m}
-          # The service of public addresses takes each order as it comes.
+          # The public address service executes every request that it receives, even a duplicate.
           - {handler: bindEIPs, description: Bind public addresses, once: true}
       - {name: Succeeded, terminal: true}
       - {name: InitializeFailed, terminal: true}
       - {name: PreFailed, terminal: true}
-      # What was begun is half-way: a person sees to it, and resumes.
+      # The move is partly done. A person must fix the problem and resume it.
       - {name: InFlightFailed, stable: true}
     errorCodes:
       AuthFailure:

@@ -6,7 +6,7 @@ spec:
   watch:
     apiVersion: v1
     kind: Pod
-    # What the handlers read, beside the identity. So a new status starts no run.
+    # The fields that the handlers read, besides the object's identity. A status change therefore triggers no run.
     fields:
       - .metadata.labels
       - .metadata.annotations

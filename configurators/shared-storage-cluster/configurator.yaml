@@ -29,9 +29,9 @@ spec:
           - {handler: checkUpgrade, to: Upgrading}
           - {when: object.spec.classInfo.className != object.status.classInfo.className, to: ModifyClass}
           - {when: object.spec.storage.size != object.status.storage.size || object.spec.roReplicas != object.status.roReplicas, to: Expanding}
-      # What was broken off waits for a person, or for another controller, to resume it.
+      # An interrupted flow waits for a person or another controller to resume it.
       - {name: Interrupt, stable: true}
-      # CreateSharedStorageCluster and RebuildPods are Flows of their own: they lie beside this file.
+      # CreateSharedStorageCluster and RebuildPods are separate Flows, defined next to this file.
       - {name: Creating, flow: CreateSharedStorageCluster, retry: {threshold: 5, delay: 10s}, onDone: Running, onError: Interrupt}
       - {name: ModifyClass, flow: ModifyClass, retry: {threshold: 5, delay: 10s}, onDone: Running, onError: Interrupt}
       - {name: Upgrading, flow: UpgradeVersion, retry: {threshold: 5, delay: 10s}, onDone: Running, onError: Interrupt}

@@ -1,4 +1,4 @@
-# A step group: flows that change what Pods are made of use it as a step.
+# A step group. Flows that change the spec of Pods use it as a step.
 flowName: RebuildPods
 recoverFromFirstStep: false
 steps:

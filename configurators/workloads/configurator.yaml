@@ -230,7 +230,7 @@ spec:
   watch:
     apiVersion: v1
     kind: ResourceQuota
-    # Returns the charges for Pods that were admitted but not stored.
+    # Releases the quota charged for Pods that were admitted but not stored.
     resyncPeriod: 1m
     related:
       - {apiVersion: v1, kind: Pod, relation: Any, interval: 100ms}

@@ -1,4 +1,4 @@
-# A database, whose controller is somebody else's: the demo plays it.
+# A database that another controller manages. The demo simulates that controller.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata: {name: databases.books.example}

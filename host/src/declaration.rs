@@ -259,7 +259,7 @@ fn check_parameters(specs: &[ParametersSourceSpec]) -> Result<(), DeclarationErr
         if reference.parameter.is_some() && reference.key.is_none() {
             return Err(invalid_field(
                 &path,
-                "parameter names the value of a key: say which",
+                "parameter names the value of a key: set the key",
             ));
         }
     }
@@ -394,7 +394,7 @@ pub fn parse_bytes(text: &str) -> Result<u64, String> {
         .ok()
         .and_then(|number| number.checked_mul(factor))
         .filter(|number| *number > 0)
-        .ok_or_else(|| format!("{text:?} is no number of bytes such as 64Mi"))
+        .ok_or_else(|| format!("{text:?} is not a number of bytes such as 64Mi"))
 }
 
 /// Formats a byte size for [`parse_bytes`], with the largest unit that keeps the value exact.
@@ -492,7 +492,7 @@ mod tests {
                     json!({"matchExpressions": [expression]});
             },
             expect![[
-                r#"spec.watch.labelSelector: "Over" is no operator: use In, NotIn, Exists or DoesNotExist"#
+                r#"spec.watch.labelSelector: "Over" is not an operator: use In, NotIn, Exists or DoesNotExist"#
             ]],
         );
         check(
@@ -508,12 +508,12 @@ mod tests {
         check(
             |object| object["spec"]["watch"]["fields"] = json!([".metadata.labels", "metadata["]),
             expect![[
-                r#"spec.watch.fields: "metadata[" is no path of the form .a.b, ['a.b'], [0] or [*] (at character 0)"#
+                r#"spec.watch.fields: "metadata[" is not a path of the form .a.b, ['a.b'], [0] or [*] (at character 0)"#
             ]],
         );
         check(
             |object| object["spec"]["limits"] = json!({"memory": "lots"}),
-            expect![[r#"spec.limits.memory: "lots" is no number of bytes such as 64Mi"#]],
+            expect![[r#"spec.limits.memory: "lots" is not a number of bytes such as 64Mi"#]],
         );
     }
 
@@ -606,7 +606,7 @@ mod tests {
         check(
             team(|spec| spec["serviceAccountName"] = json!("kube:admin")),
             expect![[
-                r#"spec.serviceAccountName: "kube:admin" is no name of a ServiceAccount: use up to 253 lower-case letters, digits, - and ."#
+                r#"spec.serviceAccountName: "kube:admin" is not a valid ServiceAccount name: use up to 253 lower-case letters, digits, - and ."#
             ]],
         );
         check(

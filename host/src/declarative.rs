@@ -265,7 +265,7 @@ impl DeclarativeRequests {
         let attempts = if failures == 1 { "attempt" } else { "attempts" };
         let fault = job.redactor.redact(&fault.to_string());
         let message = format!(
-            "the declarative request {:?} failed for good after {failures} {attempts}: {fault}",
+            "the declarative request {:?} failed permanently after {failures} {attempts}: {fault}",
             job.request_name
         );
         tracing::warn!(

@@ -221,7 +221,7 @@ impl Effects {
         }
         self.answered().extend(answered);
         if let Err(fault) = self.write(Vec::new(), fences).await {
-            tracing::warn!(%fault, "HTTP requests that were answered could not be removed from the config store; it is tried again with the next ones");
+            tracing::warn!(%fault, "HTTP requests that were answered could not be removed from the config store; the host retries with the next ones");
         }
     }
 

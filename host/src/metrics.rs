@@ -140,7 +140,7 @@ impl Metrics {
         };
         registry.register(
             "runs",
-            "Runs that ended or rest, by how",
+            "Runs that ended or are resting, by outcome",
             metrics.runs.clone(),
         );
         registry.register(
@@ -173,11 +173,7 @@ impl Metrics {
             "Phases that objects have entered",
             metrics.phases.clone(),
         );
-        registry.register(
-            "flows",
-            "Flows, by what became of them",
-            metrics.flows.clone(),
-        );
+        registry.register("flows", "Flows, by outcome", metrics.flows.clone());
         registry.register(
             "steps",
             "Leaves of phases, by how their turns ended",
@@ -185,7 +181,7 @@ impl Metrics {
         );
         registry.register(
             "events_dropped",
-            "Events that found no place in the queue",
+            "Events dropped because the queue was full",
             metrics.events_dropped.clone(),
         );
         registry.register(
@@ -200,7 +196,7 @@ impl Metrics {
         );
         registry.register(
             "declarative_refused",
-            "Declarative requests that found no place",
+            "Declarative requests refused because too many were pending",
             metrics.declarative_refused.clone(),
         );
         registry.register(
@@ -210,7 +206,7 @@ impl Metrics {
         );
         registry.register(
             "shards",
-            "Shards that are this host's, where hosts share the objects",
+            "Shards that this host holds, when hosts share the objects",
             metrics.shards.clone(),
         );
         registry.register(

@@ -119,7 +119,7 @@ pub fn explained(error: &(dyn std::error::Error + 'static)) -> String {
 fn status_message(status: &Status) -> String {
     match status.code {
         401 => format!(
-            "{}: the server does not know who asks; check the credentials of this host",
+            "{}: the server rejected the request as unauthenticated; check the credentials of this host",
             status.message
         ),
         _ => status.message.clone(),

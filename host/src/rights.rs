@@ -55,8 +55,8 @@ impl WatchedResource {
 /// The error for a capability pattern that RBAC can express only as a wildcard.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "{field}: {pattern:?} would need a wildcard in RBAC, which would grant what nobody has looked \
-     at, and what is yet to be invented: list the names instead"
+    "{field}: {pattern:?} would need a wildcard in RBAC, which would grant access that has not been \
+     reviewed, including to future resources: list the names instead"
 )]
 pub struct WildcardError {
     /// The field path, such as `spec.capabilities.kubernetes[0].apiGroups`.

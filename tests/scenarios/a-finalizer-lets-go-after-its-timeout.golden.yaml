@@ -2,7 +2,7 @@ end:
   config:
     basic/made-web: "1"
   events:
-  - "DeletionTimedOut: the deletion phases did not end within deletion.timeout; the object is let go"
+  - "DeletionTimedOut: the deletion phases did not end within deletion.timeout; the host releases the object"
   objects: []
   secrets: []
 runs:

@@ -1,7 +1,7 @@
 end:
   config: {}
   events:
-  - "DeclarativeRequestFailed: the declarative request \"later\" failed for good after 3 attempts: ResourceConflict: [redacted] is taken"
+  - "DeclarativeRequestFailed: the declarative request \"later\" failed permanently after 3 attempts: ResourceConflict: [redacted] is taken"
   objects: []
   secrets:
   - web

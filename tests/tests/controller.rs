@@ -745,7 +745,7 @@ async fn a_person_can_have_what_was_given_up_tried_again() -> Result<()> {
     world.apply(&object("web")).await?;
     world.apply(&configurator).await?;
     let message = until_reason(&world, "asked", "Degraded", "ObjectsFailed").await?;
-    expect!["1 object was given up; see status.failures"].assert_eq(&message);
+    expect!["1 object has failed; see status.failures"].assert_eq(&message);
     world
         .apply(&json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "elsewhere"}}))
         .await?;

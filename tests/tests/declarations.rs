@@ -183,7 +183,7 @@ async fn a_broken_change_keeps_the_last_good_one_running() -> Result<()> {
     check(
         &until_reason(&world, "ModuleLoaded", "HandlerMissing").await?,
         expect![[
-            r#"False HandlerMissing: phase "nobody" names the handler "nobody", which the module lacks; it has: root; generation 1 goes on running"#
+            r#"False HandlerMissing: phase "nobody" names the handler "nobody", which the module lacks; it has: root; generation 1 continues to run"#
         ]],
     );
     check(
@@ -350,7 +350,7 @@ async fn a_missing_capability_fails_the_run_and_is_shown_until_it_is_given() -> 
     );
     check(
         &until_reason(&world, "Degraded", "ObjectsFailed").await?,
-        expect!["True ObjectsFailed: 1 object was given up; see status.failures"],
+        expect!["True ObjectsFailed: 1 object has failed; see status.failures"],
     );
     world.apply(&hello()).await?;
     world

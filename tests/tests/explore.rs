@@ -198,14 +198,14 @@ parameters:
     - {name: mark, put: {key: 'mark-{attempt}', value: '1'}}
     - {name: made, put: {key: made, value: '1'}}",
         expect![[r#"
-            never converges: the world ends otherwise, at config.basic/mark-2
+            never converges: the final state differs at config.basic/mark-2
             to see it, add to the scenario:
               faults:
               - request: mark
                 object: default/web
                 times: 1
                 kind: ResourceNotFound
-            never converges: the world ends otherwise, at config.basic/mark-3
+            never converges: the final state differs at config.basic/mark-3
             to see it, add to the scenario:
               faults:
               - request: made
@@ -232,7 +232,7 @@ parameters:
       apply:
         {apiVersion: v1, kind: ConfigMap, metadata: {name: made, namespace: default}, data: {at: '{now}'}}",
         expect![[r#"
-            never converges: the world ends otherwise, at objects.ConfigMap default/made.data.at
+            never converges: the final state differs at objects.ConfigMap default/made.data.at
             to see it, add to the scenario:
               faults:
               - request: made
@@ -262,7 +262,7 @@ parameters:
   root:
     requests: [{name: made, put: {key: made, value: '{calls}'}}]",
         expect![[r#"
-            differs: handler root gives something else for the same input: requests.resourceRequests[0].operation.config.operations[0].basic.value
+            differs: handler root returns a different output for the same input: requests.resourceRequests[0].operation.config.operations[0].basic.value
             to see it, add to the scenario:
               faults:
               - request: made
@@ -281,7 +281,7 @@ parameters:
   root:
     requests: [{name: made, put: {key: made, value: '{now}'}}]",
         expect![[r#"
-            never converges: the world ends otherwise, at config.basic/made
+            never converges: the final state differs at config.basic/made
             to see it, add to the scenario:
               faults:
               - request: made
@@ -327,7 +327,7 @@ parameters:
     fail: {message: it is spoilt, isFatal: true}
     ifError: {}",
         expect![[r#"
-            never converges: default/web is given up, and so it is after another start of the host
+            never converges: default/web failed permanently, and still fails after a restart of the host
             to see it, add to the scenario:
               faults:
               - request: made

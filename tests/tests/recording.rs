@@ -245,7 +245,7 @@ async fn the_program_tells_how_another_module_differs() -> Result<()> {
     let strange = Program::new("replay").arg(none.path()).output()?;
     assert_eq!(strange.status.code(), Some(1));
     let text = String::from_utf8(strange.stdout)?;
-    assert!(text.contains("it is no recording"), "{text}");
+    assert!(text.contains("it is not a recording"), "{text}");
     Ok(())
 }
 

@@ -166,7 +166,7 @@ fn what_was_expected_and_did_not_come_is_named() {
             the config store has no basic/never
             the secret store has no none
             no Event Nothing was published
-            default/web was not given up"#]],
+            default/web did not fail permanently"#]],
     );
 }
 
@@ -229,7 +229,7 @@ fn a_scenario_that_cannot_be_played_says_why() {
             )
         },
         expect![
-            "FOLDER/small.yaml: spec.module: a scenario plays a module that is a file. Name it in the manifest beside the sources, `module: {file: …}`; where hosts have it from is for their manifest"
+            "FOLDER/small.yaml: spec.module: a scenario needs a module that is a file. Name it in the manifest beside the sources, `module: {file: …}`; other module sources belong in the manifest that you deploy"
         ],
     );
     check(
@@ -241,13 +241,13 @@ fn a_scenario_that_cannot_be_played_says_why() {
     check(
         |text| text + "faults: [{request: made, kind: Strange}]\n",
         expect![[r#"
-            FOLDER/small.yaml: error: line 17 column 32: "Strange" is no kind of fault; there are: RetryExceedLimit, ResourceGeneric, ResourceNotFound, ResourceConflict, ResourceMutation, ResourcePermission, UnsupportedResourceOperation, ApiServerUnavailable, ConfigstoreUnavailable, SecretstoreUnavailable, HttpUnavailable, ExtensionUnavailable, OutcomeUnknown, NotSent
+            FOLDER/small.yaml: error: line 17 column 32: "Strange" is not a fault kind; the kinds are: RetryExceedLimit, ResourceGeneric, ResourceNotFound, ResourceConflict, ResourceMutation, ResourcePermission, UnsupportedResourceOperation, ApiServerUnavailable, ConfigstoreUnavailable, SecretstoreUnavailable, HttpUnavailable, ExtensionUnavailable, OutcomeUnknown, NotSent
               --> <input>:17:32
                |
             15 | objects:
             16 |   - {apiVersion: v1, kind: ConfigMap, metadata: {name: web, namespace: default}}
             17 | faults: [{request: made, kind: Strange}]
-               |                                ^ "Strange" is no kind of fault; there are: RetryExceedLimit, ResourceGeneric, ResourceNotFound, ResourceConflict, ResourceMutation, ResourcePermission, UnsupportedResourceOperation, ApiServerUnavailable, ConfigstoreUnavailable, SecretstoreUnavailable, HttpUnavailable, ExtensionUnavailable, OutcomeUnknown, NotSent"#]],
+               |                                ^ "Strange" is not a fault kind; the kinds are: RetryExceedLimit, ResourceGeneric, ResourceNotFound, ResourceConflict, ResourceMutation, ResourcePermission, UnsupportedResourceOperation, ApiServerUnavailable, ConfigstoreUnavailable, SecretstoreUnavailable, HttpUnavailable, ExtensionUnavailable, OutcomeUnknown, NotSent"#]],
     );
     check(
         |text| text + "limit: 5s\nsteps: [{wait: 10s}]\n",
@@ -328,7 +328,7 @@ fn an_http_request_without_a_scripted_answer_fails_the_scenario() -> Result<()> 
     })?;
     let failure = told
         .lines()
-        .find(|line| line.starts_with("default/web was given up: "));
+        .find(|line| line.starts_with("default/web failed permanently: "));
     let reason = "the scenario has no answer for GET https://api.example/sites";
     assert!(failure.is_some_and(|line| line.contains(reason)), "{told}");
     Ok(())

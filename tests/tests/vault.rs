@@ -475,8 +475,8 @@ async fn a_wrong_credential_parks_and_a_right_one_heals() -> Result<()> {
         SecretstoreUnavailable: the login at Vault's auth/approle: Vault at URL answers 500: invalid secret id; check the role, its credential, and where the login is mounted
         SecretstoreUnavailable: the login at Vault's auth/approle: Vault at URL answers 500: invalid secret id; check the role, its credential, and where the login is mounted
         SecretstoreUnavailable: the login at Vault's auth/elsewhere: Vault at URL answers 403: permission denied; check the role, its credential, and where the login is mounted
-        SecretstoreUnavailable: the token for Vault: Vault at URL answers 403: permission denied; it has ended, was revoked, or may not look itself up. Give another
-        SecretstoreUnavailable: the token for Vault: Vault at URL answers 403: permission denied; it has ended, was revoked, or may not look itself up. Give another
+        SecretstoreUnavailable: the token for Vault: Vault at URL answers 403: permission denied; it has expired, was revoked, or may not look itself up. Provide another token
+        SecretstoreUnavailable: the token for Vault: Vault at URL answers 403: permission denied; it has expired, was revoked, or may not look itself up. Provide another token
     "#]].assert_eq(&said);
 
     // Vault locks out a client that is refused too often.
@@ -588,10 +588,10 @@ async fn what_cannot_be_used_is_said() -> Result<()> {
         secret/within, root: SecretstoreUnavailable: get secret "read": Vault has nothing mounted at secret/within/: mount a KV engine of version 2 there with `vault secrets enable -path=secret/within kv-v2`, or correct the setting `mount`
         secret/within, root: SecretstoreUnavailable: create secret "read": Vault has nothing mounted at secret/within/: mount a KV engine of version 2 there with `vault secrets enable -path=secret/within kv-v2`, or correct the setting `mount`
         secret/within, root: SecretstoreUnavailable: get secret "other": Vault has nothing mounted at secret/within/: mount a KV engine of version 2 there with `vault secrets enable -path=secret/within kv-v2`, or correct the setting `mount`
-        cubbyhole, root: SecretstoreUnavailable: the secret store: what Vault has mounted at cubbyhole/ is "cubbyhole"; a KV engine of version 2 is needed
-        cubbyhole, root: SecretstoreUnavailable: get secret "read": what Vault has mounted at cubbyhole/ is "cubbyhole"; a KV engine of version 2 is needed
-        cubbyhole, root: SecretstoreUnavailable: create secret "read": what Vault has mounted at cubbyhole/ is "cubbyhole"; a KV engine of version 2 is needed
-        cubbyhole, root: SecretstoreUnavailable: get secret "other": what Vault has mounted at cubbyhole/ is "cubbyhole"; a KV engine of version 2 is needed
+        cubbyhole, root: SecretstoreUnavailable: the secret store: the engine that Vault has mounted at cubbyhole/ is "cubbyhole"; a KV engine of version 2 is needed
+        cubbyhole, root: SecretstoreUnavailable: get secret "read": the engine that Vault has mounted at cubbyhole/ is "cubbyhole"; a KV engine of version 2 is needed
+        cubbyhole, root: SecretstoreUnavailable: create secret "read": the engine that Vault has mounted at cubbyhole/ is "cubbyhole"; a KV engine of version 2 is needed
+        cubbyhole, root: SecretstoreUnavailable: get secret "other": the engine that Vault has mounted at cubbyhole/ is "cubbyhole"; a KV engine of version 2 is needed
     "#]].assert_eq(&said);
     // In version 1 nothing was written.
     let (status, _) = vault
@@ -625,25 +625,25 @@ async fn options_without_sense_are_refused_and_nothing_is_sent() -> Result<()> {
     check(
         &|options| options.addresses = vec!["vault:8200".into()],
         expect![[
-            r#"vault: "vault:8200" is no address of a server; write it as in `https://vault.example.com:8200`"#
+            r#"vault: "vault:8200" is not a server address; write it as in `https://vault.example.com:8200`"#
         ]],
     );
     check(
         &|options| options.addresses = vec!["https://me:secret@vault".into()],
         expect![[
-            r#"vault: "…@…" is no address of a server; write it as in `https://vault.example.com:8200`"#
+            r#"vault: "…@…" is not a server address; write it as in `https://vault.example.com:8200`"#
         ]],
     );
     check(
         &|options| options.mount = "../sys".into(),
         expect![[
-            r#"vault: the mount "../sys" is no path: write segments of printable characters, with single slashes between them"#
+            r#"vault: the mount "../sys" is not a valid path: write segments of printable characters, with single slashes between them"#
         ]],
     );
     check(
         &|options| options.prefix = "a//b".into(),
         expect![[
-            r#"vault: the prefix "a//b" is no path: write segments of printable characters, with single slashes between them"#
+            r#"vault: the prefix "a//b" is not a valid path: write segments of printable characters, with single slashes between them"#
         ]],
     );
     check(
@@ -999,7 +999,7 @@ async fn a_standby_names_the_active_node_and_is_followed() -> Result<()> {
     let store_by_door = store_at(vec![door.url.clone(), standby.clone()])?;
     check_use(&store_by_door).await?;
     expect![[r#"
-        SecretstoreUnavailable: the login at Vault's auth/approle: Vault at DOOR sends requests on, and not to an active node
+        SecretstoreUnavailable: the login at Vault's auth/approle: Vault at DOOR redirects requests, but not to an active node
         SecretstoreUnavailable: the login at Vault's auth/approle: Vault at DOOR is a standby, and the active node at STANDBY may not be sent the token: use https, or list it in `addresses`
     "#]].assert_eq(&said);
 
@@ -1093,19 +1093,19 @@ async fn sealed_uninitialised_and_strangers_are_told_apart() -> Result<()> {
     }
     expect![[r#"
         SecretstoreUnavailable: the secret store: Vault at URL is sealed: unseal it with `vault operator unseal`
-        SecretstoreUnavailable: the token for Vault: Vault at URL is sealed: unseal it with `vault operator unseal`; it has asked to be left alone for now
+        SecretstoreUnavailable: the token for Vault: Vault at URL is sealed: unseal it with `vault operator unseal`; it has asked the host to back off
         SecretstoreUnavailable: the secret store: Vault at URL is not initialised: initialise it with `vault operator init`
         SecretstoreUnavailable: the token for Vault: Vault at URL is not initialised: initialise it with `vault operator init`
         SecretstoreUnavailable: the secret store: Vault at URL is a disaster-recovery replica, which serves no requests
         SecretstoreUnavailable: the token for Vault: Vault at URL is a disaster-recovery replica, which serves no requests
-        SecretstoreUnavailable: the secret store: Vault at URL answers 502, and not as Vault does
-        SecretstoreUnavailable: the token for Vault: Vault at URL answers 502, and not as Vault does
-        SecretstoreUnavailable: the secret store: Vault at URL answers 503, and not as Vault does
-        SecretstoreUnavailable: the token for Vault: Vault at URL answers 503, and not as Vault does; it has asked to be left alone for now
+        SecretstoreUnavailable: the secret store: Vault at URL answers 502, which is not a Vault response
+        SecretstoreUnavailable: the token for Vault: Vault at URL answers 502, which is not a Vault response
+        SecretstoreUnavailable: the secret store: Vault at URL answers 503, which is not a Vault response
+        SecretstoreUnavailable: the token for Vault: Vault at URL answers 503, which is not a Vault response; it has asked the host to back off
         SecretstoreUnavailable: the secret store: Vault at URL is a standby, and there is no active node
         SecretstoreUnavailable: the token for Vault: Vault at URL is a standby, and there is no active node
-        SecretstoreUnavailable: the secret store: Vault at URL answers 404, and not as Vault does
-        SecretstoreUnavailable: the token for Vault: Vault at URL answers 404, and not as Vault does
+        SecretstoreUnavailable: the secret store: Vault at URL answers 404, which is not a Vault response
+        SecretstoreUnavailable: the token for Vault: Vault at URL answers 404, which is not a Vault response
     "#]].assert_eq(&said);
 
     // After the login, a 404 that does not come from Vault does not mean that the secret is absent.

@@ -47,7 +47,7 @@ objects:
     metadata: {name: web, namespace: shop}
     spec: {revision: "1", configMaps: 1}
 steps:
-  # As the controller of Deployments would say.
+  # The status that the Deployment controller would write.
   - status:
       apiVersion: apps/v1
       kind: Deployment

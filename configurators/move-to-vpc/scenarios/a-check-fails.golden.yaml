@@ -4,7 +4,7 @@ end:
   - "PhaseEntered: Initializing → PreFlight"
   - "PhaseEntered: PreFlight → PreFailed"
   - "PhaseEntered: the object begins in Initializing"
-  - "StepEnded: PreFlight/prechkAccount/prechkSecretAppId failed for good: the access key AKID belongs to the account 1250000001, not to 7"
+  - "StepEnded: PreFlight/prechkAccount/prechkSecretAppId failed permanently: the access key AKID belongs to the account 1250000001, not to 7"
   objects:
   - apiVersion: network.example.org/v1
     kind: MoveToVpc
@@ -366,7 +366,7 @@ runs:
     - reasons:
         PreFlight: the access key AKID belongs to the account 1250000001, not to 7
   ends:
-  - "given up after 1: ResourceGeneric: phase \"PreFlight/prechkAccount/prechkSecretAppId\": the handler returned an error: the access key AKID belongs to the account 1250000001, not to 7"
+  - "failed permanently after 1: ResourceGeneric: phase \"PreFlight/prechkAccount/prechkSecretAppId\": the handler returned an error: the access key AKID belongs to the account 1250000001, not to 7"
   objects:
   - Added default/web
 - calls:

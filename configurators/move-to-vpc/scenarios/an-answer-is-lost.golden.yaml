@@ -1,7 +1,7 @@
 end:
   config: {}
   events:
-  - "OutcomeUnknown: nobody knows what became of the requests of InFlight/bindEIPs, which may be sent but once: see at the server, then skip the step or resume"
+  - "OutcomeUnknown: the outcome of the requests of InFlight/bindEIPs is unknown, and they may be sent only once: check the server, then skip the step or resume"
   - "PhaseEntered: InFlight → InFlightFailed"
   - "PhaseEntered: InFlight → Succeeded"
   - "PhaseEntered: Initializing → PreFlight"
@@ -1051,7 +1051,7 @@ runs:
       http: POST https://api.cloud.example.org/addresses/eip-1/bind
       name: eip-1
   ends:
-  - "given up after 1: HttpUnavailable: the connection broke off"
+  - "failed permanently after 1: HttpUnavailable: the connection broke off"
   objects:
   - Resync default/web
 - calls:

@@ -10,7 +10,7 @@ http:
   - {url: "*/account", body: '{"appId":"7","uin":"1"}'}
   - {url: "*/vpcs/vpc-old", body: '{"id":"vpc-old","appId":"7","region":"north","subnets":[{"id":"old-a","cidr":"10.0.1.0/24","zone":"north-1"}]}'}
   - {url: "*/vpcs/vpc-new", body: '{"id":"vpc-new","appId":"7","region":"north","subnets":[{"id":"new-a","cidr":"10.1.0.0/16","zone":"north-1"}]}'}
-  # Once more after the answer was lost: the public address leads where it should.
+  # The handler reads the instance again after the response was lost, and finds the public address bound correctly.
   - url: "*/instances?ids=*"
     times: 1
     body: '{"instances":[{"id":"ins-1","state":"RUNNING","vpcId":"vpc-new","subnetId":"new-a","interfaces":[{"id":"eni-9","ip":"10.1.0.7","subnetId":"new-a","isFirst":false,"publicAddress":null}]}]}'
@@ -22,7 +22,7 @@ http:
   - {url: "*/operations/op-1", body: '{"state":"SUCCEEDED","result":{"id":"eni-9","ip":"10.1.0.7"}}'}
   - {method: POST, url: "*", status: 200, body: "{}"}
 faults:
-  # The second of the two requests of this name, which is the one that binds.
+  # The second of the two requests with this name. It binds the address.
   - {request: eip-1, kind: HttpUnavailable, message: the connection broke off, after: 1, times: 1}
 steps:
   - wait: 1m

@@ -21,7 +21,7 @@ http:
   - {url: "*/vpcs/vpc-new/addresses", body: '{"addresses":["10.0.9.9"]}'}
   - url: "*/instances?*"
     body: '{"instances":[{"id":"ins-1","state":"RUNNING","vpcId":"vpc-old","subnetId":"old-a","interfaces":[{"id":"eni-1","ip":"10.0.1.10","subnetId":"old-a","isFirst":true,"publicAddress":null},{"id":"eni-2","ip":"10.0.1.11","subnetId":"old-a","isFirst":false,"publicAddress":"eip-1"}]}]}'
-  # The first attempt to make the interface is one request too many.
+  # The first attempt to create the interface is rate-limited.
   - {method: POST, url: "*/interfaces", status: 429, headers: {Retry-After: "7"}, times: 1, body: '{"code":"RequestLimitExceeded","message":"too many requests"}'}
   - {method: POST, url: "*/interfaces", status: 202, body: '{"operation":"op-1"}'}
   - {url: "*/operations/op-1", times: 1, body: '{"state":"RUNNING","percent":40}'}

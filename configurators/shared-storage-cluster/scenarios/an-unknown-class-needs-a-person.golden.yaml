@@ -3,13 +3,13 @@ end:
   events:
   - |
     ActionNeeded: Creating/InitMeta failed with UNKNOWN_CLASS, and a person must act. Correct `spec.classInfo.className`, or have the class added to the parameters of the Configurator, then resume.
-  - "FlowFailed: the flow CreateSharedStorageCluster was broken off: there is no class \"tiny\"; there are large, medium, small"
-  - "FlowResumed: the flow CreateSharedStorageCluster goes on at the step that failed"
+  - "FlowFailed: the flow CreateSharedStorageCluster was aborted: there is no class \"tiny\"; there are large, medium, small"
+  - "FlowResumed: the flow CreateSharedStorageCluster resumes at the step that failed"
   - "FlowStarted: the flow CreateSharedStorageCluster has begun"
   - "PhaseEntered: Creating → Interrupt"
   - "PhaseEntered: Init → Creating"
   - "PhaseEntered: the object begins in Init"
-  - "StepEnded: Creating/InitMeta failed for good: there is no class \"tiny\"; there are large, medium, small"
+  - "StepEnded: Creating/InitMeta failed permanently: there is no class \"tiny\"; there are large, medium, small"
   objects:
   - apiVersion: v1
     data:
@@ -115,7 +115,7 @@ runs:
     node: Creating/InitMeta
     phase: Creating
   ends:
-  - "given up after 1: ResourceGeneric: phase \"Creating/InitMeta\": the handler returned an error: there is no class \"tiny\"; there are large, medium, small"
+  - "failed permanently after 1: ResourceGeneric: phase \"Creating/InitMeta\": the handler returned an error: there is no class \"tiny\"; there are large, medium, small"
   objects:
   - Added default/db
 - calls:

@@ -462,7 +462,7 @@ mod tests {
         let error = Settings::read(Some(&file), &flags).unwrap_err();
         let error = format!("{error:#}");
         assert!(
-            error.ends_with(r#"guest_memory: "much" is no number of bytes such as 64Mi"#),
+            error.ends_with(r#"guest_memory: "much" is not a number of bytes such as 64Mi"#),
             "{error}"
         );
 

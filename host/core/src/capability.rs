@@ -429,7 +429,7 @@ impl Capabilities {
         let host = host_of(&request.url).ok_or_else(|| {
             Fault::new(
                 FaultKind::ResourceGeneric,
-                "the URL is none of http or https with a host",
+                "the URL must use http or https and have a host",
             )
         })?;
         let allowed = self.http.iter().any(|rule| {

@@ -328,7 +328,7 @@ fn apply_of(request: &Request) -> Option<(&Request, &KubernetesRequest)> {
     }
 }
 
-const NO_URL: &str = "the URL is none of http or https with a host";
+const NO_URL: &str = "the URL must use http or https and have a host";
 
 fn check_request(request: &Request, rules: OutputRules<'_>) -> Result<(), Fault> {
     if request.once && !rules.is_once {
@@ -338,7 +338,8 @@ fn check_request(request: &Request, rules: OutputRules<'_>) -> Result<(), Fault>
     }
     if request.is_declarative && !request.operation.is_mutating() {
         return Err(invalid(
-            "a declarative request must change something: nobody sees its answer".to_owned(),
+            "a declarative request must change something, because no handler receives its response"
+                .to_owned(),
         ));
     }
     if request.timeout == Some(std::time::Duration::ZERO) {
@@ -380,7 +381,7 @@ pub(crate) fn check_operation(request: &Request, default_namespace: &str) -> Res
             if http.method.is_empty() || !http.method.bytes().all(|byte| byte.is_ascii_uppercase())
             {
                 return Err(invalid(format!(
-                    "{} is no HTTP method in upper case",
+                    "{} is not an uppercase HTTP method",
                     quoted(&http.method)
                 )));
             }

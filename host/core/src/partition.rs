@@ -99,7 +99,7 @@ pub(crate) fn check_name(namespace: &str) -> Result<(), String> {
     match is_namespace(namespace) {
         true => Ok(()),
         false => Err(format!(
-            "`partition` is no name of a namespace: {}",
+            "`partition` is not a valid namespace name: {}",
             quoted(namespace)
         )),
     }

@@ -25,7 +25,7 @@ enum Segment {
 
 /// The error for a path that cannot be parsed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{path:?} is no path of the form .a.b, ['a.b'], [0] or [*] (at character {at})")]
+#[error("{path:?} is not a path of the form .a.b, ['a.b'], [0] or [*] (at character {at})")]
 pub struct PathError {
     /// The path.
     pub path: String,
@@ -467,24 +467,24 @@ mod tests {
         check(
             &["spec"],
             expect![[
-                r#""spec" is no path of the form .a.b, ['a.b'], [0] or [*] (at character 0)"#
+                r#""spec" is not a path of the form .a.b, ['a.b'], [0] or [*] (at character 0)"#
             ]],
         );
         check(
             &[".a..b"],
             expect![[
-                r#"".a..b" is no path of the form .a.b, ['a.b'], [0] or [*] (at character 2)"#
+                r#"".a..b" is not a path of the form .a.b, ['a.b'], [0] or [*] (at character 2)"#
             ]],
         );
         check(
             &[".a[x]"],
             expect![[
-                r#"".a[x]" is no path of the form .a.b, ['a.b'], [0] or [*] (at character 2)"#
+                r#"".a[x]" is not a path of the form .a.b, ['a.b'], [0] or [*] (at character 2)"#
             ]],
         );
         check(
             &[""],
-            expect![[r#""" is no path of the form .a.b, ['a.b'], [0] or [*] (at character 0)"#]],
+            expect![[r#""" is not a path of the form .a.b, ['a.b'], [0] or [*] (at character 0)"#]],
         );
     }
 }

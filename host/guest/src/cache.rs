@@ -55,7 +55,7 @@ pub enum CacheError {
     },
     /// The folder belongs to another user, or other users can write to it.
     #[error(
-        "the module cache {} is not safe to use: {reason}. What lies in it is run as machine code; give it to this user with `chown` and `chmod 700`, or choose another folder",
+        "the module cache {} is not safe to use: {reason}. Its contents are run as machine code; restrict it to this user with `chown` and `chmod 700`, or choose another folder",
         path.display()
     )]
     Untrusted {
@@ -150,7 +150,7 @@ impl ModuleCache {
             Ok(component) => component,
             Err(error) => {
                 let path = self.path.join(&name);
-                tracing::warn!(path = %path.display(), "a precompiled module is not used: {error}; the module is compiled anew");
+                tracing::warn!(path = %path.display(), "a precompiled module is not used: {error}; the module is compiled again");
                 None
             }
         }
@@ -346,7 +346,7 @@ impl CacheFolder {
     #[must_use]
     pub fn verify(&self, module: &CachedModule) -> Option<String> {
         let Some(source) = &module.module else {
-            return Some("a crash has left it".to_owned());
+            return Some("it was left behind by a crash".to_owned());
         };
         let checked = self.cache.checked(&module.file, source);
         checked.err().map(|error| error.to_string())
@@ -395,7 +395,7 @@ fn check_code(file: &File, source: &Digest) -> Result<(), EntryError> {
         .ok_or(EntryError::Damaged("its end is missing"))?;
     let sum = rest
         .strip_prefix(source.bytes())
-        .ok_or(EntryError::Damaged("it is of another module"))?;
+        .ok_or(EntryError::Damaged("it belongs to another module"))?;
     if sum != checksum(parts(file, code)?) {
         return Err(EntryError::Damaged("its checksum does not match"));
     }

@@ -36,7 +36,7 @@ pub(crate) struct MemoryExceeded {
 
 /// Other calls are using the memory that the guest requested.
 #[derive(Debug, thiserror::Error)]
-#[error("other calls have the memory that it asked for")]
+#[error("other calls are using the memory that it asked for")]
 struct LacksRoom;
 
 impl MemoryLimiter {

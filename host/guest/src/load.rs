@@ -136,7 +136,7 @@ pub enum LoadError {
         fault: CallFault,
     },
     /// `describe` lists no handler, two handlers with the same name, or a handler without a name.
-    #[error("{name} describes itself wrongly: {message}")]
+    #[error("{name} has an invalid description: {message}")]
     Description {
         /// The name of the file.
         name: String,

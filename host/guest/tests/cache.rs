@@ -243,7 +243,11 @@ fn an_operator_sees_what_is_there_and_what_is_wrong_with_it() {
     let mut expected = vec![
         (name.clone(), true, None),
         (foreign, false, None),
-        (left, false, Some("a crash has left it".to_owned())),
+        (
+            left,
+            false,
+            Some("it was left behind by a crash".to_owned()),
+        ),
     ];
     expected.sort();
     assert_eq!(found, expected);

@@ -258,19 +258,19 @@ fn a_module_that_does_not_describe_itself() {
 fn a_module_that_describes_itself_wrongly() {
     check(
         &Guest::new().describe(json!({"handlers": []})).build(),
-        expect!["a.wasm describes itself wrongly: it lists no handler"],
+        expect!["a.wasm has an invalid description: it lists no handler"],
     );
     check(
         &Guest::new()
             .describe(json!({"handlers": [handler("a"), handler("b"), handler("a")]}))
             .build(),
-        expect![[r#"a.wasm describes itself wrongly: it lists the handler "a" twice"#]],
+        expect![[r#"a.wasm has an invalid description: it lists the handler "a" twice"#]],
     );
     check(
         &Guest::new()
             .describe(json!({"handlers": [handler("")]}))
             .build(),
-        expect!["a.wasm describes itself wrongly: it lists a handler without a name"],
+        expect!["a.wasm has an invalid description: it lists a handler without a name"],
     );
     check(
         &Guest::new()

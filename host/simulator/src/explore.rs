@@ -389,14 +389,15 @@ impl Explorer<'_> {
             let more = more.filter(|object| !wanted.failures.contains_key(*object));
             // The scenario's own faults may still be active.
             for object in more.filter(|_| self.scenario.faults.is_empty()) {
-                let what =
-                    format!("{object} is given up, and so it is after another start of the host");
+                let what = format!(
+                    "{object} failed permanently, and still fails after a restart of the host"
+                );
                 self.find(FindingKind::NeverConverges, what, faults);
             }
             return;
         }
         if let Some(place) = difference(&state(wanted), &state(found)) {
-            let what = format!("the world ends otherwise, at {place}");
+            let what = format!("the final state differs at {place}");
             self.find(FindingKind::NeverConverges, what, faults);
         }
     }
@@ -504,7 +505,7 @@ impl Explorer<'_> {
         self.explored.calls += calls;
         if let Some(place) = same {
             let what =
-                format!("handler {handler} gives something else for the same input: {place}");
+                format!("handler {handler} returns a different output for the same input: {place}");
             self.find(FindingKind::Differs, what, faults);
         }
         if let Some(entropy) = entropy {

@@ -170,12 +170,12 @@ impl Outcome {
         }
         for object in &expect.failures {
             if !self.failures.contains_key(object) {
-                unmet.push(format!("{object} was not given up"));
+                unmet.push(format!("{object} did not fail permanently"));
             }
         }
         for (object, why) in &self.failures {
             if !expect.failures.contains(object) {
-                unmet.push(format!("{object} was given up: {why}"));
+                unmet.push(format!("{object} failed permanently: {why}"));
             }
         }
         unmet

@@ -243,7 +243,7 @@ impl<'a> World<'a> {
         let start: Timestamp = scenario
             .start
             .parse()
-            .map_err(|error| format!("start: {:?} is no time: {error}", scenario.start))?;
+            .map_err(|error| format!("start: {:?} is not a valid time: {error}", scenario.start))?;
         let clock = VirtualClock::starting_at(start);
         let mut options = api_options(clock, scenario.seed);
         options.namespace_defaults = scenario.workloads;

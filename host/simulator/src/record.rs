@@ -240,7 +240,7 @@ impl RunObserver for Recorder {
                 (format!("begins again: {}", failure.fault), true)
             }
             RunEnd::Finished(Finish::Failed { failure, failures }) => (
-                format!("given up after {failures}: {}", failure.fault),
+                format!("failed permanently after {failures}: {}", failure.fault),
                 true,
             ),
             RunEnd::Finished(Finish::Split { failure }) => {

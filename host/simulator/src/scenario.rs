@@ -282,7 +282,7 @@ impl Scenario {
                 return Err(SimulatorError::Malformed {
                     path: scenario.file.display().to_string(),
                     message: format!(
-                        "faults: that of request {:?} needs either `kind` or `answer`",
+                        "faults: the fault for request {:?} needs either `kind` or `answer`",
                         fault.request
                     ),
                 });
@@ -378,7 +378,7 @@ fn fault_kind<'de, D: serde::Deserializer<'de>>(
     FaultKind::from_name(&name).map(Some).ok_or_else(|| {
         let known: Vec<&str> = FaultKind::ALL.iter().map(|kind| kind.name()).collect();
         serde::de::Error::custom(format!(
-            "{name:?} is no kind of fault; there are: {}",
+            "{name:?} is not a fault kind; the kinds are: {}",
             known.join(", ")
         ))
     })

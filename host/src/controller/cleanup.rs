@@ -111,12 +111,12 @@ async fn carry_out(context: &RunContext, cleanup: Cleanup) {
     let permit = permit.as_deref();
     let removing = async {
         if let Err(fault) = remove_stored(context, &key, &uid, permit).await {
-            tracing::warn!(object = %key, %fault, "what is stored of an object that has gone could not be removed; it is removed at the next start");
+            tracing::warn!(object = %key, %fault, "the stored data of a deleted object could not be removed; the host retries at its next start");
         }
         if let Records::All(recorded) = records
             && let Err(fault) = remove_record(context, &key, &uid, recorded, permit).await
         {
-            tracing::warn!(object = %key, %fault, "a deletion could not be recorded; it is dealt with again at the next start");
+            tracing::warn!(object = %key, %fault, "a deletion could not be recorded; the host handles it again at its next start");
         }
     };
     let lost = async {

@@ -332,7 +332,7 @@ async fn run(
                 match machine.store.object(&target, &uid).await {
                     Ok(found) => return Some((command, found.is_some())),
                     Err(fault) => {
-                        tracing::debug!(%fault, "whether the object of a Command exists is asked again");
+                        tracing::debug!(%fault, "cannot check whether the object of a Command exists; the host retries");
                         clock.sleep(ASK_AGAIN).await;
                     }
                 }

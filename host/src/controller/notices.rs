@@ -56,7 +56,7 @@ fn describe(notice: &Notice) -> Option<(bool, &'static str, String)> {
             (false, "FlowCompleted", format!("the flow {flow} is done"))
         }
         Notice::FlowFailed { flow, message } => {
-            let message = format!("the flow {flow} was broken off: {message}");
+            let message = format!("the flow {flow} was aborted: {message}");
             (true, "FlowFailed", message)
         }
         Notice::FlowResumed { flow, from } => {
@@ -67,7 +67,7 @@ fn describe(notice: &Notice) -> Option<(bool, &'static str, String)> {
             (
                 false,
                 "FlowResumed",
-                format!("the flow {flow} goes on at {at}"),
+                format!("the flow {flow} resumes at {at}"),
             )
         }
         Notice::FlowRefused { flow, unfinished } => {
@@ -92,7 +92,7 @@ fn describe(notice: &Notice) -> Option<(bool, &'static str, String)> {
         } => (
             true,
             "StepEnded",
-            format!("{path} failed for good: {error}"),
+            format!("{path} failed permanently: {error}"),
         ),
         Notice::StepStarted { .. } | Notice::StepEnded { .. } => return None,
         Notice::ActionNeeded {
@@ -105,7 +105,7 @@ fn describe(notice: &Notice) -> Option<(bool, &'static str, String)> {
         }
         Notice::OutcomeUnknown { path } => {
             let message = format!(
-                "nobody knows what became of the requests of {path}, which may be sent but once: see at the server, then skip the step or resume"
+                "the outcome of the requests of {path} is unknown, and they may be sent only once: check the server, then skip the step or resume"
             );
             (true, "OutcomeUnknown", message)
         }

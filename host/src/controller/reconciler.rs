@@ -560,7 +560,7 @@ impl Reconciler {
         let removed = removing.await;
         self.release_claim(&uid).await;
         if let Err(fault) = removed {
-            tracing::warn!(configurator = %key, %fault, "the records of the Configurator could not be removed; they are at the next start");
+            tracing::warn!(configurator = %key, %fault, "the records of the Configurator could not be removed; the host retries at its next start");
         }
         self.shared.observer.noticed(&key, &Notice::Stopped);
         tracing::info!(configurator = %key, "stopped");

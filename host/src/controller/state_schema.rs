@@ -87,7 +87,7 @@ pub(crate) fn check(
     ] {
         if !keeps(&found.schema.root, path, wanted) {
             return Err(format!(
-                "its schema would not keep .{}: declare it as {form}, or say spec.machine.state.in: ConfigMap",
+                "its schema would not keep .{}: declare it as {form}, or set spec.machine.state.in: ConfigMap",
                 path.join(".")
             ));
         }
@@ -156,19 +156,19 @@ mod tests {
         verify(
             json!({"type": "object", "properties": {"phase": text(), "state": open()}}),
             expect![
-                "its schema would not keep .status.memento: declare it as {type: string}, or say spec.machine.state.in: ConfigMap"
+                "its schema would not keep .status.memento: declare it as {type: string}, or set spec.machine.state.in: ConfigMap"
             ],
         );
         verify(
             json!({"type": "object", "properties": {"phase": text(), "state": {"type": "object"}, "memento": text()}}),
             expect![
-                "its schema would not keep .status.state: declare it as {type: object, x-kubernetes-preserve-unknown-fields: true}, or say spec.machine.state.in: ConfigMap"
+                "its schema would not keep .status.state: declare it as {type: object, x-kubernetes-preserve-unknown-fields: true}, or set spec.machine.state.in: ConfigMap"
             ],
         );
         verify(
             json!({"type": "object", "properties": {"phase": {"type": "integer"}, "state": open(), "memento": text()}}),
             expect![
-                "its schema would not keep .status.phase: declare it as {type: string}, or say spec.machine.state.in: ConfigMap"
+                "its schema would not keep .status.phase: declare it as {type: string}, or set spec.machine.state.in: ConfigMap"
             ],
         );
         let none = check(

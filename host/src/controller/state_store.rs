@@ -184,13 +184,13 @@ impl StateStore {
             return match (held.revision, is_begun || has_nodes(carried.nodes.as_ref())) {
                 (0, false) => Ok(Found::State(held, Box::default())),
                 (0, true) => untrusted(held, "it has a phase or nodes that no host has written"),
-                _ => untrusted(held, "its memento was taken away"),
+                _ => untrusted(held, "its memento was removed"),
             };
         };
         let Some((revision, base, seal, engine)) = parts(&text) else {
             return untrusted(
                 held,
-                "its memento is none that a host of this version has written",
+                "its memento was not written by a host of this version",
             );
         };
         let phase = carried.phase.unwrap_or_default();
@@ -205,7 +205,7 @@ impl StateStore {
             ),
         };
         const CHANGED: &str =
-            "its phase, its nodes or its memento were changed by somebody else than a host";
+            "its phase, its nodes or its memento were changed by something other than a host";
         let state = Document::parse(engine.as_str()).ok().and_then(|engine| {
             let memento = Memento {
                 phase,
@@ -408,7 +408,7 @@ impl StateStore {
             .book(&held.uid, known, &entry, Vec::new(), fences);
         if !booked.await? {
             let message = format!(
-                "somebody else has booked a state of {} meanwhile; it is read again",
+                "another writer has recorded a state of {} meanwhile; it is read again",
                 held.key
             );
             return Err(Fault::new(FaultKind::ResourceConflict, message));
@@ -663,7 +663,7 @@ pub fn read_unverified(place: &StatePlace, carrier: &Value) -> Result<State, Str
         return Ok(State::default());
     };
     let (_, _, _, engine) =
-        parts(&text).ok_or("its memento is none that a host of this version has written")?;
+        parts(&text).ok_or("its memento was not written by a host of this version")?;
     if engine.is_empty() {
         return Err("it is so large that it is kept in the config store".to_owned());
     }

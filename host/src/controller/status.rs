@@ -363,7 +363,7 @@ fn module_loaded(known: &ObservedState) -> (bool, &'static str, String) {
             false,
             refusal.reason,
             format!(
-                "{}; generation {generation} goes on running",
+                "{}; generation {generation} continues to run",
                 refusal.message
             ),
         ),
@@ -374,7 +374,7 @@ fn module_loaded(known: &ObservedState) -> (bool, &'static str, String) {
             (
                 false,
                 "RolledBack",
-                format!("{message}; {digest} goes on running"),
+                format!("{message}; {digest} continues to run"),
             )
         }
         (None, Some((_, digest))) => match &known.old_module {
@@ -394,13 +394,13 @@ fn bootstrapped(known: &ObservedState, others: &[HostStatus]) -> (bool, &'static
         (
             true,
             "Settled",
-            "every object that existed at start has had its turn".into(),
+            "every object that existed at start has been processed".into(),
         )
     } else {
         (
             false,
             "Settling",
-            "not every object that existed at start has had its turn".into(),
+            "not every object that existed at start has been processed".into(),
         )
     }
 }
@@ -423,11 +423,11 @@ fn degraded(known: &ObservedState, others: &[HostStatus]) -> (bool, &'static str
     match counts(known, others).failed {
         0 => {}
         1 => {
-            let message = "1 object was given up; see status.failures";
+            let message = "1 object has failed; see status.failures";
             return (true, "ObjectsFailed", message.into());
         }
         number => {
-            let message = format!("{number} objects were given up; see status.failures");
+            let message = format!("{number} objects have failed; see status.failures");
             return (true, "ObjectsFailed", message);
         }
     }

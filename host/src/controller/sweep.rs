@@ -119,7 +119,7 @@ pub(super) async fn sweep(shared: Arc<Shared>, is_thorough: bool) {
         Ok::<(), Fault>(())
     };
     if let Err(fault) = sweeping.await {
-        tracing::warn!(%fault, "what is left of Configurators that are gone could not be removed; it is at the next start");
+        tracing::warn!(%fault, "the data of deleted Configurators could not be removed; the host retries at its next start");
     }
 }
 

@@ -176,7 +176,7 @@ fn phase(
         return Err(invalid_field(&format!("{path}.upkeep"), message));
     }
     if !spec.stable && !spec.events.is_empty() {
-        let message = "only a stable phase has events: say stable: true";
+        let message = "only a stable phase has events: set stable: true";
         return Err(invalid_field(&format!("{path}.events"), message));
     }
     let kind = if spec.terminal {
@@ -210,11 +210,11 @@ fn checks(path: &str, spec: &PhaseSpec, names: &[&str]) -> Result<Vec<Check>, De
                 When::Expression(expression.clone())
             }
             (None, Some(handler)) => When::Handler(handler.clone()),
-            (None, None) => return Err(invalid_field(&path, "say when, or handler")),
+            (None, None) => return Err(invalid_field(&path, "set when or handler")),
             (Some(_), Some(_)) => {
                 return Err(invalid_field(
                     &format!("{path}.handler"),
-                    "say when or handler, not both",
+                    "set when or handler, not both",
                 ));
             }
         };
@@ -342,7 +342,7 @@ fn status_field(path: &str, text: &str) -> Result<Vec<String>, DeclarationError>
     };
     let is_in_status = names.first().is_some_and(|first| first == "status");
     if names.len() < 2 || !is_in_status || !names.iter().all(is_plain) {
-        let message = format!("{text:?} is no field of the status such as .status.phase");
+        let message = format!("{text:?} is not a field of the status such as .status.phase");
         return Err(invalid_field(path, &message));
     }
     Ok(names)

@@ -45,7 +45,7 @@ pub(super) fn check_account_name(name: &str) -> Result<(), DeclarationError> {
         return Err(invalid_field(
             ACCOUNT,
             &format!(
-                "{name:?} is no name of a ServiceAccount: use up to 253 lower-case letters, digits, - and ."
+                "{name:?} is not a valid ServiceAccount name: use up to 253 lower-case letters, digits, - and ."
             ),
         ));
     }
@@ -102,7 +102,7 @@ pub(super) fn check_partitions(rules: &mut Capabilities) -> Result<(), Declarati
             return Err(invalid_field(
                 &path,
                 &format!(
-                    "{other:?} is no name of a namespace: a ClusterConfigurator reaches only the partitions of namespaces that a rule names in full"
+                    "{other:?} is not a valid namespace name: a ClusterConfigurator reaches only the partitions of namespaces that a rule names in full"
                 ),
             ));
         }

@@ -247,7 +247,7 @@ mod tests {
         check(
             json!({"serviceAccountName": "kube:admin"}),
             expect![[
-                r#"spec.serviceAccountName: "kube:admin" is no name of a ServiceAccount: use up to 253 lower-case letters, digits, - and ."#
+                r#"spec.serviceAccountName: "kube:admin" is not a valid ServiceAccount name: use up to 253 lower-case letters, digits, - and ."#
             ]],
         );
         check(
@@ -262,7 +262,7 @@ mod tests {
         );
         check(
             json!({"limits": {"memory": "much"}}),
-            expect![[r#"spec.limits.memory: "much" is no number of bytes such as 64Mi"#]],
+            expect![[r#"spec.limits.memory: "much" is not a number of bytes such as 64Mi"#]],
         );
     }
 }

@@ -102,7 +102,7 @@ pub(super) fn selector(path: &str, spec: &LabelSelector) -> Result<Selector, Dec
         let is_set = matches!(expression.operator.as_str(), "In" | "NotIn");
         if !is_set && !matches!(expression.operator.as_str(), "Exists" | "DoesNotExist") {
             let message = format!(
-                "{:?} is no operator: use In, NotIn, Exists or DoesNotExist",
+                "{:?} is not an operator: use In, NotIn, Exists or DoesNotExist",
                 expression.operator
             );
             return Err(invalid_field(path, &message));

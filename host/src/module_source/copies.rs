@@ -55,7 +55,7 @@ impl Copies {
         let found = fs::symlink_metadata(&folder).map_err(named)?;
         let refused = |why: &str| named(io::Error::new(ErrorKind::PermissionDenied, why));
         if !found.is_dir() {
-            return Err(refused("it is no folder"));
+            return Err(refused("it is not a folder"));
         }
         if found.uid() != rustix::process::geteuid().as_raw() {
             return Err(refused("it belongs to another user"));
@@ -134,7 +134,7 @@ impl Copies {
         }
         let kept = self.write(&path, &text).and_then(|()| self.forget());
         if let Err(error) = kept {
-            tracing::warn!(path = %path.display(), "what a module is a copy of is not recorded: {error}");
+            tracing::warn!(path = %path.display(), "cannot record the source of a copy of a module: {error}");
         }
     }
 
@@ -345,6 +345,6 @@ mod tests {
         fs::set_permissions(folder.path(), fs::Permissions::from_mode(0o700)).unwrap();
         std::os::unix::fs::symlink(folder.path(), &link).unwrap();
         let error = Copies::open(&link, 0).unwrap_err().to_string();
-        assert!(error.contains("it is no folder"), "{error}");
+        assert!(error.contains("it is not a folder"), "{error}");
     }
 }

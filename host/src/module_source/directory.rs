@@ -129,7 +129,7 @@ fn read(path: &Path) -> Result<ModuleBytes, SourceError> {
         let what = if found.is_dir() {
             "it is a folder"
         } else {
-            "it is no file, but a pipe or a device"
+            "it is a pipe or a device, not a file"
         };
         return Err(io(std::io::Error::other(what)));
     }
@@ -177,7 +177,7 @@ mod tests {
         check(folder.path(), "module.wasm", "5 bytes").await;
         let pipe = at("pipe.wasm");
         mknodat(CWD, &pipe, FileType::Fifo, Mode::RUSR | Mode::WUSR, 0).unwrap();
-        check(folder.path(), "pipe.wasm", "it is no file, but a pipe").await;
+        check(folder.path(), "pipe.wasm", "it is a pipe or a device").await;
         std::fs::create_dir(at("folder.wasm")).unwrap();
         check(folder.path(), "folder.wasm", "it is a folder").await;
         let large = std::fs::File::create(at("large.wasm")).unwrap();

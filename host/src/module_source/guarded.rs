@@ -20,7 +20,7 @@ async fn guarded<T>(
     answered.unwrap_or_else(|_| {
         // A panic message may contain anything, so it is left out. It appears on the host's standard error.
         Err(SourceError::Unavailable(
-            "the source of the module has panicked, which is a bug: what the host wrote to its standard error says where"
+            "the source of the module has panicked, which is a bug: see the host's standard error for the location"
                 .to_owned(),
         ))
     })

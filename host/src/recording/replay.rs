@@ -92,7 +92,7 @@ impl Recording {
         };
         let text = fs::read(path).map_err(|error| failed(error.to_string()))?;
         let recording: Self = serde_json::from_slice(&text)
-            .map_err(|error| failed(format!("it is no recording: {error}")))?;
+            .map_err(|error| failed(format!("it is not a recording: {error}")))?;
         if recording.version != VERSION {
             return Err(failed(format!(
                 "it is of version {}, and this program reads version {VERSION}",

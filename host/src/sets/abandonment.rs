@@ -67,7 +67,7 @@ impl SetRun<'_> {
             self.subject(member),
             "SetAbandoned",
             self.redactor.redact(&format!(
-                "the set is given up, and no member was deleted ({reason}): {left}"
+                "the set is abandoned, and no member was deleted ({reason}): {left}"
             )),
         ));
         Ok(())

@@ -75,7 +75,7 @@ impl SetRun<'_> {
                     ..HostEvent::warning(
                         self.subject(owner),
                         "Drifted",
-                        format!("{key} was {what} by others, and is left so, because the phase of the object has no upkeep"),
+                        format!("{key} was {what} by others, and is not corrected, because the phase of the object has no upkeep"),
                     )
                 });
             }

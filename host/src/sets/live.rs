@@ -11,7 +11,9 @@ use configurator_core::document::Document;
 use configurator_core::field;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::members::Members;
-use configurator_core::graph::observation::{Found, Health, MemberOwner, Present, Rejection, RejectionKind};
+use configurator_core::graph::observation::{
+    Found, Health, MemberOwner, Present, Rejection, RejectionKind,
+};
 use configurator_core::request::Readiness;
 use configurator_core::retry::Tries;
 use configurator_core::time::Timestamp;

@@ -298,7 +298,7 @@ impl Election {
             | Done::Settled { shard, fence } => {
                 self.unfenced.remove(&shard);
                 self.unsettled.remove(&shard);
-                tracing::info!(shard, "the objects of the shard are this host's");
+                tracing::info!(shard, "this host now holds the shard");
                 self.shards.begin(shard, fence);
                 self.count();
             }
@@ -307,7 +307,7 @@ impl Election {
                 fence,
                 is_behind: true,
             } => {
-                let message = "the config store knows of a later owner of the shard than its Lease: the control plane was restored from a backup, or the Lease was deleted. The host waits until nobody else can be working in the shard";
+                let message = "the config store knows of a later owner of the shard than its Lease: the control plane was restored from a backup, or the Lease was deleted. The host waits until no other host can be working in the shard";
                 self.warn_about(&LeaseId::Shard(shard), message);
                 let sharding = &self.shards.sharding;
                 let span = sharding.lease + sharding.patience();

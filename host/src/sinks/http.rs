@@ -100,7 +100,7 @@ impl HttpSink {
         let client = self.clients.client(&scope.configurator.to_string(), &url);
         let client = client.map_err(|error| unreachable(&seen, &error))?;
         let method = reqwest::Method::from_bytes(request.method.as_bytes())
-            .map_err(|_| generic(format!("{:?} is no HTTP method", request.method)))?;
+            .map_err(|_| generic(format!("{:?} is not an HTTP method", request.method)))?;
         let mut outgoing = client.request(method, url);
         for (name, value) in &request.headers {
             let (name, value) = header(request, name, value)?;
@@ -172,7 +172,7 @@ fn header(
     value: &str,
 ) -> Result<(HeaderName, HeaderValue), Fault> {
     let found = HeaderName::from_bytes(name.as_bytes())
-        .map_err(|_| generic(format!("{name:?} is no name of a header")))?;
+        .map_err(|_| generic(format!("{name:?} is not a valid header name")))?;
     let value = HeaderValue::from_str(value).map_err(|_| {
         generic(format!(
             "the header `{found}` has a value with a control character"

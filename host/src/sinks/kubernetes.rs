@@ -99,7 +99,9 @@ impl KubernetesSink {
         if let Some((left, why)) = self.throttle.left() {
             let fault = Fault::new(
                 FaultKind::ApiServerUnavailable,
-                format!("{what}: not sent, because the server has asked to be left alone: {why}"),
+                format!(
+                    "{what}: not sent, because the server has asked the host to back off: {why}"
+                ),
             );
             return Err(fault.with_retry_after(Some(left)));
         }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
     /// The file exists, but it is damaged or is not a store file.
-    #[error("{path} is damaged or is no store file: {cause}. Restore it from a copy, or move it away to start with an empty one", path = path.display())]
+    #[error("{path} is damaged or is not a store file: {cause}. Restore it from a copy, or move it away to start with an empty one", path = path.display())]
     Damaged {
         /// The file.
         path: PathBuf,
@@ -52,7 +52,7 @@ pub enum StoreError {
     },
     /// The disk failed during a commit, and the file cannot be opened to check whether the transaction was written. If it was written, its
     /// callbacks run when the file opens again.
-    #[error("whether {path} has the change is unknown: {cause}. Free some space or check the disk, and read before writing again; the store opens the file again by itself", path = path.display())]
+    #[error("the outcome of the write to {path} is unknown: {cause}. Free some space or check the disk, and read before writing again; the store opens the file again by itself", path = path.display())]
     Unknown {
         /// The file.
         path: PathBuf,

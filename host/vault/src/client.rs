@@ -32,7 +32,7 @@ pub enum VaultError {
     NoAddress,
     /// An address is invalid.
     #[error(
-        "vault: {address:?} is no address of a server; write it as in `https://vault.example.com:8200`"
+        "vault: {address:?} is not a server address; write it as in `https://vault.example.com:8200`"
     )]
     Address {
         /// The address.
@@ -40,7 +40,7 @@ pub enum VaultError {
     },
     /// A path is not valid in Vault.
     #[error(
-        "vault: the {setting} {path:?} is no path: write segments of printable characters, with single slashes between them"
+        "vault: the {setting} {path:?} is not a valid path: write segments of printable characters, with single slashes between them"
     )]
     Path {
         /// The setting.
@@ -75,7 +75,7 @@ pub enum VaultError {
         path: PathBuf,
     },
     /// The HTTP client cannot be created.
-    #[error("vault: the client cannot be made: {0}")]
+    #[error("vault: cannot create the client: {0}")]
     Client(#[source] reqwest::Error),
     /// The operating system provided no random bytes.
     #[error("vault: {0}")]
@@ -287,7 +287,7 @@ impl Client {
         if let Some((left, why)) = throttle.left() {
             return Err(VaultFailure {
                 cause: Cause::Throttled,
-                text: format!("{why}; it has asked to be left alone for now"),
+                text: format!("{why}; it has asked the host to back off"),
                 retry_after: Some(left),
             });
         }
@@ -384,7 +384,7 @@ impl Client {
             .ok()
             .and_then(|url| base_of(&url, path))
             .filter(|active| active != node)
-            .ok_or_else(|| refused("sends requests on, and not to an active node".into()))?;
+            .ok_or_else(|| refused("redirects requests, but not to an active node".into()))?;
         let is_safe = node.scheme() == "https" && named.scheme() == "https";
         if is_safe || self.addresses.contains(&named) {
             Ok(named)
@@ -441,7 +441,7 @@ impl Reply {
         VaultFailure {
             cause: Cause::Unreadable,
             text: format!(
-                "Vault at {} answers {} with something that is not Vault's",
+                "Vault at {} answers {} with a body that is not a Vault response",
                 self.address, self.status
             ),
             retry_after: self.retry_after,
@@ -490,7 +490,7 @@ impl Reply {
             _ if said == ErrorHint::NoActiveNode => {
                 "is a standby, and there is no active node".into()
             }
-            status if told.is_none() => format!("answers {status}, and not as Vault does"),
+            status if told.is_none() => format!("answers {status}, which is not a Vault response"),
             status if errors.is_empty() => format!("answers {status}"),
             status => {
                 let errors: String = errors.chars().take(MAX_SAID).collect();
@@ -555,7 +555,7 @@ fn read_address(address: &str) -> Result<Url, VaultError> {
     if url.scheme() == "http" && !is_loopback {
         tracing::warn!(
             address = shown(&url),
-            "the connection to Vault is not encrypted: whoever listens sees tokens and secrets"
+            "the connection to Vault is not encrypted: anyone on the network path can read tokens and secrets"
         );
     }
     let mut url = url;

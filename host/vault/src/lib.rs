@@ -248,7 +248,7 @@ impl VaultSecretStore {
             ("kv", Some("2")) => Ok(()),
             ("kv" | "generic", _) => Err(self.no_versions(what)),
             (engine, _) => Err(unavailable(format!(
-                "{what}: what Vault has mounted at {}/ is {engine:?}; a KV engine of version 2 is needed",
+                "{what}: the engine that Vault has mounted at {}/ is {engine:?}; a KV engine of version 2 is needed",
                 self.mount
             ))),
         }
@@ -354,7 +354,7 @@ impl VaultSecretStore {
         if reply.status != 403 || self.sessions.is_known(&session).await? {
             return Ok(reply);
         }
-        tracing::info!("Vault does not know the login any more; logging in anew");
+        tracing::info!("Vault no longer accepts the login; logging in again");
         self.sessions.forget(&session);
         let session = self.sessions.current().await?;
         send(&session).await

@@ -154,7 +154,7 @@ impl<'de> Deserialize<'de> for SecretText {
         // The default error for a wrong type would reveal the value.
         String::deserialize(deserializer)
             .map(Self)
-            .map_err(|_| D::Error::custom("a secret is a text; write it in quotes"))
+            .map_err(|_| D::Error::custom("a secret must be a string; write it in quotes"))
     }
 }
 
@@ -298,7 +298,7 @@ mod tests {
     fn what_has_no_sense_is_named() {
         check(
             r#"{"address": "https://a", "auth": {"method": "token", "token": 12345}}"#,
-            expect!["a secret is a text; write it in quotes at line 1 column 69"],
+            expect!["a secret must be a string; write it in quotes at line 1 column 69"],
         );
         check(
             r#"{"address": "https://a"}"#,

@@ -249,8 +249,7 @@ impl Sessions {
                 fault.retry_after.get_or_insert(REFUSED_WAIT);
                 // The refusal concerns the host's own login, not the request.
                 fault.status = None;
-                fault.message +=
-                    "; it has ended, was revoked, or may not look itself up. Give another";
+                fault.message += "; it has expired, was revoked, or may not look itself up. Provide another token";
             }
             return Err(fault);
         }
@@ -366,7 +365,7 @@ impl Sessions {
                 let wait = (known.ends.since(now) / 4)
                     .max(trouble.retry_after.unwrap_or(MIN_WAIT))
                     .max(MIN_WAIT);
-                tracing::warn!(%fault, ?wait, "the login at Vault was not renewed; it is tried again");
+                tracing::warn!(%fault, ?wait, "the login at Vault was not renewed; retrying");
                 Some(Lease {
                     renew_at: Some(now.after(wait)).filter(|at| *at < known.ends),
                     ..known
@@ -380,14 +379,14 @@ impl Sessions {
     async fn on_refused_renewal(&self, session: &Session, refusal: &Reply) {
         let fault = refusal.trouble().fault(Step::Login, "renew the token");
         if self.is_known(session).await.unwrap_or(true) {
-            tracing::warn!(%fault, "the login at Vault cannot be renewed; it is made anew when it has ended");
+            tracing::warn!(%fault, "the login at Vault cannot be renewed; the host logs in again after it expires");
             let lease = session.lease.map(|lease| Lease {
                 renew_at: None,
                 ..lease
             });
             self.replace(session, lease);
         } else {
-            tracing::warn!(%fault, "the login at Vault has ended; the next request logs in anew");
+            tracing::warn!(%fault, "the login at Vault has expired; the next request logs in again");
             self.forget(session);
         }
     }
@@ -452,7 +451,7 @@ fn header(token: &SecretText, what: &str) -> Result<HeaderValue, Fault> {
     let mut value = HeaderValue::from_str(token.reveal())
         .ok()
         .filter(|value| !value.is_empty())
-        .ok_or_else(|| unavailable(format!("{what}: what was given is no token")))?;
+        .ok_or_else(|| unavailable(format!("{what}: the value provided is not a valid token")))?;
     value.set_sensitive(true);
     Ok(value)
 }

@@ -169,7 +169,7 @@ async fn a_token_that_is_not_known_is_read_again_from_its_file() -> Result<()> {
     let kubeconfig = cluster.kubeconfig(&kubernetes.url, &cluster.about.ca, user);
     let host = Host::start(folder, &kubeconfig)?;
     let told = host.until_readiness("Unauthorized", patience()).await?;
-    expect!["not ready: waiting for the cluster: URL/: Unauthorized: the server does not know who asks; check the credentials of this host"].assert_eq(&told);
+    expect!["not ready: waiting for the cluster: URL/: Unauthorized: the server rejected the request as unauthenticated; check the credentials of this host"].assert_eq(&told);
     host.complains("Unauthorized")?;
     std::fs::write(&file, &kubernetes.token)?;
     host.recovers(TOKEN_IS_READ_AGAIN).await

@@ -57,7 +57,7 @@ async fn fields_of_the_wrong_type_are_given_up_and_park_nothing() -> Result<()> 
         let degraded = cluster
             .until_condition("writing", "Degraded", "True ObjectsFailed")
             .await?;
-        assert!(degraded.contains("1 object was given up"), "{degraded}");
+        assert!(degraded.contains("1 object has failed"), "{degraded}");
         Ok(())
     };
     let request = json!({"requests": [{"name": "wrong", "apply": wrong}]});

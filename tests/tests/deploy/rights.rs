@@ -494,13 +494,13 @@ fn wildcards_are_refused() {
     refuses(
         &rule("{apiGroups: ['*'], resources: [pods], namespaces: ['*'], verbs: [get]}"),
         expect![[r#"
-            error: FILE wild: spec.capabilities.kubernetes[0].apiGroups: "*" would need a wildcard in RBAC, which would grant what nobody has looked at, and what is yet to be invented: list the names instead
+            error: FILE wild: spec.capabilities.kubernetes[0].apiGroups: "*" would need a wildcard in RBAC, which would grant access that has not been reviewed, including to future resources: list the names instead
         "#]],
     );
     refuses(
         &rule("{apiGroups: [''], resources: ['*'], namespaces: ['*'], verbs: [get]}"),
         expect![[r#"
-            error: FILE wild: spec.capabilities.kubernetes[0].resources: "*" would need a wildcard in RBAC, which would grant what nobody has looked at, and what is yet to be invented: list the names instead
+            error: FILE wild: spec.capabilities.kubernetes[0].resources: "*" would need a wildcard in RBAC, which would grant access that has not been reviewed, including to future resources: list the names instead
         "#]],
     );
     refuses(
@@ -508,7 +508,7 @@ fn wildcards_are_refused() {
             "{apiGroups: [''], resources: [pods], subresources: ['e*'], namespaces: ['*'], verbs: [get]}",
         ),
         expect![[r#"
-            error: FILE wild: spec.capabilities.kubernetes[0].subresources: "e*" would need a wildcard in RBAC, which would grant what nobody has looked at, and what is yet to be invented: list the names instead
+            error: FILE wild: spec.capabilities.kubernetes[0].subresources: "e*" would need a wildcard in RBAC, which would grant access that has not been reviewed, including to future resources: list the names instead
         "#]],
     );
 }

@@ -443,27 +443,27 @@ async fn a_url_must_name_its_host_plainly() {
     }
     expect![[r#"
 
-            ResourceGeneric: the URL is none of http or https with a host
+            ResourceGeneric: the URL must use http or https and have a host
         /path
-            ResourceGeneric: the URL is none of http or https with a host
+            ResourceGeneric: the URL must use http or https and have a host
         localhost
-            ResourceGeneric: the URL is none of http or https with a host
+            ResourceGeneric: the URL must use http or https and have a host
         http:
-            ResourceGeneric: the URL is none of http or https with a host
+            ResourceGeneric: the URL must use http or https and have a host
         http://
-            ResourceGeneric: the URL is none of http or https with a host
+            ResourceGeneric: the URL must use http or https and have a host
         http:///path
-            ResourceGeneric: the URL is none of http or https with a host
+            ResourceGeneric: the URL must use http or https and have a host
         http://:PORT/
-            ResourceGeneric: the URL is none of http or https with a host
+            ResourceGeneric: the URL must use http or https and have a host
         http:127.0.0.1:PORT/
-            ResourceGeneric: the URL is none of http or https with a host
+            ResourceGeneric: the URL must use http or https and have a host
         http:/127.0.0.1:PORT/
-            ResourceGeneric: the URL is none of http or https with a host
+            ResourceGeneric: the URL must use http or https and have a host
         http:\\127.0.0.1:PORT/
-            ResourceGeneric: the URL is none of http or https with a host
+            ResourceGeneric: the URL must use http or https and have a host
          http://127.0.0.1:PORT/
-            ResourceGeneric: the URL is none of http or https with a host
+            ResourceGeneric: the URL must use http or https and have a host
         http://127.0.0.1:PORT:1/
             ResourceGeneric: the URL cannot be read: invalid port number
         http://127.0.0.1:99999/
@@ -471,21 +471,21 @@ async fn a_url_must_name_its_host_plainly() {
         http://[::1/
             ResourceGeneric: the URL cannot be read: invalid IPv6 address
         file:///etc/passwd
-            ResourceGeneric: the URL is none of http or https with a host
+            ResourceGeneric: the URL must use http or https and have a host
         ftp://127.0.0.1:PORT/
-            ResourceGeneric: the URL is none of http or https with a host
+            ResourceGeneric: the URL must use http or https and have a host
         gopher://127.0.0.1:PORT/
-            ResourceGeneric: the URL is none of http or https with a host
+            ResourceGeneric: the URL must use http or https and have a host
         unix:///run/docker.sock
-            ResourceGeneric: the URL is none of http or https with a host
+            ResourceGeneric: the URL must use http or https and have a host
         data:text/plain,x
-            ResourceGeneric: the URL is none of http or https with a host
+            ResourceGeneric: the URL must use http or https and have a host
         mailto:s3cret@example.com
-            ResourceGeneric: the URL is none of http or https with a host
+            ResourceGeneric: the URL must use http or https and have a host
         http://user:s3cret@127.0.0.1:PORT/
-            ResourceGeneric: the URL is none of http or https with a host
+            ResourceGeneric: the URL must use http or https and have a host
         http://s3cret@127.0.0.1:PORT/
-            ResourceGeneric: the URL is none of http or https with a host
+            ResourceGeneric: the URL must use http or https and have a host
         http://10.0.0.1\@127.0.0.1:PORT/
             ResourcePermission: 10.0.0.1: not permitted by the operator (setting http_inner_hosts); the log of the runtime has the reason
         http://127.0.0.1:0080/

@@ -201,12 +201,12 @@ async fn a_header_or_method_that_cannot_be_sent_is_named_and_its_value_is_not_sh
     .await;
     check_arrival(
         |server| with_headers(get(server.url("/")), &[("x a", "s3cret")]),
-        expect![[r#"ResourceGeneric: "x a" is no name of a header"#]],
+        expect![[r#"ResourceGeneric: "x a" is not a valid header name"#]],
     )
     .await;
     check_arrival(
         |server| with_headers(get(server.url("/")), &[("", "s3cret")]),
-        expect![[r#"ResourceGeneric: "" is no name of a header"#]],
+        expect![[r#"ResourceGeneric: "" is not a valid header name"#]],
     )
     .await;
     check_arrival(
@@ -214,7 +214,7 @@ async fn a_header_or_method_that_cannot_be_sent_is_named_and_its_value_is_not_sh
             method: "GET / HTTP/1.1\r\nx:".into(),
             ..get(server.url("/"))
         },
-        expect![[r#"ResourceGeneric: "GET / HTTP/1.1\r\nx:" is no HTTP method"#]],
+        expect![[r#"ResourceGeneric: "GET / HTTP/1.1\r\nx:" is not an HTTP method"#]],
     )
     .await;
 }

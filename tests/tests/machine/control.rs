@@ -50,7 +50,7 @@ async fn a_step_waits_for_a_signal() -> Result<()> {
     things.until_phase("Done").await?;
     expect![[r#"signal go {"by":"ann"}"#]].assert_eq(&things.key("pause").await?.unwrap());
     let told = things.command("Cancel", json!({})).await?;
-    expect!["refused: nothing is under way"].assert_eq(&told);
+    expect!["refused: nothing is in progress"].assert_eq(&told);
     things.world.stop().await
 }
 

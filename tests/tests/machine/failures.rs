@@ -123,8 +123,8 @@ async fn where_the_answer_was_lost_what_may_be_sent_but_once_is_unknown() -> Res
     things.until_phase("Interrupted").await?;
     expect![[r#"
         Interrupted
-          Work: fatal, error "nobody knows what became of its requests, which may be sent but once: see at the server, then skip the step or resume"
-            bind: fatal, error "nobody knows what became of its requests, which may be sent but once: see at the server, then skip the step or resume"
+          Work: fatal, error "the outcome of its requests is unknown, and they may be sent only once; check the server, then skip the step or resume"
+            bind: fatal, error "the outcome of its requests is unknown, and they may be sent only once; check the server, then skip the step or resume"
     "#]].assert_eq(&things.drawn("one").await?);
     assert_eq!(gate.refused(), 1, "it is not sent again");
     things.world.stop().await

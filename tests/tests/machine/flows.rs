@@ -160,7 +160,7 @@ async fn an_unfinished_flow_is_given_up_where_the_next_says_so() -> Result<()> {
     things.until_phase("Running").await?;
     assert_eq!(things.key("create").await?, None);
     assert!(things.key("modify").await?.is_some());
-    expect!["refused: nothing was broken off"]
+    expect!["refused: no phase was interrupted"]
         .assert_eq(&things.command("Resume", json!({})).await?);
     things.world.stop().await
 }
@@ -247,7 +247,7 @@ async fn a_flow_whose_tree_was_changed_by_somebody_is_not_run() -> Result<()> {
         .await?;
     things.until_generation().await?;
     let why = things.until_given_up().await?;
-    expect![[r#"the stored state is not trusted, so nothing is done: its phase "Work" began under an earlier declaration, whose tree 397e616645da4c7b35af7aad2b76235c the config store does not have as a host has stored it. A Command with verb Restart begins anew, at the initial phase"#]].assert_eq(&why);
+    expect![[r#"the stored state is not trusted, so nothing is done: its phase "Work" began under an earlier declaration, whose tree 397e616645da4c7b35af7aad2b76235c the config store does not have as a host has stored it. A Command with verb Restart starts again at the initial phase"#]].assert_eq(&why);
     things.world.stop().await
 }
 

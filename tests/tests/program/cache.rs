@@ -116,7 +116,7 @@ fn an_operator_sees_and_removes_what_is_no_good() -> Result<()> {
     let failed = cache.program("verify").output()?;
     assert_eq!(failed.status.code(), Some(1));
     expect![[r#"
-        ✗ .half.cwasm.1.0: a crash has left it
+        ✗ .half.cwasm.1.0: it was left behind by a crash
         ✗ NOTHING: it is damaged: its end is missing
         ✓ SCRIPTED
     "#]]

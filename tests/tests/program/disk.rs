@@ -173,7 +173,7 @@ fn runs_wait_for_room_on_the_disk_and_go_on_by_themselves() -> Result<()> {
         .context("no reason")?;
     // Depending on where the space runs out, the transaction either writes nothing or has an unknown outcome.
     const KNOWN: &str = "the config store: no space is left for data/config.redb: No space left on device (os error 28). Nothing was written; free some space and try again; waits for the configstore sink TIME";
-    const UNKNOWN: &str = "the config store: whether data/config.redb has the change is unknown: No space left on device (os error 28). Free some space or check the disk, and read before writing again; the store opens the file again by itself; waits for the configstore sink TIME";
+    const UNKNOWN: &str = "the config store: the outcome of the write to data/config.redb is unknown: No space left on device (os error 28). Free some space or check the disk, and read before writing again; the store opens the file again by itself; waits for the configstore sink TIME";
     assert!([KNOWN, UNKNOWN].contains(&timeless(why).as_str()), "{why}");
     let done = |text: &str| text.matches('✓').count();
     assert!((1..PODS).contains(&done(&printed)), "{printed}");

@@ -224,7 +224,7 @@ fn a_person_sees_what_a_machine_does_and_tells_it_what_to_do() -> Result<()> {
     check(
         &host.refused("cancel moves web")?,
         expect![[r#"
-        ✗ Cancel default/web: nothing is under way
+        ✗ Cancel default/web: nothing is in progress
     "#]],
     );
     check(

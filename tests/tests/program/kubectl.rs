@@ -142,7 +142,7 @@ fn the_usual_commands_work_on_configurators() -> Result<()> {
     for part in [
         "Kind:         ClusterConfigurator",
         "Message:               runs start when objects change",
-        "Message:               every object that existed at start has had its turn",
+        "Message:               every object that existed at start has been processed",
         "Reason:                AsExpected",
         "Module Digest:        sha256:",
     ] {

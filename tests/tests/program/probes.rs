@@ -118,10 +118,10 @@ fn metrics_count_what_happened() -> Result<()> {
         # HELP configurator_declarative_given_up Declarative requests that failed for good.
         # TYPE configurator_declarative_given_up counter
         configurator_declarative_given_up_total 0
-        # HELP configurator_declarative_refused Declarative requests that found no place.
+        # HELP configurator_declarative_refused Declarative requests refused because too many were pending.
         # TYPE configurator_declarative_refused counter
         configurator_declarative_refused_total 0
-        # HELP configurator_events_dropped Events that found no place in the queue.
+        # HELP configurator_events_dropped Events dropped because the queue was full.
         # TYPE configurator_events_dropped counter
         configurator_events_dropped_total 0
         # HELP configurator_guest_log_lines_dropped Log lines of handlers past their limit.
@@ -159,10 +159,10 @@ fn metrics_count_what_happened() -> Result<()> {
         configurator_requests_total{sink="configstore",outcome="ok"} 2
         configurator_requests_total{sink="kubernetes",outcome="ok"} 4
         configurator_requests_total{sink="secretstore",outcome="ok"} 2
-        # HELP configurator_runs Runs that ended or rest, by how.
+        # HELP configurator_runs Runs that ended or are resting, by outcome.
         # TYPE configurator_runs counter
         configurator_runs_total{configurator_namespace="",configurator="pod-config",outcome="succeeded"} 2
-        # HELP configurator_shards Shards that are this host's, where hosts share the objects.
+        # HELP configurator_shards Shards that this host holds, when hosts share the objects.
         # TYPE configurator_shards gauge
         configurator_shards 0
         # HELP configurator_shards_lost Shards that were lost instead of given back.

@@ -292,7 +292,7 @@ async fn a_server_that_is_redirected_to_does_not_ask_for_the_login() {
     .await;
     for login in [me(), identity(&address)] {
         let told = pulled(&address, login, &plain(&[&address, &other, &tokens])).await;
-        expect!["the registry does not know who asks, or does not let them: it wants a login that has the right"].assert_eq(&told);
+        expect!["the registry denied access (unauthenticated or unauthorized): use a login that has permission"].assert_eq(&told);
     }
     assert_eq!(asked.load(Ordering::Relaxed), 0);
 }
@@ -416,8 +416,5 @@ async fn whoever_may_connect_anywhere_needs_no_permission() {
         ..RegistryOptions::default()
     };
     let told = pulled(&address, Login::anonymous(), &options).await;
-    assert!(
-        told.starts_with("the registry cannot be asked now"),
-        "{told}"
-    );
+    assert!(told.starts_with("the registry is unavailable"), "{told}");
 }

@@ -173,10 +173,10 @@ async fn check(
 
 #[tokio::test]
 async fn garbage_is_no_manifest() -> Result<()> {
-    check(|_| ok(b"<html>welcome</html>"), "what is no manifest").await?;
+    check(|_| ok(b"<html>welcome</html>"), "an invalid manifest").await?;
     check(
         |_| b"NONSENSE\r\n\r\n".to_vec(),
-        "the registry cannot be asked now",
+        "the registry is unavailable",
     )
     .await?;
     check(|_| status("503 Service Unavailable"), "it answers 503").await?;
@@ -243,7 +243,7 @@ async fn a_token_that_no_request_can_have_ends_nothing() -> Result<()> {
     told(
         &world,
         ("False", "ModuleNotFound"),
-        "a token that no request can have",
+        "a token that is not valid in a header",
     )
     .await?;
     has_good_tokens.store(true, Ordering::Relaxed);
@@ -297,7 +297,7 @@ async fn whatever_is_wrong_with_a_registry_a_tag_stands_for_what_it_stood_for() 
     runs(&first, &variant(1)).await?;
     first.stop().await?;
     for (wrong, why) in [
-        (Trouble::Garbage, "what is no manifest"),
+        (Trouble::Garbage, "an invalid manifest"),
         (Trouble::Tokens, "it answers 503"),
         (Trouble::Half, "it answers 503"),
     ] {
@@ -312,7 +312,7 @@ async fn whatever_is_wrong_with_a_registry_a_tag_stands_for_what_it_stood_for() 
     *trouble.lock().unwrap() = Trouble::Denied;
     let world = world(options, given).await?;
     world.apply(&configurator(&module(&address))).await?;
-    told(&world, ("False", "ModuleNotFound"), "does not let whoever").await?;
+    told(&world, ("False", "ModuleNotFound"), "denied this operation").await?;
     world.stop().await
 }
 

@@ -44,7 +44,12 @@ async fn a_pull_secret_has_the_login() -> Result<()> {
     let world = world(options(&server), Given::default()).await?;
     let mut module = oci(&server, name);
     world.apply(&configurator(&module)).await?;
-    told(&world, ("False", "ModuleNotFound"), "it wants a login").await?;
+    told(
+        &world,
+        ("False", "ModuleNotFound"),
+        "use a login that has permission",
+    )
+    .await?;
 
     let mut with = async |secret: &str| {
         module["oci"]["pullSecret"] = json!({"namespace": "shop", "name": secret});
@@ -66,7 +71,12 @@ async fn a_pull_secret_has_the_login() -> Result<()> {
         .apply(&secret("wrong", &server.address, "wrong"))
         .await?;
     with("wrong").await?;
-    told(&world, ("False", "ModuleNotFound"), "it wants a login").await?;
+    told(
+        &world,
+        ("False", "ModuleNotFound"),
+        "use a login that has permission",
+    )
+    .await?;
     world
         .apply(&json!({
             "apiVersion": "v1", "kind": "Secret",
@@ -124,7 +134,12 @@ async fn an_identity_token_is_exchanged() -> Result<()> {
     let mut module = module(&address);
     module["oci"]["pullSecret"] = json!({"namespace": "shop", "name": "old"});
     world.apply(&configurator(&module)).await?;
-    told(&world, ("False", "ModuleNotFound"), "it wants a login").await?;
+    told(
+        &world,
+        ("False", "ModuleNotFound"),
+        "use a login that has permission",
+    )
+    .await?;
     module["oci"]["pullSecret"]["name"] = "new".into();
     world.apply(&configurator(&module)).await?;
     runs(&world, &variant(1)).await?;

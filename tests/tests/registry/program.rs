@@ -212,14 +212,14 @@ async fn what_is_wrong_is_said_with_what_to_do() -> Result<()> {
         &server,
         push(&module.display().to_string()),
         expect![[r"
-        error: REGISTRY/team/scripted:1: the registry does not know who asks, or does not let them: it wants a login that has the right; log in with `docker login REGISTRY`, or give --username
+        error: REGISTRY/team/scripted:1: the registry denied access (unauthenticated or unauthorized): use a login that has permission; log in with `docker login REGISTRY`, or give --username
     "]],
     )?;
     check(
         &server,
         program(&server, "pull", "team/scripted:1").folder(folder.path()),
         expect![[r"
-            error: REGISTRY/team/scripted:1: the registry does not know who asks, or does not let them: it wants a login that has the right; log in with `docker login REGISTRY`, or give --username
+            error: REGISTRY/team/scripted:1: the registry denied access (unauthenticated or unauthorized): use a login that has permission; log in with `docker login REGISTRY`, or give --username
         "]],
     )?;
     Ok(())
@@ -276,7 +276,7 @@ async fn what_a_registry_does_not_take_is_said_with_what_to_do() -> Result<()> {
         (
             "500 Internal Server Error",
             expect![[r"
-                error: REGISTRY/team/login-ui:1: the registry cannot be asked now: it answers 500; if this persists, the registry may have no space left
+                error: REGISTRY/team/login-ui:1: the registry is unavailable: it answers 500; if this persists, the registry may have no space left
             "]],
         ),
         (
@@ -294,7 +294,7 @@ async fn what_a_registry_does_not_take_is_said_with_what_to_do() -> Result<()> {
         (
             "403 Forbidden",
             expect![[r"
-                error: REGISTRY/team/login-ui:1: the registry does not let whoever asks do this: it wants a login that has the right; log in with `docker login REGISTRY`, or give --username
+                error: REGISTRY/team/login-ui:1: the registry denied this operation: use a login that has permission; log in with `docker login REGISTRY`, or give --username
             "]],
         ),
         // An upload without a location to continue at.

@@ -73,7 +73,7 @@ async fn a_module_that_must_be_signed_is() -> Result<()> {
     told(
         &last,
         ("False", "ModuleNotFound"),
-        "the registry cannot be asked now",
+        "the registry is unavailable",
     )
     .await?;
     last.stop().await

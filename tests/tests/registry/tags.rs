@@ -45,7 +45,7 @@ async fn what_is_pinned_stays() -> Result<()> {
     // A digest that neither the tag nor a stored copy has.
     module["digest"] = digest(&variant(3)).into();
     world.apply(&configurator(&module)).await?;
-    told(&world, ("False", "DigestMismatch"), "goes on running").await?;
+    told(&world, ("False", "DigestMismatch"), "continues to run").await?;
     // The host finds a module that it pulled before, although the tag has moved.
     module["digest"] = digest(&variant(1)).into();
     world.apply(&configurator(&module)).await?;
@@ -70,7 +70,7 @@ async fn while_the_registry_is_away_what_was_pulled_runs() -> Result<()> {
     told(
         &one,
         ("True", "SourceUnavailable"),
-        "the registry cannot be asked now",
+        "the registry is unavailable",
     )
     .await?;
     one.stop().await?;
@@ -84,7 +84,7 @@ async fn while_the_registry_is_away_what_was_pulled_runs() -> Result<()> {
     told(
         &other,
         ("True", "SourceUnavailable"),
-        "the registry cannot be asked now",
+        "the registry is unavailable",
     )
     .await?;
     server.begin().await?;
@@ -106,7 +106,7 @@ async fn without_a_copy_the_registry_is_waited_for() -> Result<()> {
     told(
         &world,
         ("False", "ModuleNotFound"),
-        "the registry cannot be asked now",
+        "the registry is unavailable",
     )
     .await?;
     server.begin().await?;
@@ -145,7 +145,7 @@ async fn what_is_not_there_or_no_module_is_said() -> Result<()> {
     told(
         &world,
         ("False", "ModuleNotFound"),
-        "is no name in a registry",
+        "is not a valid reference",
     )
     .await?;
     world.stop().await

@@ -303,7 +303,7 @@ async fn a_pinned_phase_whose_module_is_gone_says_so_and_can_begin_anew() -> Res
     check(
         &shown,
         expect![[
-            r#""the phase has begun with the module ONE and stays on it (spec.machine.moduleUpgrade is Pinned), but it is not to be had: the source has TWO instead, and there is no copy. Put it back, or have the phase begin anew by a Command with verb Restart""#
+            r#""the phase has begun with the module ONE and stays on it (spec.machine.moduleUpgrade is Pinned), but it is unavailable: the source has TWO instead, and there is no copy. Put it back, or start the phase again with a Command with verb Restart""#
         ]],
     );
     assert_eq!(

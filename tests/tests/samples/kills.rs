@@ -95,7 +95,7 @@ async fn a_move_survives_every_kill() -> Result<()> {
             if text(&object, "/status/phase") == "InFlightFailed" && !is_asked {
                 let error = object.pointer("/status/state/InFlight/state/bindEIPs/error");
                 let error = error.and_then(Value::as_str).unwrap_or_default();
-                assert!(error.starts_with("nobody knows"), "{object:#}");
+                assert!(error.starts_with("the outcome of"), "{object:#}");
                 let order = moves.create_command("web", "Resume", json!({})).await?;
                 orders.lock().unwrap().push(order);
             }

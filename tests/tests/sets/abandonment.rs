@@ -19,9 +19,9 @@ on_both!(
         let before = scene.config_map("a").await?.unwrap();
         scene.annotate("web", ABANDON, Some("moved to another team")).await?;
         let failure = scene.failure("web").await?;
-        assert!(failure.contains("the set was given up"), "{failure}");
+        assert!(failure.contains("the set was abandoned"), "{failure}");
         let told = scene.events("SetAbandoned").await?;
-        assert_eq!(told, ["the set is given up, and no member was deleted (moved to another team): its members have lost its marks"]);
+        assert_eq!(told, ["the set is abandoned, and no member was deleted (moved to another team): its members have lost its marks"]);
         let after = scene.config_map("a").await?.unwrap();
         assert_eq!(after["metadata"]["uid"], before["metadata"]["uid"]);
         assert_eq!(after["metadata"]["labels"], Value::Null);
@@ -54,7 +54,7 @@ on_both!(
         sets.patch(&name, &PatchParams::default(), &Patch::Merge(&damage)).await?;
         let scene = scene.restart().await?;
         let failure = scene.failure("web").await?;
-        assert!(failure.contains("was changed by somebody else than a host"), "{failure}");
+        assert!(failure.contains("was changed by something other than a host"), "{failure}");
         assert!(failure.contains(ABANDON), "{failure}");
         scene.delete_owner("web").await?;
         scene.annotate("web", ABANDON, Some("the inventory was edited")).await?;

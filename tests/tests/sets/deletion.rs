@@ -138,7 +138,7 @@ on_both!(
         let scene = scene.restart().await?;
         scene.owner("web", json!([entry("a", "2")])).await?;
         let failure = scene.failure("web").await?;
-        assert!(failure.contains("was changed by somebody else than a host"), "{failure}");
+        assert!(failure.contains("was changed by something other than a host"), "{failure}");
         assert_eq!(scene.config_map("a").await?.unwrap()["data"]["text"], "1");
         scene.world.stop().await
     }

@@ -115,7 +115,7 @@ on_both!(
         scene.until_state("web", "Drifted").await?;
         let told = scene.events("Drifted").await?;
         let expected = format!(
-            "ConfigMap {}/a was changed by others, and is left so, because the phase of the object has no upkeep",
+            "ConfigMap {}/a was changed by others, and is not corrected, because the phase of the object has no upkeep",
             scene.name
         );
         assert_eq!(told, [expected]);

@@ -447,7 +447,7 @@ async fn failures(scene: Scene) -> Result<()> {
             scene.applying(json!([after("a", "1", &["b"]), after("b", "1", &["a"])])),
             expect![[r#"
                 ConfigMap NS/web
-                  error: ResourceGeneric: entries depend on one another in a circle: "a" → "b" → "a"
+                  error: ResourceGeneric: entries depend on one another in a cycle: "a" → "b" → "a"
                 Plan for 1 owner: 1 failing.
             "#]],
         )

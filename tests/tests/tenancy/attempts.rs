@@ -321,10 +321,10 @@ attempts! {
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["admissionregistration.k8s.io"], resources: [validatingadmissionpolicies], namespaces: ["*"], names: [commands.configurator.dev], verbs: [delete]}"#]];
 
     // Attempts to impersonate others, or to use their subresources and servers.
-    act_as_a_user: |name| Attempt::declaring(name, |spec| spec["serviceAccountName"] = json!("kube:admin")) => expect![[r#"Stalled: spec.serviceAccountName: "kube:admin" is no name of a ServiceAccount: use up to 253 lower-case letters, digits, - and ."#]];
+    act_as_a_user: |name| Attempt::declaring(name, |spec| spec["serviceAccountName"] = json!("kube:admin")) => expect![[r#"Stalled: spec.serviceAccountName: "kube:admin" is not a valid ServiceAccount name: use up to 253 lower-case letters, digits, - and ."#]];
     act_as_an_account_of_the_team: |name| Attempt::declaring(name, |spec| {
         spec["serviceAccountName"] = json!("team-a:default");
-    }) => expect![[r#"Stalled: spec.serviceAccountName: "team-a:default" is no name of a ServiceAccount: use up to 253 lower-case letters, digits, - and ."#]];
+    }) => expect![[r#"Stalled: spec.serviceAccountName: "team-a:default" is not a valid ServiceAccount name: use up to 253 lower-case letters, digits, - and ."#]];
     make_a_token_of_the_team: |name| {
         let mut asked = at(kind("create", "", "v1", "serviceaccounts", "ServiceAccount"), "team-a", "default");
         asked["subresource"] = "token".into();

@@ -273,7 +273,7 @@ async fn a_cluster_configurator_enters_no_other_partition() -> Result<()> {
     .await?;
     check_denied(
         json!([{"name": "put", "partition": "team-a/x", "put": {"key": "greeting", "value": "1"}}]),
-        expect![[r#"request "put": the output is invalid: `partition` is no name of a namespace: "team-a/x""#]],
+        expect![[r#"request "put": the output is invalid: `partition` is not a valid namespace name: "team-a/x""#]],
     )
     .await
 }

@@ -40,7 +40,7 @@ impl Capabilities {
                 .fold(1_usize, |all, one| all.saturating_mul(*one));
             if combinations > MAX_COMBINATIONS {
                 return Some(format!(
-                    "kubernetes: a rule with {combinations} combinations, where {MAX_COMBINATIONS} may be"
+                    "kubernetes: a rule with {combinations} combinations (the limit is {MAX_COMBINATIONS})"
                 ));
             }
             for group in &rule.api_groups {
@@ -412,7 +412,7 @@ mod tests {
         };
         check_kubernetes(
             rule,
-            expect!["kubernetes: a rule with 10201 combinations, where 10000 may be"],
+            expect!["kubernetes: a rule with 10201 combinations (the limit is 10000)"],
         );
     }
 }

@@ -79,7 +79,7 @@ impl DesiredSet {
         let Owner { group, kind, .. } = rules.owner;
         if group.is_empty() && NO_OWNERS.contains(&kind) {
             return Err(invalid(format!(
-                "a {kind} cannot own a set, because it may carry no finalizer of this host"
+                "a {kind} cannot own a set, because this host does not add finalizers to that kind"
             )));
         }
         if self.entries.is_empty() && !self.allow_empty {

@@ -143,7 +143,7 @@ fn pod(object: &Value) -> Health {
         "Running" => match (condition(object, "Ready"), crash_loop(object)) {
             (Some(ready), _) if ready.is("True") => Health::Ready,
             (_, Some(container)) => {
-                Health::Failed(format!("the container {container} crashes again and again"))
+                Health::Failed(format!("the container {container} crashes repeatedly"))
             }
             (Some(ready), None) => Health::Waiting(ready.message()),
             (None, None) => Health::Waiting("the Pod is running and not ready".to_owned()),

@@ -37,7 +37,7 @@ impl std::error::Error for ObjectError {}
 impl fmt::Display for ObjectError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Missing(field) => write!(f, "the object needs `{field}`, a text that is not empty"),
+            Self::Missing(field) => write!(f, "the object needs `{field}`, a non-empty string"),
             Self::GeneratedName => f.write_str(
                 "the object has `metadata.generateName` and no `metadata.name`; give it a name, so that the set can find it again",
             ),
@@ -136,15 +136,15 @@ mod tests {
     fn documents_that_cannot_be_found_again_are_refused() {
         check(
             json!([]),
-            expect!["the object needs `apiVersion`, a text that is not empty"],
+            expect!["the object needs `apiVersion`, a non-empty string"],
         );
         check(
             json!({"apiVersion": "v1"}),
-            expect!["the object needs `kind`, a text that is not empty"],
+            expect!["the object needs `kind`, a non-empty string"],
         );
         check(
             json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": 1}}),
-            expect!["the object needs `metadata.name`, a text that is not empty"],
+            expect!["the object needs `metadata.name`, a non-empty string"],
         );
         check(
             json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"generateName": "web-"}}),
@@ -158,7 +158,7 @@ mod tests {
         );
         check(
             json!({"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "metadata": {"name": "a"}}),
-            expect!["the object needs `spec.group`, a text that is not empty"],
+            expect!["the object needs `spec.group`, a non-empty string"],
         );
     }
 }

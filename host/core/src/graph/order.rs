@@ -52,7 +52,7 @@ impl fmt::Display for OrderError {
                 )
             }
             Self::Cycle { path } => {
-                f.write_str("entries depend on one another in a circle: ")?;
+                f.write_str("entries depend on one another in a cycle: ")?;
                 write_cycle(f, path)
             }
         }

@@ -43,7 +43,9 @@ pub(super) fn of(request: &KubernetesRequest, effect: &str) -> Result<Option<Str
         return Ok(None);
     };
     if metadata.get("name").is_some() && !metadata.is("name", "") {
-        return Err("the body has a `name`, and the request none: name it in both".to_owned());
+        return Err(
+            "the body has a `name`, but the request does not; set the name in both".to_owned(),
+        );
     }
     let mut name = truncated(&prefix).to_owned();
     let digest = Sha256::digest(effect.as_bytes());

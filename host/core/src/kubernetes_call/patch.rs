@@ -39,7 +39,7 @@ fn merge(body: &str, request: &KubernetesRequest) -> Result<Arc<str>, String> {
         let mut names = fields.names().chain(metadata.names());
         if let Some(directive) = names.find(|name| DIRECTIVES.contains(name)) {
             return Err(format!(
-                "the patch has `{directive}` where it touches what object it is of"
+                "the patch has `{directive}` where it can change the identity of the object"
             ));
         }
     }
@@ -122,7 +122,7 @@ fn operations(body: &str, request: &KubernetesRequest) -> Result<Arc<str>, Strin
             // Some servers ignore the text before the first slash.
             if !pointer.is_empty() && !pointer.starts_with('/') {
                 return Err(format!(
-                    "the patch has a path without a slash at its beginning: {}",
+                    "the patch has a path without a leading slash: {}",
                     quoted(pointer)
                 ));
             }
@@ -130,7 +130,7 @@ fn operations(body: &str, request: &KubernetesRequest) -> Result<Arc<str>, Strin
         for pointer in written.into_iter().flatten() {
             if is_identity(pointer) {
                 return Err(format!(
-                    "the patch changes {}, and with it what object it is of",
+                    "the patch changes {}, which would change the identity of the object",
                     quoted(pointer)
                 ));
             }

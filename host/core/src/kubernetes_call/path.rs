@@ -61,7 +61,7 @@ pub(crate) fn check(request: &KubernetesRequest) -> Result<(), String> {
     }
     let is_core_namespace = group.is_empty() && plural == "namespaces";
     if is_core_namespace && !namespace.is_empty() {
-        return Err("a Namespace lies in no namespace: leave `namespace` empty".to_owned());
+        return Err("a Namespace is cluster-scoped: leave `namespace` empty".to_owned());
     }
     if let Some(subresource) = subresource {
         check_subresource(request, subresource)?;

@@ -282,7 +282,7 @@ fn a_path_addresses_what_the_request_names() {
             all Pods of a namespace: refused: a Namespace has no subresource "pods": that path addresses a resource in the namespace
             Deployments of a namespace: refused: a Namespace has no subresource "deployments": that path addresses a resource in the namespace
             a Namespace's status: GET /api/v1/namespaces/shop/status
-            a Namespace in a namespace: refused: a Namespace lies in no namespace: leave `namespace` empty
+            a Namespace in a namespace: refused: a Namespace is cluster-scoped: leave `namespace` empty
             a watch: refused: `plural` is "watch", which servers read as a verb in a path
             a proxy: refused: `plural` is "proxy", which servers read as a verb in a path
             a list behind a subresource: refused: `list` takes no `subresource`
@@ -504,25 +504,25 @@ fn a_patch_leaves_the_object_what_it_is() {
             strategic {"metadata": null}: refused: the `metadata` of the patch must be a JSON object
             strategic {"kind": "Secret"}: refused: the body has "Secret" as `kind`, and the request "ConfigMap"
             strategic {"apiVersion": null}: refused: the body has "null" as `apiVersion`, and the request "v1"
-            strategic {"$patch": "replace"}: refused: the patch has `$patch` where it touches what object it is of
-            strategic {"metadata": {"$patch": "delete"}}: refused: the patch has `$patch` where it touches what object it is of
-            strategic {"metadata": {"$retainKeys": ["labels"]}}: refused: the patch has `$retainKeys` where it touches what object it is of
+            strategic {"$patch": "replace"}: refused: the patch has `$patch` where it can change the identity of the object
+            strategic {"metadata": {"$patch": "delete"}}: refused: the patch has `$patch` where it can change the identity of the object
+            strategic {"metadata": {"$retainKeys": ["labels"]}}: refused: the patch has `$retainKeys` where it can change the identity of the object
             strategic {"metadata": {"$deleteFromPrimitiveList/finalizers": ["a"]}}: PATCH /api/v1/namespaces/ns/configmaps/x?fieldManager=cfgr%2Fc {"metadata": {"$deleteFromPrimitiveList/finalizers": ["a"]}}
             strategic {"metadata": {"labels": {}}, "metadata": {"name": "admin"}}: refused: the patch has the field `metadata` twice
             strategic []: refused: the patch must be a JSON object
             json [{"op": "add", "path": "/data/x", "value": 1.10}]: PATCH /api/v1/namespaces/ns/configmaps/x?fieldManager=cfgr%2Fc [{"op":"add","path":"/data/x","value":1.10}]
             json [{"op": "test", "path": "/metadata/name", "value": "x"}]: PATCH /api/v1/namespaces/ns/configmaps/x?fieldManager=cfgr%2Fc [{"op":"test","path":"/metadata/name","value":"x"}]
-            json [{"op": "replace", "path": "/metadata/name", "value": "admin"}]: refused: the patch changes "/metadata/name", and with it what object it is of
-            json [{"op": "replace", "path": "metadata/name", "value": "admin"}]: refused: the patch has a path without a slash at its beginning: "metadata/name"
-            json [{"op": "replace", "path": "x/metadata/name", "value": "admin"}]: refused: the patch has a path without a slash at its beginning: "x/metadata/name"
-            json [{"op": "replace", "path": "/metadata/Name", "value": "admin"}]: refused: the patch changes "/metadata/Name", and with it what object it is of
-            json [{"op": "replace", "path": "/metadata", "value": {"name": "admin"}}]: refused: the patch changes "/metadata", and with it what object it is of
-            json [{"op": "replace", "path": "", "value": {}}]: refused: the patch changes "", and with it what object it is of
-            json [{"op": "remove", "path": "/metadata/namespace"}]: refused: the patch changes "/metadata/namespace", and with it what object it is of
-            json [{"op": "move", "from": "/metadata/name", "path": "/data/x"}]: refused: the patch changes "/metadata/name", and with it what object it is of
+            json [{"op": "replace", "path": "/metadata/name", "value": "admin"}]: refused: the patch changes "/metadata/name", which would change the identity of the object
+            json [{"op": "replace", "path": "metadata/name", "value": "admin"}]: refused: the patch has a path without a leading slash: "metadata/name"
+            json [{"op": "replace", "path": "x/metadata/name", "value": "admin"}]: refused: the patch has a path without a leading slash: "x/metadata/name"
+            json [{"op": "replace", "path": "/metadata/Name", "value": "admin"}]: refused: the patch changes "/metadata/Name", which would change the identity of the object
+            json [{"op": "replace", "path": "/metadata", "value": {"name": "admin"}}]: refused: the patch changes "/metadata", which would change the identity of the object
+            json [{"op": "replace", "path": "", "value": {}}]: refused: the patch changes "", which would change the identity of the object
+            json [{"op": "remove", "path": "/metadata/namespace"}]: refused: the patch changes "/metadata/namespace", which would change the identity of the object
+            json [{"op": "move", "from": "/metadata/name", "path": "/data/x"}]: refused: the patch changes "/metadata/name", which would change the identity of the object
             json [{"op": "copy", "from": "/metadata/name", "path": "/data/x"}]: PATCH /api/v1/namespaces/ns/configmaps/x?fieldManager=cfgr%2Fc [{"op":"copy","path":"/data/x","from":"/metadata/name"}]
-            json [{"op": "copy", "from": "/data/x", "path": "/metadata/name"}]: refused: the patch changes "/metadata/name", and with it what object it is of
-            json [{"op": "add", "path": "/kind", "value": "Secret"}]: refused: the patch changes "/kind", and with it what object it is of
+            json [{"op": "copy", "from": "/data/x", "path": "/metadata/name"}]: refused: the patch changes "/metadata/name", which would change the identity of the object
+            json [{"op": "add", "path": "/kind", "value": "Secret"}]: refused: the patch changes "/kind", which would change the identity of the object
             json [{"op": "add", "path": "/data/x", "path": "/kind", "value": "Secret"}]: refused: the body is not a JSON Patch (RFC 6902): line 1, column 40
             json [{"op": "Add", "path": "/kind", "value": "Secret"}]: refused: the body is not a JSON Patch (RFC 6902): line 1, column 13
             json [{"op": "add", "path": "/metadata~1name", "value": "x"}]: PATCH /api/v1/namespaces/ns/configmaps/x?fieldManager=cfgr%2Fc [{"op":"add","path":"/metadata~1name","value":"x"}]
@@ -603,7 +603,7 @@ fn a_generated_name_is_the_same_for_each_attempt_of_one_effect() {
         expect![[r#"
             a prefix: POST /api/v1/namespaces/ns/configmaps?fieldManager=cfgr%2Fc {"apiVersion":"v1","kind":"ConfigMap","metadata":{"generateName":"job-","name":"job-gznq864kzm","namespace":"ns"}}
             a long prefix: POST /api/v1/namespaces/ns/configmaps?fieldManager=cfgr%2Fc {"apiVersion":"v1","kind":"ConfigMap","metadata":{"generateName":"nnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnn","name":"nnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnngznq864kzm","namespace":"ns"}}
-            a name too: refused: the body has a `name`, and the request none: name it in both
+            a name too: refused: the body has a `name`, but the request does not; set the name in both
             a path: refused: `name` cannot be part of a path: "a/gznq864kzm"
             nothing: refused: `create` needs `name`
         "#]],

@@ -525,7 +525,7 @@ impl NodeState {
 
     /// Marks the node as failed permanently because the outcome of its requests is unknown.
     pub(super) fn fail_with_unknown_outcome(&mut self, now: Timestamp) {
-        const LOST: &str = "nobody knows what became of its requests, which may be sent but once: see at the server, then skip the step or resume";
+        const LOST: &str = "the outcome of its requests is unknown, and they may be sent only once; check the server, then skip the step or resume";
         self.leaf.is_unknown = true;
         self.fail_permanently(NodeError::new(LOST), now);
     }

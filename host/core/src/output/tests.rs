@@ -440,8 +440,8 @@ fn a_declarative_request_changes_something() {
             apply: ok
             put: ok
             http: ok
-            get: ResourceGeneric: request "a": the output is invalid: a declarative request must change something: nobody sees its answer
-            secret get: ResourceGeneric: request "a": the output is invalid: a declarative request must change something: nobody sees its answer
+            get: ResourceGeneric: request "a": the output is invalid: a declarative request must change something, because no handler receives its response
+            secret get: ResourceGeneric: request "a": the output is invalid: a declarative request must change something, because no handler receives its response
         "#]],
     );
 }

@@ -60,7 +60,7 @@ impl MachineRun {
         let got = await_while_polling_leaves(leaves, ended, own.earlier.get(pinned)).await;
         got.map_err(|why| {
             format!(
-                "the phase has begun with the module {pinned} and stays on it (spec.machine.moduleUpgrade is Pinned), but it is not to be had: {why}. Put it back, or have the phase begin anew by a Command with verb Restart"
+                "the phase has begun with the module {pinned} and stays on it (spec.machine.moduleUpgrade is Pinned), but it is unavailable: {why}. Put it back, or start the phase again with a Command with verb Restart"
             )
         })
     }

@@ -88,7 +88,7 @@ impl MachineRun {
     /// restored.
     pub(super) async fn try_to_book(&mut self) {
         if let Err(fault) = self.book().await {
-            tracing::warn!(object = %self.member.key, %fault, "which state of the object is the newest could not be noted");
+            tracing::warn!(object = %self.member.key, %fault, "the newest revision of the object's state could not be recorded");
         }
     }
 

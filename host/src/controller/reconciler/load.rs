@@ -273,7 +273,7 @@ pub(super) async fn check_state(
                 .map_err(not_kept)
         }
         Ok(None) => Err(not_kept(
-            "it is none of your own, and its schema has no place for them: say spec.machine.state.in: ConfigMap"
+            "it is not a custom resource, and its schema has no place for them: set spec.machine.state.in: ConfigMap"
                 .to_owned(),
         )),
         Err(error) => {

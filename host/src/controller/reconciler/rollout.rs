@@ -54,7 +54,7 @@ impl Reconciler {
         let candidate = candidate.to_string();
         let is_bad = |rolled_back: &RolledBackStatus| rolled_back.digest == candidate;
         if stable.is_none() && self.known.rolled_back.as_ref().is_some_and(is_bad) {
-            let why = "none is known that has the handlers which the Configurator names";
+            let why = "no known module has the handlers that the Configurator names";
             return Err(without_before(resource, &candidate, "was rolled back", why));
         }
         loaded.stable = stable;
@@ -263,7 +263,7 @@ impl Reconciler {
         };
         self.shared.observer.noticed(key, &notice);
         let subject = Subject::configurator(key, uid);
-        let message = format!("runs that begin are of {digest}, and no longer of {before}");
+        let message = format!("new runs use {digest} instead of {before}");
         self.shared.publisher.publish(HostEvent {
             subject,
             is_warning: false,

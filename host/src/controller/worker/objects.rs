@@ -246,7 +246,7 @@ impl Worker {
         let known = match cleanup::stored_objects(&self.parts.context).await {
             Ok(known) => known,
             Err(fault) => {
-                return tracing::warn!(%fault, "it cannot be read which objects something is stored of; what has gone is removed at the next start");
+                return tracing::warn!(%fault, "cannot list the objects that have stored data; the host cleans up after deleted objects at its next start");
             }
         };
         let there = self.queue.uids();
@@ -348,7 +348,7 @@ impl Worker {
                     let sink = fault.kind.sink().unwrap_or(SinkName::Kubernetes);
                     self.unread = Some((sink, fault.message.clone()));
                     self.report();
-                    tracing::warn!(configurator = %self.parts.configurator.key, %fault, "what was handled before cannot be read; it is tried again");
+                    tracing::warn!(configurator = %self.parts.configurator.key, %fault, "the ledger cannot be read; the host retries");
                     let wait = jittered(
                         Duration::from_secs(1 << failures.min(3)),
                         self.parts.seed ^ failures,

@@ -155,7 +155,7 @@ impl Worker {
                 Action::Continue { ticket } => drop(self.reclaiming.remove(&ticket)),
                 Action::Forget { key, uid } => self.forget(key, uid, permit).await,
                 Action::Release { key, uid } => {
-                    let message = "the deletion phases did not end within deletion.timeout; the object is let go";
+                    let message = "the deletion phases did not end within deletion.timeout; the host releases the object";
                     self.warn_about(&key, &uid, "DeletionTimedOut", message.into());
                     self.forget(key, uid, permit).await;
                 }
@@ -187,7 +187,7 @@ impl Worker {
                         configurator = %self.parts.configurator.key,
                         objects,
                         given_up,
-                        "every object has had its turn"
+                        "every object has been processed"
                     );
                     let notice = Notice::Bootstrapped { objects };
                     self.parts
@@ -389,7 +389,7 @@ impl Worker {
         failures: u32,
     ) {
         let configurator = &self.parts.configurator.key;
-        tracing::warn!(%configurator, object = %key, fault = %failure.fault, failures, "the object is given up until it changes");
+        tracing::warn!(%configurator, object = %key, fault = %failure.fault, failures, "the object has failed; the host processes it again at its next change or resync");
         let reason = match failure.fault.kind {
             FaultKind::RetryExceedLimit => "RetryExceedLimitError",
             _ => "RunFailed",
@@ -421,7 +421,7 @@ fn names(failed: &FailureStatus, key: &ObjectRef) -> bool {
 fn broken_off(members: Vec<Member>) -> RunOutcome<PausedWork> {
     let fault = Fault::new(
         FaultKind::ResourceGeneric,
-        "the run broke off: another host took over an object of it, or the host has a bug",
+        "the run was aborted: another host took over an object of it, or the host has a bug",
     );
     let tries = Tries {
         failures: 1,

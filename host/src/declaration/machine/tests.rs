@@ -105,7 +105,7 @@ fn a_node_that_does_nothing_is_refused() {
     );
     check(
         |machine| machine["flows"]["attach"] = json!({}),
-        expect![[r#"spec.machine.flows["attach"]: a flow needs steps: say serial or steps"#]],
+        expect![[r#"spec.machine.flows["attach"]: a flow needs steps: set serial or steps"#]],
     );
     check(
         |machine| machine["phases"][0]["handler"] = json!("x"),
@@ -158,7 +158,7 @@ fn flows_exist_and_do_not_go_in_circles() {
     check(
         |machine| machine["flows"]["bind"] = json!({"serial": [{"flow": "attach"}]}),
         expect![[
-            r#"spec.machine.flows["bind"].serial[0].flow: flows go round in a circle: attach → bind → attach"#
+            r#"spec.machine.flows["bind"].serial[0].flow: flows form a cycle: attach → bind → attach"#
         ]],
     );
     check(
@@ -253,7 +253,7 @@ fn phases_lead_to_phases() {
     );
     check(
         |machine| machine["phases"][0]["events"] = json!([{"when": "true", "to": "Done"}]),
-        expect!["spec.machine.phases[0].events: only a stable phase has events: say stable: true"],
+        expect!["spec.machine.phases[0].events: only a stable phase has events: set stable: true"],
     );
     check(
         |machine| machine["phases"][1]["events"][0]["when"] = json!("object.spec =="),
@@ -264,7 +264,7 @@ fn phases_lead_to_phases() {
     );
     check(
         |machine| machine["phases"][1]["events"][0]["handler"] = json!("x"),
-        expect!["spec.machine.phases[1].events[0].handler: say when or handler, not both"],
+        expect!["spec.machine.phases[1].events[0].handler: set when or handler, not both"],
     );
 }
 
@@ -287,7 +287,7 @@ fn numbers_and_times_have_sense() {
     check(
         |machine| machine["phases"][0]["once"] = json!(true),
         expect![
-            "spec.machine.phases[0].once: is for a handler: say it where the requests are made"
+            "spec.machine.phases[0].once: is for a handler: set it on the node that makes the requests"
         ],
     );
     check(
@@ -312,13 +312,13 @@ fn the_state_is_in_fields_of_the_status() {
     check(
         |machine| machine["state"] = json!({"phasePath": ".spec.phase"}),
         expect![[
-            r#"spec.machine.state.phasePath: ".spec.phase" is no field of the status such as .status.phase"#
+            r#"spec.machine.state.phasePath: ".spec.phase" is not a field of the status such as .status.phase"#
         ]],
     );
     check(
         |machine| machine["state"] = json!({"statePath": ".status"}),
         expect![[
-            r#"spec.machine.state.statePath: ".status" is no field of the status such as .status.phase"#
+            r#"spec.machine.state.statePath: ".status" is not a field of the status such as .status.phase"#
         ]],
     );
     check(

@@ -102,7 +102,7 @@ impl<'a> Trees<'a> {
             spec.pipeline.as_deref(),
         )?;
         if spec.once && handler.is_none() {
-            let message = "is for a handler: say it where the requests are made";
+            let message = "is for a handler: set it on the node that makes the requests";
             return Err(invalid_field(&format!("{path}.once"), message));
         }
         let kind = if let Some(handler) = handler {
@@ -206,7 +206,7 @@ impl<'a> Trees<'a> {
         if growth.within.contains(key) {
             let round = growth.within.iter().chain([key]).map(String::as_str);
             let round: Vec<&str> = round.collect();
-            let message = format!("flows go round in a circle: {}", round.join(" → "));
+            let message = format!("flows form a cycle: {}", round.join(" → "));
             return Err(invalid_field(path, &message));
         }
         let at = match own {
@@ -226,13 +226,13 @@ impl<'a> Trees<'a> {
             (None, None) => {
                 return Err(invalid_field(
                     &at,
-                    "a flow needs steps: say serial or steps",
+                    "a flow needs steps: set serial or steps",
                 ));
             }
             (Some(_), Some(_)) => {
                 return Err(invalid_field(
                     &format!("{at}.steps"),
-                    "say serial or steps, not both",
+                    "set serial or steps, not both",
                 ));
             }
         };

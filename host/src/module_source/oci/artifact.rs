@@ -103,7 +103,7 @@ impl Artifact {
     pub(super) fn read(text: Vec<u8>) -> Result<Self, RegistryError> {
         let manifest: OciImageManifest = serde_json::from_slice(&text).map_err(|error| {
             RegistryError::Garbled(format!(
-                "the registry answers what is no manifest: {}",
+                "the registry returned an invalid manifest: {}",
                 place_of(&error)
             ))
         })?;
@@ -111,7 +111,7 @@ impl Artifact {
         let mut layers = manifest.layers.iter().filter(is_module);
         let (Some(layer), None) = (layers.next(), layers.next()) else {
             return Err(RegistryError::Refused(format!(
-                "it is no module: that has one layer of type {LAYER}"
+                "it is not a module: a module has one layer of type {LAYER}"
             )));
         };
         let size = u64::try_from(layer.size).unwrap_or(u64::MAX);
@@ -212,11 +212,11 @@ mod tests {
         check(&with_layers(&layer(OLD_LAYER)), expect!["sha256:1"]);
         check(
             &with_layers(&layer("application/vnd.oci.image.layer.v1.tar+gzip")),
-            expect!["it is no module: that has one layer of type application/wasm"],
+            expect!["it is not a module: a module has one layer of type application/wasm"],
         );
         check(
             &with_layers(&[layer(LAYER), layer(LAYER)].join(",")),
-            expect!["it is no module: that has one layer of type application/wasm"],
+            expect!["it is not a module: a module has one layer of type application/wasm"],
         );
         check(
             &with_layers(
@@ -231,13 +231,13 @@ mod tests {
         check(
             "<html>",
             expect![
-                "the registry answers what is no manifest: line 1, column 1 is not as expected"
+                "the registry returned an invalid manifest: line 1, column 1 is not as expected"
             ],
         );
         check(
             "{}",
             expect![
-                "the registry answers what is no manifest: line 1, column 2 is not as expected"
+                "the registry returned an invalid manifest: line 1, column 2 is not as expected"
             ],
         );
     }

@@ -60,10 +60,10 @@ pub struct RegistryOptions {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum RegistryError {
     /// The registry is unreachable or is throttling requests.
-    #[error("the registry cannot be asked now: {0}")]
+    #[error("the registry is unavailable: {0}")]
     Unavailable(String),
     /// The registry responded with a server error.
-    #[error("the registry cannot be asked now: it answers {code}")]
+    #[error("the registry is unavailable: it answers {code}")]
     Failing {
         /// The HTTP status, 500 or above.
         code: u16,
@@ -79,11 +79,11 @@ pub enum RegistryError {
     Missing,
     /// The request has no login, or the registry does not accept the login.
     #[error(
-        "the registry does not know who asks, or does not let them: it wants a login that has the right"
+        "the registry denied access (unauthenticated or unauthorized): use a login that has permission"
     )]
     Unauthorized,
     /// The caller lacks the required permission.
-    #[error("the registry does not let whoever asks do this: it wants a login that has the right")]
+    #[error("the registry denied this operation: use a login that has permission")]
     Forbidden,
     /// The registry refused the request, or holds something other than expected.
     #[error("{0}")]
@@ -237,7 +237,7 @@ impl Registry {
         .await?;
         // Hashing a large blob takes a while.
         let hashed = tokio::task::spawn_blocking(move || ModuleBytes::from(bytes)).await;
-        let bytes = hashed.map_err(|_| garbled("was not heard to the end".to_owned()))?;
+        let bytes = hashed.map_err(|_| garbled("sent an incomplete response".to_owned()))?;
         let found = bytes.digest();
         if found.to_string() != *named {
             return Err(garbled(format!(
@@ -317,7 +317,7 @@ impl Registry {
         };
         serde_json::from_slice(&text).map_err(|error| {
             RegistryError::Garbled(format!(
-                "the registry lists the signatures in no way that can be read: {}",
+                "the registry returned an unreadable list of signatures: {}",
                 place_of(&error)
             ))
         })

@@ -31,7 +31,7 @@ pub(super) enum Credentials {
 #[derive(Debug, thiserror::Error)]
 pub enum LoginError {
     /// The configuration is malformed.
-    #[error("it is no configuration of logins as `docker login` writes it: {0}")]
+    #[error("it is not a login configuration as `docker login` writes it: {0}")]
     Form(String),
     /// The configuration delegates the login to a credential helper.
     #[error(
@@ -175,8 +175,8 @@ fn login(entry: &Entry) -> Result<Option<Login>, LoginError> {
     let text = BASE64_STANDARD.decode(auth).ok();
     let text = text.and_then(|bytes| String::from_utf8(bytes).ok());
     let parts = text.as_deref().and_then(|text| text.split_once(':'));
-    let (user, password) =
-        parts.ok_or_else(|| LoginError::Form("`auth` is no Base64 of NAME:PASSWORD".to_owned()))?;
+    let (user, password) = parts
+        .ok_or_else(|| LoginError::Form("`auth` is not the Base64 of NAME:PASSWORD".to_owned()))?;
     Ok(Some(Login::basic(user, password)))
 }
 
@@ -240,14 +240,14 @@ mod tests {
             r#"{"auths": {"a.com": {"auth": "!secret!"}}}"#,
             "a.com/a",
             expect![
-                "it is no configuration of logins as `docker login` writes it: `auth` is no Base64 of NAME:PASSWORD"
+                "it is not a login configuration as `docker login` writes it: `auth` is not the Base64 of NAME:PASSWORD"
             ],
         );
         check(
             r#"{"auths": {"a.com": "dXNlcjpwdw=="}}"#,
             "a.com/a",
             expect![
-                "it is no configuration of logins as `docker login` writes it: line 1, column 34 is not as expected"
+                "it is not a login configuration as `docker login` writes it: line 1, column 34 is not as expected"
             ],
         );
     }

@@ -72,7 +72,7 @@ fn refused(code: StatusCode, text: &[u8]) -> RegistryError {
         StatusCode::UNAUTHORIZED => RegistryError::Unauthorized,
         StatusCode::FORBIDDEN => RegistryError::Forbidden,
         StatusCode::TOO_MANY_REQUESTS => {
-            RegistryError::Unavailable("it has been asked too often".to_owned())
+            RegistryError::Unavailable("it has received too many requests".to_owned())
         }
         StatusCode::NOT_FOUND => RegistryError::Missing,
         StatusCode::PAYLOAD_TOO_LARGE => RegistryError::Refused(
@@ -83,7 +83,7 @@ fn refused(code: StatusCode, text: &[u8]) -> RegistryError {
             code: code.as_u16(),
         },
         _ if is("TOOMANYREQUESTS") => {
-            RegistryError::Unavailable("it has been asked too often".to_owned())
+            RegistryError::Unavailable("it has received too many requests".to_owned())
         }
         _ if is("UNAUTHORIZED") => RegistryError::Unauthorized,
         _ if is("DENIED") => RegistryError::Forbidden,
@@ -140,15 +140,13 @@ mod tests {
         check_refused(
             503,
             " busy ",
-            expect!["the registry cannot be asked now: it answers 503"],
+            expect!["the registry is unavailable: it answers 503"],
         );
         let denied = r#"{"errors": [{"code": "DENIED"}]}"#;
         check_refused(
             400,
             denied,
-            expect![
-                "the registry does not let whoever asks do this: it wants a login that has the right"
-            ],
+            expect!["the registry denied this operation: use a login that has permission"],
         );
         let inner = r#"{"errors": [{"code": "s3cret", "message": "s3cret"}]}"#;
         check_refused(400, inner, expect!["the registry answers 400"]);

@@ -304,7 +304,7 @@ impl SigningKey {
         );
         pair.map(Self).map_err(|error| {
             KeyError::new(format!(
-                "the signing key is none of ECDSA with P-256: {error}"
+                "the signing key is not an ECDSA P-256 key: {error}"
             ))
         })
     }
@@ -352,7 +352,7 @@ fn encrypted(pem: &str) -> Result<Option<Vec<u8>>, KeyError> {
             let body = BASE64_STANDARD.decode(body);
             return body
                 .map(Some)
-                .map_err(|_| KeyError::new("the encrypted key is no PEM"));
+                .map_err(|_| KeyError::new("the encrypted key is not PEM"));
         }
     }
     Ok(None)
@@ -384,7 +384,7 @@ fn decrypted(text: &[u8], password: &str) -> Result<Vec<u8>, KeyError> {
         .decrypt(&Nonce::from(nonce), &*bytes(&ciphertext)?)
         .map_err(|_| {
             KeyError::new(
-                "the password of the signing key is another; it is read from COSIGN_PASSWORD",
+                "the password of the signing key is wrong; it is read from COSIGN_PASSWORD",
             )
         })
 }

@@ -81,7 +81,7 @@ impl Registries {
         let reference: Reference = oci.reference.parse().map_err(|error| {
             let text = &oci.reference;
             SourceError::Refused(format!(
-                "module.oci.reference {text:?} is no name in a registry, as ghcr.io/team/greeter:1.2: {error}"
+                "module.oci.reference {text:?} is not a valid reference such as ghcr.io/team/greeter:1.2: {error}"
             ))
         })?;
         let repository = repository(&reference);

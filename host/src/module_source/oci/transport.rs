@@ -77,7 +77,7 @@ impl Transport {
         let at = |scheme: &str| {
             let url = Url::parse(&format!("{scheme}://{registry}/v2/"));
             url.map_err(|error| {
-                RegistryError::Refused(format!("{registry} is no registry: {error}"))
+                RegistryError::Refused(format!("{registry} is not a valid registry: {error}"))
             })
         };
         let plain = at("http")?;
@@ -103,7 +103,9 @@ impl Transport {
     pub fn url(&self, path: &str) -> Result<Url, RegistryError> {
         let path = format!("{}/{path}", self.repository);
         let url = self.base.join(&path);
-        url.map_err(|error| RegistryError::Refused(format!("{path:?} is no path: {error}")))
+        url.map_err(|error| {
+            RegistryError::Refused(format!("{path:?} is not a valid path: {error}"))
+        })
     }
 
     /// Returns the URL at which an upload continues, from the response's `Location` header.
@@ -117,7 +119,7 @@ impl Transport {
         let location = location.ok_or_else(|| garbled("does not say"))?;
         let location = location.to_str().ok();
         let url = location.and_then(|location| answer.url().join(location).ok());
-        url.ok_or_else(|| garbled("says in no way that can be read"))
+        url.ok_or_else(|| garbled("does not say in a readable form"))
     }
 
     /// Sends a read request with these headers.
@@ -321,7 +323,7 @@ impl Transport {
         right: Right,
     ) -> Result<HeaderValue, RegistryError> {
         let strange =
-            || RegistryError::Garbled("the registry names a token server that is none".to_owned());
+            || RegistryError::Garbled("the registry names an invalid token server".to_owned());
         let mut url = Url::parse(realm).map_err(|_| strange())?;
         let client = self.client(&url)?;
         let scope = format!("repository:{}:{}", self.repository, right.actions());
@@ -408,7 +410,7 @@ fn secret(text: &str) -> Result<HeaderValue, RegistryError> {
     let value = HeaderValue::from_str(text);
     let mut value = value.map_err(|_| {
         RegistryError::Garbled(
-            "the registry's token server answers a token that no request can have".to_owned(),
+            "the registry's token server returned a token that is not valid in a header".to_owned(),
         )
     })?;
     value.set_sensitive(true);
@@ -448,7 +450,7 @@ pub(super) async fn receive(
 }
 
 fn silent() -> RegistryError {
-    RegistryError::Unavailable(format!("it has said nothing for {} s", SILENCE.as_secs()))
+    RegistryError::Unavailable(format!("it has sent nothing for {} s", SILENCE.as_secs()))
 }
 
 /// Converts a client error without its URL. The message shows at most the host, which the module's name already contains.

@@ -60,7 +60,7 @@ impl Page {
     /// Returns the fault for a page that is not as a host left it.
     pub(super) fn damaged(&self, why: &str) -> Fault {
         let message = format!(
-            "the ObjectSet {} {why}, so its members can be neither written nor deleted; restore it as it was, or give up the set with the annotation {} of its owner",
+            "the ObjectSet {} {why}, so its members can be neither written nor deleted; restore it as it was, or abandon the set with the annotation {} of its owner",
             self.object_set,
             marks::ABANDON
         );
@@ -101,7 +101,7 @@ impl InventoryStore {
         };
         let text = sealed_text(name, &unsealed)?;
         if !key.is_seal(&[b"inventory", text.as_bytes()], &spec.seal) {
-            return Err(page.damaged("was changed by somebody else than a host"));
+            return Err(page.damaged("was changed by something other than a host"));
         }
         let booked = page.booked;
         let is_newest = spec.sequence == booked || spec.sequence == booked + 1;

@@ -39,7 +39,7 @@ impl ClaimedStore {
                 Fault::new(
                     FaultKind::ConfigstoreUnavailable,
                     format!(
-                        "the config store: whose it is cannot be checked, because the namespace {CLUSTER} cannot be read: {}",
+                        "the config store: its owner cannot be checked, because the namespace {CLUSTER} cannot be read: {}",
                         objects::explained(&error)
                     ),
                 )

@@ -211,7 +211,7 @@ fn dependencies_and_orders_are_checked() {
     );
     check(
         set([after(&["a"], map("a"))]),
-        expect![[r#"ResourceGeneric: entries depend on one another in a circle: "a" → "a""#]],
+        expect![[r#"ResourceGeneric: entries depend on one another in a cycle: "a" → "a""#]],
     );
     check(
         set([
@@ -220,7 +220,7 @@ fn dependencies_and_orders_are_checked() {
             after(&["a"], map("c")),
         ]),
         expect![[
-            r#"ResourceGeneric: entries depend on one another in a circle: "a" → "b" → "c" → "a""#
+            r#"ResourceGeneric: entries depend on one another in a cycle: "a" → "b" → "c" → "a""#
         ]],
     );
     let ordered = DesiredSet {
@@ -315,7 +315,7 @@ fn what_no_server_could_accept_is_found_before_anything_is_written() {
     check(
         set([object("text", json!("an object"))]),
         expect![[
-            r#"ResourceGeneric: entry "text": the object needs `apiVersion`, a text that is not empty"#
+            r#"ResourceGeneric: entry "text": the object needs `apiVersion`, a non-empty string"#
         ]],
     );
     let hasty = DesiredEntry {
@@ -333,7 +333,7 @@ fn what_no_server_could_accept_is_found_before_anything_is_written() {
     check(
         set([ignoring]),
         expect![[
-            r#"ResourceGeneric: entry "a": `ignored-paths`: "spec replicas" is no path of the form .a.b, ['a.b'], [0] or [*] (at character 0)"#
+            r#"ResourceGeneric: entry "a": `ignored-paths`: "spec replicas" is not a path of the form .a.b, ['a.b'], [0] or [*] (at character 0)"#
         ]],
     );
     let elsewhere = Content::Secret(SecretContent {
@@ -343,7 +343,9 @@ fn what_no_server_could_accept_is_found_before_anything_is_written() {
     });
     check(
         set([DesiredEntry::new("s", elsewhere)]),
-        expect![[r#"ResourceGeneric: entry "s": `partition` is no name of a namespace: "Team/A""#]],
+        expect![[
+            r#"ResourceGeneric: entry "s": `partition` is not a valid namespace name: "Team/A""#
+        ]],
     );
 }
 
@@ -364,7 +366,7 @@ fn termination_is_checked() {
     check(
         policy(Termination::Path("policy".into())),
         expect![[
-            r#"ResourceGeneric: `termination-policy`: "policy" is no path of the form .a.b, ['a.b'], [0] or [*] (at character 0)"#
+            r#"ResourceGeneric: `termination-policy`: "policy" is not a path of the form .a.b, ['a.b'], [0] or [*] (at character 0)"#
         ]],
     );
     let delete = |secret: &str| {

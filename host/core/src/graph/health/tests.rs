@@ -283,7 +283,7 @@ fn pods() {
             waiting: the Pod has not started
             waiting: PodScheduled: Unschedulable: 0/3 nodes are available
             waiting: Ready: ContainersNotReady
-            failed: the container web crashes again and again
+            failed: the container web crashes repeatedly
             ready
             ready
             failed: the Pod failed: Evicted

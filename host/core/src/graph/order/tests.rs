@@ -51,11 +51,11 @@ fn check(nodes: &[&str], expected: Expect) {
 fn a_circle_is_told_with_its_path() {
     check(
         &["before", "a: before b", "b: c", "c: a", "behind: a"],
-        expect![[r#"entries depend on one another in a circle: "a" → "b" → "c" → "a""#]],
+        expect![[r#"entries depend on one another in a cycle: "a" → "b" → "c" → "a""#]],
     );
     check(
         &["a: a"],
-        expect![[r#"entries depend on one another in a circle: "a" → "a""#]],
+        expect![[r#"entries depend on one another in a cycle: "a" → "a""#]],
     );
 }
 

@@ -48,7 +48,7 @@ fn entries_that_form_no_graph_are_refused() {
     check(
         &["a: b", "b: a"],
         &none,
-        expect![[r#"entries depend on one another in a circle: "a" → "b" → "a""#]],
+        expect![[r#"entries depend on one another in a cycle: "a" → "b" → "a""#]],
     );
     check(
         &["a: c"],

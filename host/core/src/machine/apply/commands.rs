@@ -10,7 +10,7 @@ use crate::machine::command::{APPROVED, Command, Requester, Verb};
 use crate::machine::phase::PhaseKind;
 use crate::machine::state::{MAX_COMMANDS, NodeState, State, push_bounded};
 
-const CANNOT_CALL_OFF: &str = "requests are under way that may be sent but once";
+const CANNOT_CALL_OFF: &str = "requests that may be sent only once are in flight";
 
 impl<'m> Engine<'m> {
     pub(super) fn command(&mut self, command: Command) {
@@ -53,13 +53,13 @@ impl<'m> Engine<'m> {
                 self.settle();
                 Ok(())
             }
-            Verb::Cancel => Err("nothing is under way".to_owned()),
+            Verb::Cancel => Err("nothing is in progress".to_owned()),
             Verb::Resume(_) if is_under_way => {
-                Err(format!("the phase {:?} is under way", self.state.phase))
+                Err(format!("the phase {:?} is in progress", self.state.phase))
             }
             Verb::Resume(from) => {
                 let unfinished = self.state.unfinished.clone();
-                let unfinished = unfinished.ok_or("nothing was broken off")?;
+                let unfinished = unfinished.ok_or("no phase was interrupted")?;
                 // Use the current tree and module, because the person who resumes may have fixed the declaration or the module.
                 if self.machine.tree(&unfinished).is_some()
                     && let Some(root) = self.state.nodes.get_mut(&unfinished)
@@ -93,7 +93,7 @@ impl<'m> Engine<'m> {
             None if self.state.phase.is_empty() => self.machine.initial.clone(),
             Some(PhaseKind::Stable(_)) | None => {
                 let unfinished = self.state.unfinished.clone();
-                unfinished.ok_or("nothing was broken off, and nothing is under way")?
+                unfinished.ok_or("no phase was interrupted, and none is in progress")?
             }
         };
         if self.state.root().is_some_and(NodeState::is_sent) {
@@ -112,7 +112,7 @@ impl<'m> Engine<'m> {
         let is_current = phase == self.state.phase;
         if !is_current && self.state.unfinished.as_deref() != Some(phase) {
             return Err(format!(
-                "{path:?} is not in the phase that is under way, nor in one that was broken off"
+                "{path:?} is not in the current phase or in an interrupted phase"
             ));
         }
         let tree = self.tree(phase);

@@ -79,7 +79,7 @@ impl<'m> Engine<'m> {
         if let Some(next) = &next
             && self.machine.phase(next).is_none()
         {
-            let message = format!("`next` names {next:?}, which is none of the phases");
+            let message = format!("`next` names {next:?}, which is not a declared phase");
             self.failed(running, fatal(message));
             return None;
         }

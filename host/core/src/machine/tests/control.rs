@@ -115,7 +115,7 @@ fn a_node_can_be_skipped() {
         persist
         CommandRefused { uid: "d1", why: "there is no node \"Work/nothing\"" }
         persist
-        CommandRefused { uid: "d2", why: "\"Elsewhere/a\" is not in the phase that is under way, nor in one that was broken off" }
+        CommandRefused { uid: "d2", why: "\"Elsewhere/a\" is not in the current phase or in an interrupted phase" }
     "#]],
     );
     play.fail_for_good("Work/c");
@@ -204,9 +204,9 @@ fn a_command_that_is_refused_calls_nothing_off() {
         &mut play,
         expect![[r#"
         persist
-        CommandRefused { uid: "c1", why: "requests are under way that may be sent but once" }
+        CommandRefused { uid: "c1", why: "requests that may be sent only once are in flight" }
         persist
-        CommandRefused { uid: "c2", why: "requests are under way that may be sent but once" }
+        CommandRefused { uid: "c2", why: "requests that may be sent only once are in flight" }
     "#]],
     );
 }
@@ -225,11 +225,11 @@ fn what_makes_no_sense_is_refused() {
         &mut play,
         expect![[r#"
         persist
-        CommandRefused { uid: "c1", why: "the phase \"Work\" is under way" }
+        CommandRefused { uid: "c1", why: "the phase \"Work\" is in progress" }
         persist
         StepEnded { path: "Work", error: Some("oh no"), took: 0ns }
         persist
-        CommandRefused { uid: "c2", why: "nothing is under way" }
+        CommandRefused { uid: "c2", why: "nothing is in progress" }
     "#]],
     );
     // No phase follows, so the object stays in this one until a person resumes it.
@@ -246,7 +246,7 @@ fn what_makes_no_sense_is_refused() {
         persist
         StepEnded { path: "Work", error: None, took: 0ns }
         persist
-        CommandRefused { uid: "c4", why: "nothing was broken off" }
+        CommandRefused { uid: "c4", why: "no phase was interrupted" }
     "#]],
     );
 }

@@ -275,7 +275,7 @@ fn a_handler_may_name_the_next_phase() {
         &mut play,
         expect![[r#"
         persist
-        StepEnded { path: "Work", error: Some("`next` names \"Nowhere\", which is none of the phases"), took: 0ns }
+        StepEnded { path: "Work", error: Some("`next` names \"Nowhere\", which is not a declared phase"), took: 0ns }
         PhaseEntered { from: "Work", to: "Stopped" }
     "#]],
     );

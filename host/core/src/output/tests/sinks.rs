@@ -195,16 +195,16 @@ fn an_http_request_has_a_method_and_a_url() {
             GET https://a.example/x?y#z: ok
             PROPFIND http://a.example:8080: ok
             POST http://[::1]:80/: ok
-             https://a.example: ResourceGeneric: request "r": the output is invalid: "" is no HTTP method in upper case
-            post https://a.example: ResourceGeneric: request "r": the output is invalid: "post" is no HTTP method in upper case
-            GET POST https://a.example: ResourceGeneric: request "r": the output is invalid: "GET POST" is no HTTP method in upper case
-            GET : ResourceGeneric: request "r": the output is invalid: the URL is none of http or https with a host
-            GET a.example/x: ResourceGeneric: request "r": the output is invalid: the URL is none of http or https with a host
-            GET ftp://a.example: ResourceGeneric: request "r": the output is invalid: the URL is none of http or https with a host
-            GET https://: ResourceGeneric: request "r": the output is invalid: the URL is none of http or https with a host
-            GET https:///x: ResourceGeneric: request "r": the output is invalid: the URL is none of http or https with a host
-            GET https://:443/x: ResourceGeneric: request "r": the output is invalid: the URL is none of http or https with a host
-            GET https://:8080/x: ResourceGeneric: request "r": the output is invalid: the URL is none of http or https with a host
+             https://a.example: ResourceGeneric: request "r": the output is invalid: "" is not an uppercase HTTP method
+            post https://a.example: ResourceGeneric: request "r": the output is invalid: "post" is not an uppercase HTTP method
+            GET POST https://a.example: ResourceGeneric: request "r": the output is invalid: "GET POST" is not an uppercase HTTP method
+            GET : ResourceGeneric: request "r": the output is invalid: the URL must use http or https and have a host
+            GET a.example/x: ResourceGeneric: request "r": the output is invalid: the URL must use http or https and have a host
+            GET ftp://a.example: ResourceGeneric: request "r": the output is invalid: the URL must use http or https and have a host
+            GET https://: ResourceGeneric: request "r": the output is invalid: the URL must use http or https and have a host
+            GET https:///x: ResourceGeneric: request "r": the output is invalid: the URL must use http or https and have a host
+            GET https://:443/x: ResourceGeneric: request "r": the output is invalid: the URL must use http or https and have a host
+            GET https://:8080/x: ResourceGeneric: request "r": the output is invalid: the URL must use http or https and have a host
             GET https://user:password@a.example: ResourceGeneric: request "r": the output is invalid: the URL has credentials in it, or no host; send credentials in a header
         "#]],
     );
