@@ -29,7 +29,7 @@ fn deployment(name: &str) -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn of_a_batch_of_a_hundred_the_one_that_always_fails_is_alone_in_failing() -> Result<()> {
+async fn one_failing_object_does_not_fail_the_rest_of_a_batch_of_a_hundred() -> Result<()> {
     let world = World::start().await?;
     for number in 0..99 {
         world.apply(&deployment(&format!("good-{number}"))).await?;

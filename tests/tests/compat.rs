@@ -93,7 +93,7 @@ fn a_module_of_0_1_goes_on_running() {
 
 /// The types of a released version never change. Until 0.1.0 is released they may, but the copy must change with them.
 #[test]
-fn the_contract_is_that_of_the_newest_version() {
+fn the_contract_matches_the_newest_version() {
     let root = guests::workspace();
     for file in [
         "desired.wit",
@@ -252,7 +252,7 @@ fn lines_of(output: &HandlerOutput) -> String {
 
 /// Everything except the compiler is pinned. See the folder's documentation.
 #[test]
-fn what_a_released_module_is_made_of_is_pinned() {
+fn the_build_inputs_of_a_released_module_are_pinned() {
     let mut versions = 0;
     for entry in fs::read_dir(guests::workspace().join("tests/compat")).unwrap() {
         let folder = entry.unwrap().path();

@@ -226,7 +226,7 @@ async fn parameters_come_from_config_maps() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn two_configurators_that_answer_each_other_are_slowed_down_and_named() -> Result<()> {
+async fn two_configurators_that_trigger_each_other_are_throttled_and_reported() -> Result<()> {
     let runs = Runs::default();
     let observer = runs.clone();
     let world = World::start_at(&Place::default(), |builder| builder.observer(observer)).await?;
@@ -261,7 +261,7 @@ async fn two_configurators_that_answer_each_other_are_slowed_down_and_named() ->
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_host_is_ready_when_what_readiness_depends_on_has_succeeded() -> Result<()> {
+async fn the_host_is_ready_when_its_readiness_dependencies_have_succeeded() -> Result<()> {
     let world = World::start().await?;
     let elsewhere = json!({
         "apiVersion": "v1", "kind": "ConfigMap",
@@ -415,7 +415,7 @@ async fn refuse_one(status: Option<u16>, retry_after: Option<Duration>) -> Resul
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_object_that_is_refused_for_now_delays_no_other() -> Result<()> {
+async fn a_temporarily_refused_object_does_not_delay_others() -> Result<()> {
     // A disruption budget that forbids an eviction, an aggregated API that is down, a slow list or a short timeout.
     for status in [Some(429), Some(503), None] {
         refuse_one(status, None).await?;
@@ -456,7 +456,7 @@ impl RunObserver for Resting {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn runs_that_rest_share_a_part_of_the_memory_of_answers() -> Result<()> {
+async fn delayed_runs_share_a_part_of_the_response_memory() -> Result<()> {
     let resting = Resting::default();
     let observer = resting.clone();
     let is_over = Arc::new(AtomicBool::new(false));
@@ -590,7 +590,7 @@ async fn check_lending(is_machine: bool) -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_host_that_stops_lets_runs_end_and_begins_none() -> Result<()> {
+async fn a_stopping_host_finishes_active_runs_and_starts_no_new_ones() -> Result<()> {
     let gate = Gate::new(Pass::Held);
     let before = gate.clone();
     let world = World::start_at(&Place::default(), |builder| {
@@ -617,7 +617,7 @@ async fn a_host_that_stops_lets_runs_end_and_begins_none() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn after_the_grace_period_what_still_runs_is_dropped() -> Result<()> {
+async fn active_runs_are_dropped_after_the_grace_period() -> Result<()> {
     let gate = Gate::new(Pass::Held);
     let before = gate.clone();
     let world = World::start_at(&Place::default(), |builder| {
@@ -639,7 +639,7 @@ async fn after_the_grace_period_what_still_runs_is_dropped() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_configurator_that_goes_releases_the_objects_it_held() -> Result<()> {
+async fn a_deleted_configurator_releases_its_objects() -> Result<()> {
     let world = World::start().await?;
     let mut configurator = scripted("holds", json!({"requests": [put("made", "made-{name}")]}));
     configurator["spec"]["deletion"] =
@@ -734,7 +734,7 @@ async fn objects_of_a_namespace_that_is_not_watched_any_more_are_cleaned_up() ->
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_person_can_have_what_was_given_up_tried_again() -> Result<()> {
+async fn a_user_can_retry_failed_objects() -> Result<()> {
     let world = World::start().await?;
     let elsewhere = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "copy", "namespace": "elsewhere"}});
     let mut configurator = scripted(
@@ -803,7 +803,7 @@ async fn check(how: &str, expected: Expect) -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_handler_that_misbehaves_is_named_and_harms_nothing_else() -> Result<()> {
+async fn a_misbehaving_handler_is_reported_and_affects_nothing_else() -> Result<()> {
     check("panic", expect![[r#"RetryExceedLimit: still failing after 1 attempt: ResourceGeneric: phase "root": the handler trapped: wasm trap: wasm `unreachable` instruction executed"#]]).await?;
     check("loop", expect![[r#"RetryExceedLimit: still failing after 1 attempt: ResourceGeneric: phase "root": the handler passed its deadline of 300ms"#]]).await?;
     check("recurse", expect![[r#"RetryExceedLimit: still failing after 1 attempt: ResourceGeneric: phase "root": the handler's stack overflowed: too many nested calls"#]]).await?;

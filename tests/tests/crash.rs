@@ -75,7 +75,7 @@ async fn contents(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn killed_fifty_times_every_object_ends_configured() -> Result<()> {
+async fn every_object_is_configured_after_fifty_kills() -> Result<()> {
     let folder = tempfile::tempdir()?;
     let folder = folder.path();
     std::fs::write(folder.join("shop.yaml"), manifest(0))?;

@@ -80,7 +80,7 @@ async fn greeting(world: &World) -> Result<Option<DynamicObject>> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_handler_that_the_module_lacks_is_named_with_those_it_has() -> Result<()> {
+async fn a_missing_handler_is_reported_with_the_available_handlers() -> Result<()> {
     let world = World::start().await?;
     let mut wrong = hello();
     wrong["spec"]["chain"]["phases"] =
@@ -129,7 +129,7 @@ async fn a_digest_that_does_not_match_is_refused() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_is_no_module_is_refused_and_a_module_that_comes_late_is_taken() -> Result<()> {
+async fn an_invalid_module_is_refused_and_a_late_module_is_loaded() -> Result<()> {
     let folder = tempfile::tempdir()?;
     std::fs::write(folder.path().join("script.wasm"), "#!/bin/sh\n")?;
     std::fs::write(folder.path().join("core.wasm"), b"\0asm\x01\0\0\0")?;
@@ -290,7 +290,7 @@ async fn the_api_refuses_what_the_schema_does_not_allow() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn suspended_nothing_begins_until_it_is_resumed() -> Result<()> {
+async fn a_suspended_configurator_starts_no_runs_until_it_is_resumed() -> Result<()> {
     let world = World::start().await?;
     let mut suspended = hello();
     suspended["spec"]["suspend"] = json!(true);

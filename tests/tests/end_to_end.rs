@@ -44,12 +44,12 @@ spec:
 "#;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_pod_is_configured_and_its_configuration_goes_with_it() -> Result<()> {
+async fn a_pod_is_configured_and_its_configuration_is_deleted_with_it() -> Result<()> {
     a_pod_lives(Place::default().open().await?).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn on_real_servers_as_well() -> Result<()> {
+async fn a_pod_is_configured_and_cleaned_up_on_real_servers() -> Result<()> {
     a_pod_lives(ControlPlane::shared().await?.servers().await?).await
 }
 
@@ -201,7 +201,7 @@ async fn the_embedded_api_streams_as_well() -> Result<()> {
 
 /// Simulates a server that predates streaming lists or has them disabled.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn where_a_server_does_not_stream_it_is_asked_for_pages() -> Result<()> {
+async fn lists_are_paginated_when_the_server_does_not_stream() -> Result<()> {
     let servers = Place::default().open().await?;
     let embedded = servers.cluster.client.clone();
     let front = tower::service_fn(move |request: Request<Body>| {

@@ -86,7 +86,7 @@ fn check(spec: &str, found: Expect) {
 }
 
 #[test]
-fn what_stands_everything_is_left_in_peace() -> Result<()> {
+fn a_robust_handler_has_no_findings() -> Result<()> {
     let simulator = simulator()?;
     for name in ["a-pod-appears", "someone-else-was-faster"] {
         let file = format!("configurators/pod-config/scenarios/{name}.yaml");
@@ -145,7 +145,7 @@ fn a_set_of_a_machine_converges() {
 }
 
 #[test]
-fn one_that_expects_no_error_traps() {
+fn a_handler_that_expects_no_error_is_reported_as_trapping() {
     check(
         "chain: {phases: [{name: root}, {name: next, handler: root}]}
 parameters:
@@ -166,7 +166,7 @@ parameters:
 }
 
 #[test]
-fn one_that_never_ends_loops() {
+fn a_handler_that_never_finishes_is_reported_as_looping() {
     check(
         "chain: {phases: [{name: root}, {name: next, handler: root}]}
 limits: {deadline: 50ms}
@@ -188,7 +188,7 @@ parameters:
 }
 
 #[test]
-fn one_that_leaves_things_of_earlier_attempts_never_converges() {
+fn a_handler_that_leaves_leftovers_of_earlier_attempts_never_converges() {
     check(
         "chain: {phases: [{name: root}]}
 parameters:
@@ -222,7 +222,7 @@ parameters:
 }
 
 #[test]
-fn one_that_writes_what_is_new_each_time_writes_again() {
+fn a_handler_that_writes_a_new_value_each_run_is_reported_as_writing_again() {
     check(
         "chain: {phases: [{name: root}]}
 parameters:
@@ -254,7 +254,7 @@ parameters:
 
 /// A restart resets the count of calls, so the handler still converges.
 #[test]
-fn one_that_remembers_gives_something_else_for_the_same() {
+fn a_stateful_handler_is_reported_for_different_outputs_of_the_same_input() {
     check(
         "chain: {phases: [{name: root}]}
 instancePolicy: Reuse
@@ -274,7 +274,7 @@ parameters:
 }
 
 #[test]
-fn what_depends_on_the_clock_or_on_chance_is_named() {
+fn a_dependency_on_the_clock_or_on_randomness_is_reported() {
     check(
         "chain: {phases: [{name: root}, {name: next, handler: root}]}
 parameters:
@@ -310,7 +310,7 @@ parameters:
 
 /// A transient fault leaves state behind that makes the object fail permanently.
 #[test]
-fn one_that_gives_up_for_good_never_converges() {
+fn a_handler_that_fails_permanently_never_converges() {
     check(
         "chain: {phases: [{name: root}, {name: next, handler: root}, {name: look, handler: root}, {name: judge, handler: root}]}
 parameters:
@@ -340,7 +340,7 @@ parameters:
 
 /// A scenario step cannot delete an object that a fault prevented the handler from creating. The world is still simulated.
 #[test]
-fn what_was_never_made_can_be_deleted() -> Result<()> {
+fn a_scenario_step_may_delete_an_object_that_was_never_created() -> Result<()> {
     let folder = TempDir::new()?;
     let mut scenario = scenario(
         &folder,
@@ -371,7 +371,7 @@ parameters:
 
 /// The number of calls, including repeated ones, never exceeds the budget, however small.
 #[test]
-fn no_more_calls_are_made_than_there_may_be() -> Result<()> {
+fn the_number_of_calls_never_exceeds_the_budget() -> Result<()> {
     let folder = TempDir::new()?;
     let scenario = scenario(
         &folder,
@@ -420,7 +420,7 @@ parameters:
 
 /// Pasting the printed output into the scenario reproduces the finding.
 #[test]
-fn the_program_explores_and_says_how_to_see_it() -> Result<()> {
+fn the_program_explores_and_prints_how_to_reproduce_a_finding() -> Result<()> {
     let folder = TempDir::new()?;
     let spec = "chain: {phases: [{name: root}, {name: next, handler: root}]}
 parameters:

@@ -152,7 +152,7 @@ async fn an_unknown_extension_is_not_supported() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_extension_that_is_away_delays_only_what_needs_it() -> Result<()> {
+async fn an_unavailable_extension_delays_only_the_runs_that_need_it() -> Result<()> {
     let zones = Zones::default();
     // An extension that blames the API must not make the host wait for the API.
     zones
@@ -175,7 +175,7 @@ async fn an_extension_that_is_away_delays_only_what_needs_it() -> Result<()> {
 
 /// A scenario defines which extensions exist and how they respond.
 #[test]
-fn a_scenario_answers_for_extensions() -> Result<()> {
+fn a_scenario_scripts_the_responses_of_extensions() -> Result<()> {
     let folder = tempfile::tempdir()?;
     let file = folder.path().join("extended.yaml");
     let mut request = upsert("dns");

@@ -203,7 +203,7 @@ impl Sink for CountedSink {
 }
 
 #[tokio::test(start_paused = true)]
-async fn runs_of_suspects_share_a_few_requests_and_rest_after_each() -> Result<()> {
+async fn suspect_runs_share_a_few_request_slots_and_pause_after_each_request() -> Result<()> {
     let requests = Requests::default();
     let counted = requests.clone();
     let world = World::start_at(&Place::default(), |builder| {

@@ -68,7 +68,7 @@ async fn apply_and_settle(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn content_that_comes_back_takes_effect_again() -> Result<()> {
+async fn reverted_content_takes_effect_again() -> Result<()> {
     let endpoint = Endpoint::start().await?;
     let world = start(&endpoint, Place::default().open().await?).await?;
     world
@@ -149,7 +149,7 @@ async fn a_scheduled_resync_takes_effect_again_and_a_restart_does_not() -> Resul
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_host_that_takes_over_knows_what_another_has_done_meanwhile() -> Result<()> {
+async fn a_host_that_takes_over_knows_the_effects_of_the_previous_host() -> Result<()> {
     let endpoint = Endpoint::start().await?;
     let servers = Place::default().open().await?;
     for (effects, value) in ["A", "B", "A"].into_iter().enumerate() {

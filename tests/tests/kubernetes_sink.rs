@@ -372,7 +372,7 @@ async fn the_verbs_of_an_object() {
 }
 
 #[tokio::test]
-async fn what_is_absent_is_not_found_except_to_be_made_or_deleted() {
+async fn an_absent_object_is_not_found_unless_it_is_created_or_deleted() {
     let cluster = Cluster::new().await;
     let elsewhere = |verb| KubernetesRequest {
         namespace: "nowhere".into(),
@@ -453,7 +453,7 @@ async fn a_kind_that_is_not_served_is_not_found() {
 }
 
 #[tokio::test]
-async fn what_a_body_does_not_say_the_request_does() {
+async fn fields_missing_from_a_body_are_filled_in_from_the_request() {
     let cluster = Cluster::new().await;
     define_widgets(&cluster).await;
     cluster
@@ -543,7 +543,7 @@ async fn every_write_has_the_field_manager_of_its_configurator() {
 }
 
 #[tokio::test]
-async fn selectors_choose_what_a_list_has() {
+async fn selectors_filter_a_list() {
     let cluster = Cluster::new().await;
     cluster
         .made(namespace(Create, "shop").body(json!({})))
@@ -615,7 +615,7 @@ async fn selectors_choose_what_a_list_has() {
 }
 
 #[tokio::test]
-async fn a_long_list_comes_whole_and_typed_page_by_page() {
+async fn a_long_list_is_read_in_pages_and_returned_complete_and_typed() {
     const NUMBER: usize = 2 * PAGE_SIZE + 200;
     let server = server().await;
     let pages: Arc<Mutex<Vec<String>>> = Arc::default();
@@ -675,7 +675,7 @@ async fn items_of_a_list_get_their_type_from_the_request() {
 }
 
 #[tokio::test]
-async fn a_list_that_grew_too_old_is_read_again_from_the_start_once() {
+async fn an_expired_list_is_restarted_once() {
     let page = |request: &Request<Body>, patience: usize, asked: usize| {
         let is_first = !request.uri().query().unwrap().contains("continue=");
         let mut answer = Response::new(whole(match is_first {
@@ -724,7 +724,7 @@ async fn a_list_that_grew_too_old_is_read_again_from_the_start_once() {
 }
 
 #[tokio::test]
-async fn an_answer_has_a_limit_and_so_has_a_list_of_all_its_pages() {
+async fn the_size_limit_applies_to_a_response_and_to_all_pages_of_a_list() {
     let padded = |length: usize| {
         let mut page = br#"{"metadata": {"continue": "more"}, "items": []"#.to_vec();
         page.resize(length - 1, b' ');
@@ -741,7 +741,7 @@ async fn an_answer_has_a_limit_and_so_has_a_list_of_all_its_pages() {
 }
 
 #[tokio::test]
-async fn an_object_that_exists_is_kept_unless_the_handler_wants_to_know() {
+async fn create_keeps_an_existing_object_unless_the_handler_asks_for_an_error() {
     let cluster = Cluster::new().await;
     let create = |value: &str, precheck_exist| KubernetesRequest {
         precheck_exist,
@@ -768,7 +768,7 @@ async fn an_object_that_exists_is_kept_unless_the_handler_wants_to_know() {
 }
 
 #[tokio::test]
-async fn an_object_that_somebody_creates_in_between_is_the_result() {
+async fn a_concurrently_created_object_is_returned_as_the_result() {
     let server = server().await;
     let cluster = disturbed(&server, async |request, server| {
         if *request.method() == Method::POST {
@@ -895,7 +895,7 @@ async fn an_apply_is_complete_and_takes_nothing_from_others_unless_forced() {
 }
 
 #[tokio::test]
-async fn the_conflict_of_an_apply_names_whoever_wrote_the_field() {
+async fn an_apply_conflict_names_the_manager_of_the_field() {
     let cluster = Cluster::new().await;
     cluster.made(deployment(Create, "web").body(spec(1))).await;
     let scale = deployment(Patch, "web")
@@ -910,7 +910,7 @@ async fn the_conflict_of_an_apply_names_whoever_wrote_the_field() {
 }
 
 #[tokio::test]
-async fn a_write_that_changes_nothing_says_so() {
+async fn a_write_that_changes_nothing_is_reported_as_unchanged() {
     let cluster = Cluster::new().await;
     define_widgets(&cluster).await;
     let apply = || map(Apply, "a").body(json!({"data": {"a": "1"}}));
@@ -1126,7 +1126,7 @@ async fn a_precondition_that_does_not_hold_is_a_conflict_and_changes_nothing() {
 }
 
 #[tokio::test]
-async fn preconditions_of_what_is_absent() {
+async fn preconditions_are_checked_for_an_absent_object() {
     let cluster = Cluster::new().await;
     let old = |request: KubernetesRequest| request.given(None, Some("1"));
     cluster
@@ -1228,7 +1228,7 @@ async fn a_uid_that_may_not_change_is_a_conflict() {
 }
 
 #[tokio::test]
-async fn dependents_go_first_afterwards_or_not_at_all() {
+async fn dependents_are_deleted_in_the_foreground_in_the_background_or_orphaned() {
     let cluster = Cluster::new().await;
     let api = |kind: &str| -> Api<DynamicObject> {
         let resource = ApiResource::from_gvk(&GroupVersionKind::gvk("", "v1", kind));
@@ -1362,7 +1362,7 @@ async fn a_refusal_names_the_field() {
 }
 
 #[tokio::test]
-async fn a_namespace_that_is_going_takes_nothing_new() {
+async fn a_terminating_namespace_refuses_new_objects() {
     let cluster = Cluster::new().await;
     let shop = json!({"metadata": {"finalizers": ["example.com/hold"]}});
     cluster.made(namespace(Create, "shop").body(shop)).await;
@@ -1378,7 +1378,7 @@ async fn a_namespace_that_is_going_takes_nothing_new() {
 
 /// This host has no cache for handlers, so cached reads go to the server.
 #[tokio::test]
-async fn cached_reads_see_what_was_just_written() {
+async fn cached_reads_see_the_latest_write() {
     let cluster = Cluster::new().await;
     let cached = |verb, name| KubernetesRequest {
         cached: true,
@@ -1403,7 +1403,7 @@ async fn cached_reads_see_what_was_just_written() {
 }
 
 #[tokio::test]
-async fn every_status_of_a_server_is_classified_with_its_words_and_its_patience() {
+async fn every_http_status_is_classified_with_its_message_and_retry_delay() {
     let mut table = String::new();
     for (status, header, body) in [
         (400, "", r#"{"message": "no", "reason": "BadRequest"}"#),
@@ -1505,7 +1505,7 @@ async fn every_status_of_a_server_is_classified_with_its_words_and_its_patience(
 }
 
 #[tokio::test]
-async fn an_answer_that_breaks_off_or_is_no_object_is_told() {
+async fn a_truncated_or_non_object_response_is_reported() {
     let broken = MadeUpApi::new(|_| {
         let frames = [
             Ok(Frame::data("{\"a\": ".into())),

@@ -496,11 +496,11 @@ async fn a_shop_comes_up_in_order_real() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_monitoring_stack_comes_and_goes_embedded() -> Result<()> {
+async fn a_monitoring_stack_is_created_and_deleted_embedded() -> Result<()> {
     a_monitoring_stack_comes_and_goes(Scene::embedded("stack", "monitoring").await?).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_monitoring_stack_comes_and_goes_real() -> Result<()> {
+async fn a_monitoring_stack_is_created_and_deleted_real() -> Result<()> {
     a_monitoring_stack_comes_and_goes(Scene::real("stack", "monitoring").await?).await
 }

@@ -153,7 +153,7 @@ async fn a_parameter_from_a_secret_is_not_recorded() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_was_recorded_can_be_made_again_and_has_no_secret() -> Result<()> {
+async fn a_recording_can_be_replayed_and_contains_no_secret() -> Result<()> {
     let folder = TempDir::new()?;
     let world = recorded(folder.path(), None, true).await?;
     let written = world.keys().await?;
@@ -193,7 +193,7 @@ async fn what_was_recorded_can_be_made_again_and_has_no_secret() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_configurator_may_ask_for_it_or_refuse_it() -> Result<()> {
+async fn a_configurator_can_opt_in_to_or_out_of_recording() -> Result<()> {
     for (record, records_all, runs) in [
         (None, false, 0),
         (Some(true), false, 2),
@@ -214,7 +214,7 @@ async fn a_configurator_may_ask_for_it_or_refuse_it() -> Result<()> {
 }
 
 #[tokio::test]
-async fn the_program_tells_how_another_module_differs() -> Result<()> {
+async fn the_program_reports_how_another_module_differs() -> Result<()> {
     let folder = TempDir::new()?;
     recorded(folder.path(), None, true).await?.stop().await?;
     let replay = || Program::new("replay").arg(folder.path());
@@ -257,7 +257,7 @@ fn change(path: &Path, change: impl FnOnce(&mut Value)) -> Result<()> {
 }
 
 #[tokio::test]
-async fn runs_that_cannot_be_made_again_hold_up_no_others() -> Result<()> {
+async fn runs_that_cannot_be_replayed_do_not_block_others() -> Result<()> {
     let folder = TempDir::new()?;
     recorded(folder.path(), None, true).await?.stop().await?;
     let found = Recording::find(folder.path())?;
@@ -307,7 +307,7 @@ async fn runs_that_cannot_be_made_again_hold_up_no_others() -> Result<()> {
 
 /// If the recorded module also hit a limit, the limit depends on the machine. If only the new module hits it, it counts as a difference.
 #[tokio::test]
-async fn a_new_module_that_passes_a_limit_is_a_difference() -> Result<()> {
+async fn a_new_module_that_exceeds_a_limit_is_a_difference() -> Result<()> {
     let folder = TempDir::new()?;
     recorded(folder.path(), None, true).await?.stop().await?;
     let mut recording = Recording::read(&Recording::find(folder.path())?[0])?;
@@ -358,7 +358,7 @@ fn check_replays(folder: &Path, module: &str) -> Result<Vec<Recording>> {
 
 /// Recordings of runs on reused instances come from separate instances. The reused instances count only the calls for objects.
 #[tokio::test]
-async fn runs_of_instances_that_are_used_again_can_be_made_again() -> Result<()> {
+async fn runs_on_reused_instances_can_be_replayed() -> Result<()> {
     let folder = TempDir::new()?;
     let mut counting = configurator(None);
     counting["spec"]["instancePolicy"] = "Reuse".into();
@@ -386,7 +386,7 @@ async fn runs_of_instances_that_are_used_again_can_be_made_again() -> Result<()>
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn entries_of_a_machine_can_be_made_again() -> Result<()> {
+async fn entries_of_a_machine_can_be_replayed() -> Result<()> {
     let folder = TempDir::new()?;
     let recorder = Recorder::new(folder.path(), DEFAULT_RECORDINGS)?;
     let world = World::start_at(&Place::default(), |builder| builder.recorder(recorder)).await?;
@@ -445,13 +445,13 @@ async fn entries_of_a_machine_can_be_made_again() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_run_becomes_a_scenario_in_which_the_same_happens() -> Result<()> {
+async fn a_run_converts_to_a_scenario_that_reproduces_it() -> Result<()> {
     check_scenario(&configurator(None)).await
 }
 
 #[tokio::test]
-async fn a_run_of_a_namespaced_configurator_becomes_a_scenario_in_which_the_same_happens()
--> Result<()> {
+async fn a_run_of_a_namespaced_configurator_converts_to_a_scenario_that_reproduces_it() -> Result<()>
+{
     let mut configurator = configurator(None);
     configurator["kind"] = "Configurator".into();
     configurator["metadata"]["namespace"] = "shop".into();

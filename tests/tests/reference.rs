@@ -95,7 +95,7 @@ fn type_of(field: &Value) -> String {
 }
 
 #[test]
-fn the_fields_of_a_machine_are_those_of_its_schema() {
+fn the_documented_fields_of_a_machine_match_its_schema() {
     let machine = |heading, path| (heading, "Configurator", path);
     check(
         "phase-machine.md",
@@ -118,7 +118,7 @@ fn the_fields_of_a_machine_are_those_of_its_schema() {
 }
 
 #[test]
-fn the_fields_of_flows_and_commands_are_those_of_their_schemas() {
+fn the_documented_fields_of_flows_and_commands_match_their_schemas() {
     let command = |heading, path| (heading, "Command", path);
     check(
         "flows.md",

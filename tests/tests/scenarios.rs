@@ -35,7 +35,7 @@ fn read(file: &Path) -> Result<Scenario> {
 }
 
 #[test]
-fn every_scenario_does_what_was_accepted() -> Result<()> {
+fn every_scenario_matches_its_golden_file() -> Result<()> {
     let simulator = simulator()?;
     let mut wrong = Vec::new();
     for (folder, at_least) in [("configurators", 16), ("tests/scenarios", 18)] {
@@ -147,7 +147,7 @@ fn another_request_shows_as_a_difference() {
 }
 
 #[test]
-fn what_was_expected_and_did_not_come_is_named() {
+fn an_unmet_expectation_is_reported() {
     check(
         |text| {
             text + "expect:
@@ -171,7 +171,7 @@ fn what_was_expected_and_did_not_come_is_named() {
 }
 
 #[test]
-fn a_scenario_that_cannot_be_played_says_why() {
+fn an_unplayable_scenario_reports_the_reason() {
     check(
         |text| text + "surprise: 1\n",
         expect![[r#"
@@ -257,7 +257,7 @@ fn a_scenario_that_cannot_be_played_says_why() {
 
 /// Each fault counts the occurrences of its request independently, even if another fault has matched the request.
 #[test]
-fn faults_of_one_request_count_each_for_itself() -> Result<()> {
+fn faults_of_one_request_count_occurrences_independently() -> Result<()> {
     let folder = tempfile::tempdir()?;
     let file = folder.path().join("small.yaml");
     let faults = "faults:

@@ -179,7 +179,7 @@ async fn a_transaction_writes_all_or_nothing() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_new_uid_replaces_the_entry_and_what_hangs_on_it() -> Result<()> {
+async fn a_new_uid_replaces_the_entry_and_its_dependent_keys() -> Result<()> {
     check(
         &[
             vec![pod(Update, "u1", Some("x")), conf(Update, "k", Some("1"))],
@@ -199,7 +199,7 @@ async fn a_new_uid_replaces_the_entry_and_what_hangs_on_it() -> Result<()> {
 }
 
 #[tokio::test]
-async fn layers_come_and_go_with_their_leaves() -> Result<()> {
+async fn layers_are_created_and_deleted_with_their_leaves() -> Result<()> {
     check(
         &[
             vec![conf(Create, "k", Some("1")), two(Create, "a", Some("1")), two(Create, "b", Some("2"))],
@@ -351,7 +351,7 @@ async fn a_companion_is_written_in_the_transaction_of_its_request() -> Result<()
 }
 
 #[tokio::test]
-async fn nothing_comes_through_past_a_later_fence() -> Result<()> {
+async fn a_write_is_refused_after_a_later_fence() -> Result<()> {
     let folder = tempfile::tempdir()?;
     for (name, store) in config_stores(folder.path()).await? {
         let write = async |fence: &Fence, value: &str| {
@@ -511,7 +511,7 @@ async fn many_writers_of_different_keys_do_not_disturb_each_other() -> Result<()
 }
 
 #[tokio::test]
-async fn what_is_written_to_etcd_at_the_same_time_goes_in_few_requests() -> Result<()> {
+async fn concurrent_writes_to_etcd_are_batched_into_few_requests() -> Result<()> {
     let about = ControlPlane::shared().await?;
     let prefix = format!("tests/{}/together/", std::process::id());
     let store = EtcdConfigStore::new(about.etcd_options(&prefix));
@@ -537,7 +537,7 @@ async fn what_is_written_to_etcd_at_the_same_time_goes_in_few_requests() -> Resu
 
 /// Uses a leaf, its layer, and an entry with its dependent keys in each of three partitions.
 #[tokio::test]
-async fn partitions_do_not_meet() -> Result<()> {
+async fn partitions_are_isolated() -> Result<()> {
     let folder = tempfile::tempdir()?;
     let partitions = [
         Partition::default(),
@@ -615,7 +615,7 @@ async fn folders_of_secrets_are_listed_and_deleted() -> Result<()> {
 
 /// Uses an entry and its keys. Every key that is written is also read.
 #[tokio::test]
-async fn a_pod_with_as_many_keys_as_there_may_be_is_replaced() -> Result<()> {
+async fn a_pod_with_the_maximum_number_of_keys_is_replaced() -> Result<()> {
     let folder = tempfile::tempdir()?;
     for (name, store) in config_stores(folder.path()).await? {
         for uid in ["u1", "u2"] {
@@ -712,7 +712,7 @@ async fn an_update_replaces_one_version_of_a_secret() -> Result<()> {
 }
 
 #[tokio::test]
-async fn of_two_updates_of_a_version_one_succeeds() -> Result<()> {
+async fn only_one_of_two_updates_of_a_version_succeeds() -> Result<()> {
     let folder = tempfile::tempdir()?;
     for (name, store) in secret_stores(folder.path()).await? {
         println!("{name}");
@@ -771,7 +771,7 @@ async fn a_create_never_overwrites_a_secret() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_value_comes_back_as_it_went_in() -> Result<()> {
+async fn a_value_is_read_back_unchanged() -> Result<()> {
     let folder = tempfile::tempdir()?;
     let long = format!("\"{}\"", "<é\\\"&>".repeat(70_000));
     for (store_name, store) in secret_stores(folder.path()).await? {
@@ -804,7 +804,7 @@ async fn a_value_comes_back_as_it_went_in() -> Result<()> {
 }
 
 #[tokio::test]
-async fn every_name_is_a_name_of_its_own() -> Result<()> {
+async fn distinct_secret_names_never_collide() -> Result<()> {
     let names = [
         "a",
         "A",
@@ -870,7 +870,7 @@ async fn every_name_is_a_name_of_its_own() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn of_many_that_create_a_secret_all_get_the_same() -> Result<()> {
+async fn concurrent_creates_of_a_secret_all_get_the_same_value() -> Result<()> {
     let folder = tempfile::tempdir()?;
     for (name, store) in secret_stores(folder.path()).await? {
         // The second round follows a deletion.

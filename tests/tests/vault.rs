@@ -250,7 +250,7 @@ async fn a_token_of_the_documented_policy_suffices() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_role_for_machines_logs_in() -> Result<()> {
+async fn the_store_logs_in_with_an_approle() -> Result<()> {
     let vault = Tenant::of_shared("by-approle").await?;
     let (role_id, secret_id) = vault.approle(json!({})).await?;
     check_use(&*vault.store(VaultAuth::approle(&role_id, &secret_id))?).await?;
@@ -345,7 +345,7 @@ async fn a_service_account_logs_in() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn many_requests_share_one_login_and_so_after_it_was_revoked() -> Result<()> {
+async fn concurrent_requests_share_one_login_even_after_a_revocation() -> Result<()> {
     let vault = Tenant::of_shared("single-flight").await?;
     let (role_id, secret_id) = vault.approle(json!({})).await?;
     let store = vault.store(VaultAuth::approle(&role_id, secret_id))?;
@@ -369,7 +369,7 @@ async fn many_requests_share_one_login_and_so_after_it_was_revoked() -> Result<(
 }
 
 #[tokio::test]
-async fn a_login_is_renewed_before_it_ends_and_made_anew_at_the_end_of_its_life() -> Result<()> {
+async fn a_login_is_renewed_before_it_expires_and_repeated_at_its_max_ttl() -> Result<()> {
     let vault = Tenant::of_shared("renewal").await?;
     let (role_id, secret_id) = vault
         .approle(json!({"token_ttl": "3s", "token_max_ttl": "9s"}))
@@ -425,7 +425,7 @@ async fn a_login_is_renewed_before_it_ends_and_made_anew_at_the_end_of_its_life(
 }
 
 #[tokio::test]
-async fn a_token_of_somebody_else_is_renewed_as_well() -> Result<()> {
+async fn an_externally_supplied_token_is_also_renewed() -> Result<()> {
     let vault = Tenant::of_shared("periodic").await?;
     let token = vault.token(json!({"period": "2s"})).await?;
     let store = vault.store(VaultAuth::token(&token))?;
@@ -437,7 +437,7 @@ async fn a_token_of_somebody_else_is_renewed_as_well() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_wrong_credential_parks_and_a_right_one_heals() -> Result<()> {
+async fn a_wrong_credential_parks_runs_until_it_is_corrected() -> Result<()> {
     let vault = Tenant::of_shared("healing").await?;
     let (role_id, secret_id) = vault.approle(json!({})).await?;
     let missing = vault.folder.path().join("secret-id");
@@ -491,7 +491,7 @@ async fn a_wrong_credential_parks_and_a_right_one_heals() -> Result<()> {
 // ---- Refusals ----
 
 #[tokio::test]
-async fn what_cannot_be_used_is_said() -> Result<()> {
+async fn an_unusable_login_or_mount_is_reported() -> Result<()> {
     let vault = Tenant::of_shared("refusals").await?;
     let token = vault.token(json!({})).await?;
     vault
@@ -608,7 +608,7 @@ async fn what_cannot_be_used_is_said() -> Result<()> {
 }
 
 #[tokio::test]
-async fn options_without_sense_are_refused_and_nothing_is_sent() -> Result<()> {
+async fn invalid_options_are_refused_and_nothing_is_sent() -> Result<()> {
     let vault = Tenant::of_shared("options").await?;
     let check = |change: &dyn Fn(&mut VaultOptions), expected: Expect| {
         let mut options = vault.options(VaultAuth::token("x"));
@@ -677,7 +677,7 @@ async fn options_without_sense_are_refused_and_nothing_is_sent() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_server_that_the_authority_does_not_vouch_for_gets_nothing() -> Result<()> {
+async fn a_server_with_an_untrusted_certificate_receives_nothing() -> Result<()> {
     let vault = Tenant::of_shared("authority").await?;
     let key = rcgen_ca()?;
     let mut options = vault.options(VaultAuth::token("hvs.never-sent"));
@@ -762,7 +762,7 @@ async fn a_quota_is_respected() -> Result<()> {
 // ---- Stored data ----
 
 #[tokio::test]
-async fn what_others_wrote_is_handed_out_as_its_fields() -> Result<()> {
+async fn a_secret_written_by_another_client_is_returned_as_its_fields() -> Result<()> {
     let vault = Tenant::of_shared("others").await?;
     let store = vault.store(VaultAuth::token(vault.token(json!({})).await?))?;
     let mut said = String::new();
@@ -806,7 +806,7 @@ async fn what_others_wrote_is_handed_out_as_its_fields() -> Result<()> {
 }
 
 #[tokio::test]
-async fn operators_who_restore_destroy_and_remove_are_understood() -> Result<()> {
+async fn secrets_that_an_operator_restores_destroys_or_removes_are_handled() -> Result<()> {
     let vault = Tenant::of_shared("restores").await?;
     let store = vault.store(VaultAuth::token(vault.token(json!({})).await?))?;
     store.create("a", document("1")).await?;
@@ -840,7 +840,7 @@ async fn operators_who_restore_destroy_and_remove_are_understood() -> Result<()>
 }
 
 #[tokio::test]
-async fn a_create_whose_answer_was_lost_is_decided_by_what_is_there() -> Result<()> {
+async fn a_create_with_a_lost_response_is_resolved_from_the_stored_value() -> Result<()> {
     let vault = Tenant::of_shared("lost").await?;
     let token = vault.token(json!({})).await?;
     let is_write = |seen: &Seen| seen.line.starts_with("POST /v1/secret/");
@@ -1028,7 +1028,7 @@ async fn a_standby_names_the_active_node_and_is_followed() -> Result<()> {
 }
 
 #[tokio::test]
-async fn another_node_is_asked_when_one_is_away() -> Result<()> {
+async fn another_node_is_used_when_one_is_unavailable() -> Result<()> {
     let vault = Tenant::of_shared("several").await?;
     let token = vault.token(json!({})).await?;
     let nobody = TcpListener::bind("127.0.0.1:0").await?.local_addr()?;
@@ -1057,7 +1057,7 @@ async fn another_node_is_asked_when_one_is_away() -> Result<()> {
 
 /// Checks the fault for each state that a node reports.
 #[tokio::test]
-async fn sealed_uninitialised_and_strangers_are_told_apart() -> Result<()> {
+async fn sealed_uninitialised_and_non_vault_servers_are_distinguished() -> Result<()> {
     let mut said = String::new();
     for (status, body) in [
         (503, r#"{"initialized":true,"sealed":true,"standby":true}"#),
@@ -1184,7 +1184,7 @@ impl io::Write for Page {
 }
 
 #[tokio::test]
-async fn no_secret_is_shown_to_anybody() -> Result<()> {
+async fn secrets_are_never_revealed() -> Result<()> {
     let page = Page::default();
     let writer = page.clone();
     let subscriber = tracing_subscriber::fmt()

@@ -71,7 +71,7 @@ fn rules(chance: &mut Rng) -> Capabilities {
 }
 
 #[tokio::test]
-async fn an_extension_gets_nothing_that_no_rule_allows() {
+async fn an_extension_receives_only_requests_that_a_rule_allows() {
     let seed = super::seed();
     let arrived = Arc::<Mutex<Vec<_>>>::default();
     let mut sink = Extensions::default();

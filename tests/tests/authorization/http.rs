@@ -123,7 +123,7 @@ fn rules(chance: &mut Rng, ports: [u16; 2]) -> Capabilities {
 }
 
 #[tokio::test]
-async fn an_endpoint_is_asked_for_nothing_that_no_rule_allows() {
+async fn an_endpoint_receives_only_requests_that_a_rule_allows() {
     let seed = super::seed();
     let arrived = Arc::<Mutex<Vec<Arrived>>>::default();
     let ports = [server(arrived.clone()).await, server(arrived.clone()).await];

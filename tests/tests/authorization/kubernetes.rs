@@ -16,7 +16,7 @@ use super::server::{Arrived, CONTENT, Server};
 use super::{Rules, scope};
 
 #[tokio::test]
-async fn what_reaches_the_server_is_what_the_rules_allow() {
+async fn the_api_server_receives_only_requests_that_a_rule_allows() {
     let seed = super::seed();
     let server = Server::default();
     let sink = KubernetesSink::new(&server.client().into());

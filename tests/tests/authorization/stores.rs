@@ -273,7 +273,7 @@ async fn execute(
 }
 
 #[tokio::test]
-async fn the_config_store_is_asked_for_nothing_that_no_rule_allows() {
+async fn the_config_store_receives_only_requests_that_a_rule_allows() {
     let seed = super::seed();
     let store = Recorded::default();
     let sink = ConfigstoreSink::new(Arc::new(store.clone())).partitions(Arc::new(Found));
@@ -340,7 +340,7 @@ async fn the_config_store_is_asked_for_nothing_that_no_rule_allows() {
 }
 
 #[tokio::test]
-async fn the_secret_store_is_asked_for_nothing_that_no_rule_allows() {
+async fn the_secret_store_receives_only_requests_that_a_rule_allows() {
     const OWN: &str = "configurator.dev/";
     const OF_NAMESPACES: &str = "namespaces/";
     let seed = super::seed();

@@ -138,8 +138,7 @@ async fn an_api_that_cannot_be_reached_is_waited_for() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_certificate_that_is_not_trusted_or_has_expired_is_named_until_it_is_replaced()
--> Result<()> {
+async fn an_untrusted_or_expired_certificate_is_reported_until_it_is_replaced() -> Result<()> {
     let cluster = Cluster::new().await?;
     let folder = tempfile::tempdir()?;
     let trusted = Authority::new(folder.path(), "trusted")?;
@@ -176,7 +175,7 @@ async fn a_token_that_is_not_known_is_read_again_from_its_file() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_host_that_may_do_nothing_says_so_until_it_may() -> Result<()> {
+async fn a_host_without_permissions_reports_it_until_they_are_granted() -> Result<()> {
     let cluster = Cluster::new().await?;
     let token = cluster.account("newcomer").await?;
     let kubernetes = &cluster.about.kubernetes;

@@ -51,8 +51,8 @@ async fn failures(client: &Client, configurator: &str) -> Result<Vec<FailureStat
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn refused_rights_are_named_and_once_they_are_granted_what_was_given_up_is_tried_again()
--> Result<()> {
+async fn missing_permissions_are_reported_and_failed_objects_are_retried_once_granted() -> Result<()>
+{
     let cluster = Cluster::new().await?;
     let token = cluster.account("greeter").await?;
     cluster
@@ -125,7 +125,7 @@ async fn refused_rights_are_named_and_once_they_are_granted_what_was_given_up_is
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_watch_that_is_refused_begins_when_it_may_and_a_status_is_asked_for_once_it_was_refused()
+async fn a_denied_watch_starts_once_granted_and_status_permission_is_checked_after_a_denial()
 -> Result<()> {
     let cluster = Cluster::new().await?;
     let token = cluster.account("teller").await?;
@@ -207,7 +207,7 @@ async fn forgetful(knows: tokio::sync::watch::Receiver<bool>) -> Result<Servers>
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_cluster_that_cannot_be_asked_stops_nothing() -> Result<()> {
+async fn a_failed_permission_review_does_not_block_runs() -> Result<()> {
     let (know, knows) = tokio::sync::watch::channel(false);
     let servers = forgetful(knows).await?;
     let world = World::start_on(servers, |builder| builder.clock(Hurried)).await?;

@@ -68,7 +68,7 @@ async fn keys_of_another_cluster_are_left_alone_until_they_are_free() -> Result<
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_mount_that_is_missing_or_of_the_first_version_is_waited_for() -> Result<()> {
+async fn a_missing_or_kv_v1_mount_is_waited_for() -> Result<()> {
     let cluster = Cluster::new().await?;
     let vault = Operator::new(&cluster.about)?;
     let secrets = Arc::new(VaultSecretStore::new(VaultOptions {

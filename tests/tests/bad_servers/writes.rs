@@ -31,7 +31,7 @@ fn pod() -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn fields_of_the_wrong_type_are_given_up_and_park_nothing() -> Result<()> {
+async fn fields_of_the_wrong_type_fail_permanently_and_park_no_runs() -> Result<()> {
     let cluster = Cluster::new().await?;
     let servers = cluster.servers(cluster.client.clone()).await?;
     let world = World::start_on(servers, |builder| builder).await?;
@@ -103,7 +103,7 @@ async fn changes_of_another(client: &Client) -> Result<String> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_change_of_another_object_is_known_as_one() -> Result<()> {
+async fn a_write_with_the_uid_of_another_object_is_recognized() -> Result<()> {
     let cluster = Cluster::new().await?;
     cluster.apply(&pod()).await?;
     let real = changes_of_another(&cluster.client).await?;

@@ -122,7 +122,7 @@ async fn wildcards_and_misspelt_values_are_refused_by_the_chart() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn replicas_without_stores_in_common_are_refused_by_the_chart() {
+async fn the_chart_refuses_replicas_without_shared_stores() {
     let cluster = Cluster::new().await;
     let render = format!(
         "template shop {} --values -",

@@ -8,7 +8,7 @@ use kube::api::{Api, ListParams};
 use crate::cluster::{Cluster, file, is_made};
 
 #[test]
-fn what_the_program_makes_is_committed_as_it_makes_it() {
+fn the_committed_manifests_match_the_generated_ones() {
     let definition = Program::new("crds").succeeds().unwrap();
     is_made("deploy/kustomize/base/crd.yaml", &definition);
     is_made(
@@ -26,7 +26,7 @@ fn what_the_program_makes_is_committed_as_it_makes_it() {
 }
 
 #[test]
-fn the_settings_have_sense() {
+fn the_base_settings_are_valid() {
     check_settings(&file("deploy/kustomize/base/config.toml"));
 }
 

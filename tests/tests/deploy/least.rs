@@ -224,7 +224,7 @@ spec: {containers: [{name: alone, image: alone}]}
 ";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_is_applied_under_its_name_may_be_created_under_no_other() {
+async fn permission_to_apply_a_named_object_does_not_allow_creating_other_names() {
     let cluster = Cluster::new().await;
     cluster.namespace("named-shop").await;
     let file = tempfile::Builder::new().suffix(".yaml").tempfile().unwrap();

@@ -105,7 +105,7 @@ fn refuses(text: &str, expected: Expect) {
 }
 
 #[test]
-fn every_verb_becomes_what_the_sink_sends() {
+fn every_verb_maps_to_the_rbac_verbs_that_the_sink_uses() {
     check(
         &configurator(
             "verbs",
@@ -146,7 +146,7 @@ fn every_verb_becomes_what_the_sink_sends() {
 }
 
 #[test]
-fn what_has_a_namespace_is_granted_there() {
+fn namespaced_permissions_are_granted_in_their_namespace() {
     let team = configurator(
         "team",
         "  watch: {apiVersion: apps/v1, kind: Deployment, namespaces: [shop, bank]}
@@ -386,7 +386,7 @@ fn what_has_a_namespace_is_granted_there() {
 }
 
 #[test]
-fn what_is_granted_everywhere_is_not_granted_again() {
+fn cluster_wide_permissions_are_not_repeated_in_namespaces() {
     let one = configurator(
         "one",
         "  watch: {apiVersion: v1, kind: Pod, namespaces: [shop]}",
@@ -441,7 +441,7 @@ spec:
 ";
 
 #[test]
-fn kinds_of_ones_own_come_with_their_definition() {
+fn custom_kinds_need_their_definition() {
     let wheels = configurator(
         "wheels",
         "  watch: {apiVersion: shop.example/v1, kind: Wheel, namespaces: [shop]}
@@ -514,7 +514,7 @@ fn wildcards_are_refused() {
 }
 
 #[test]
-fn a_service_account_gets_what_its_configurators_need() {
+fn a_service_account_gets_the_permissions_of_its_configurators() {
     let of_team = |name: &str, lines: &str| {
         let kind = "kind: ClusterConfigurator\nmetadata: {name";
         let of_team = "kind: Configurator\nmetadata: {namespace: team-a, name";

@@ -55,25 +55,25 @@ const IN_TROUBLE: Rule = Rule::Refuse {
 };
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_api_has_too_many_requests() -> Result<()> {
+async fn the_api_responds_with_too_many_requests() -> Result<()> {
     let scene = Scene::on_shared("api-429", Options::default()).await?;
     refuse(&scene, &[&scene.kubernetes], TOO_MANY).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn vault_has_too_many_requests() -> Result<()> {
+async fn vault_responds_with_too_many_requests() -> Result<()> {
     let scene = Scene::on_shared("vault-429", Options::default()).await?;
     refuse(&scene, &[&scene.vault], TOO_MANY).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_api_is_in_trouble() -> Result<()> {
+async fn the_api_responds_with_server_errors() -> Result<()> {
     let scene = Scene::on_shared("api-5xx", Options::default()).await?;
     refuse(&scene, &[&scene.kubernetes], IN_TROUBLE).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn vault_is_in_trouble() -> Result<()> {
+async fn vault_responds_with_server_errors() -> Result<()> {
     let scene = Scene::on_shared("vault-5xx", Options::default()).await?;
     refuse(&scene, &[&scene.vault], IN_TROUBLE).await
 }

@@ -15,7 +15,7 @@ async fn token(vault: &Operator, name: &str, ttl: &str) -> Result<String> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_token_ends_and_another_is_given() -> Result<()> {
+async fn a_token_expires_and_is_replaced() -> Result<()> {
     let vault = Operator::new(&ControlPlane::shared().await?)?;
     let folder = tempfile::tempdir()?;
     let file = folder.path().join("token");
@@ -46,7 +46,7 @@ async fn a_token_ends_and_another_is_given() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_token_is_revoked_and_the_host_logs_in_anew() -> Result<()> {
+async fn a_token_is_revoked_and_the_host_logs_in_again() -> Result<()> {
     let about = ControlPlane::shared().await?;
     let everything = json!({
         "policy": "path \"*\" { capabilities = [\"create\", \"read\", \"update\", \"delete\", \"list\"] }"

@@ -8,7 +8,7 @@ use etcd_client::CompactionOptions;
 use crate::scene::{Options, PODS, Scene, revision};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn watches_break_off_at_random() -> Result<()> {
+async fn watches_disconnect_at_random() -> Result<()> {
     const BREAKS: u64 = 3;
     let scene = Scene::on_shared("watches", Options::default()).await?;
     scene.kubernetes.set_rule(Rule::BreakWatches { parts: 4 });
@@ -28,7 +28,7 @@ async fn watches_break_off_at_random() -> Result<()> {
 
 /// While the watch is cut, objects are created, changed and deleted, and the API's etcd compacts its history.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_past_of_a_watch_is_compacted() -> Result<()> {
+async fn the_history_of_a_watch_is_compacted() -> Result<()> {
     let (scene, plane) = Scene::on_own("compaction", Options::default()).await?;
     scene.begin().await?;
     scene.kubernetes.set_line(Line::Held);

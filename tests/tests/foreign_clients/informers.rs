@@ -194,7 +194,7 @@ async fn informers_follow_a_real_control_plane_alike() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn informers_find_what_changed_while_nobody_was_connected() {
+async fn informers_find_changes_made_while_they_were_disconnected() {
     let mut cluster = Cluster::embedded().await;
     for name in ["kept", "changed", "gone"] {
         cluster

@@ -270,7 +270,7 @@ async fn every_spelling_of_a_forbidden_address_is_refused_before_a_connection_is
 
 /// A URL does not reveal where a name leads. Only the resolved addresses do.
 #[tokio::test]
-async fn a_name_that_leads_to_a_forbidden_address_is_refused_and_the_address_is_not_told() {
+async fn a_name_that_resolves_to_a_forbidden_address_is_refused_without_revealing_it() {
     let server = Server::willing().await;
     let port = server.port();
     let names = Arc::new(Names::default());

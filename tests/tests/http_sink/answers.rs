@@ -25,7 +25,7 @@ async fn check_answer(answer: &[u8], expected: Expect) {
 }
 
 #[tokio::test]
-async fn any_status_is_an_answer_that_the_next_handler_judges() {
+async fn any_status_is_passed_to_the_next_handler_as_a_response() {
     check_answer(
         b"HTTP/1.1 200 Fine\r\nContent-Type: text/plain\r\nSet-Cookie: a=1\r\nset-cookie: b=2\r\nX-Raw: \xff\r\nContent-Length: 5\r\n\r\nhello",
         expect![[r#"
@@ -139,7 +139,7 @@ async fn a_redirect_is_an_answer_and_is_not_followed() {
 }
 
 #[tokio::test]
-async fn what_cannot_be_reached_is_an_outage() {
+async fn an_unreachable_server_is_an_outage() {
     let fault = send(&local_sink(), get(format!("http://{}/", free_host().await)))
         .await
         .unwrap_err();
@@ -159,7 +159,7 @@ async fn what_cannot_be_reached_is_an_outage() {
 
 /// Messages end up in conditions, Events and logs.
 #[tokio::test]
-async fn no_fault_shows_what_a_request_or_an_answer_carries() {
+async fn faults_do_not_reveal_the_content_of_requests_or_responses() {
     const SECRET: &str = "s3cret";
     let request = |url: &str| {
         with_headers(
@@ -217,7 +217,7 @@ async fn no_fault_shows_what_a_request_or_an_answer_carries() {
 }
 
 #[tokio::test]
-async fn an_answer_that_is_none_or_breaks_off_is_an_outage() {
+async fn a_malformed_or_truncated_response_is_an_outage() {
     check_answer(b"", expect!["HttpUnavailable: HOST: error sending request: client error (SendRequest): connection closed before message completed"]).await;
     check_answer(b"I speak something else\r\n\r\n", expect!["HttpUnavailable: HOST: error sending request: client error (SendRequest): invalid HTTP version parsed"]).await;
     check_answer(
@@ -239,7 +239,7 @@ async fn an_answer_that_is_none_or_breaks_off_is_an_outage() {
 }
 
 #[tokio::test]
-async fn a_certificate_that_nobody_vouches_for_is_an_outage() {
+async fn an_untrusted_certificate_is_an_outage() {
     let api = ApiServer::open(Store::memory(), ApiServerOptions::new(Timestamp::now))
         .await
         .unwrap();

@@ -43,7 +43,7 @@ async fn a_configurator_never_uses_the_connection_of_another() {
 }
 
 #[tokio::test]
-async fn no_connection_is_kept_where_the_operator_says_so() {
+async fn the_operator_can_disable_connection_reuse() {
     let server = Server::patient().await;
     let sink = HttpSink::new(HttpOptions {
         idle_connections: 0,
@@ -91,7 +91,7 @@ async fn a_connection_to_one_port_permits_no_other() {
 
 /// Connections to many servers would exhaust the resources that all Configurators share.
 #[tokio::test]
-async fn connections_are_kept_to_the_servers_that_were_used_last() {
+async fn connections_are_kept_only_to_the_most_recently_used_servers() {
     let mut servers = Vec::new();
     for _ in 0..17 {
         servers.push(Server::patient().await);

@@ -112,7 +112,7 @@ async fn a_handler_may_bring_its_own_idempotency_key() {
 }
 
 #[tokio::test]
-async fn headers_that_say_where_a_request_ends_or_goes_must_be_true() {
+async fn host_and_content_length_headers_must_match_the_request() {
     check_arrival(
         |server| with_headers(get(server.url("/")), &[("HOST", "other.example")]),
         expect!["ResourceGeneric: a request cannot set the header `host`: it follows from the URL"],
@@ -153,7 +153,7 @@ async fn headers_that_say_where_a_request_ends_or_goes_must_be_true() {
 }
 
 #[tokio::test]
-async fn headers_between_neighbours_are_the_handlers_own() {
+async fn hop_by_hop_headers_are_sent_as_the_handler_set_them() {
     check_arrival(
         |server| {
             with_headers(
@@ -220,7 +220,7 @@ async fn a_header_or_method_that_cannot_be_sent_is_named_and_its_value_is_not_sh
 }
 
 #[tokio::test]
-async fn only_methods_that_read_change_nothing() {
+async fn only_read_methods_are_reported_as_unchanged() {
     let server = Server::willing().await;
     let sink = server.sink();
     let mut table = String::new();
@@ -245,7 +245,7 @@ async fn only_methods_that_read_change_nothing() {
 }
 
 #[tokio::test]
-async fn a_url_that_is_too_long_is_not_sent_and_no_outage() {
+async fn a_url_that_is_too_long_is_refused_without_an_outage() {
     check_arrival(
         |server| get(server.url(&format!("/{}", "x".repeat(70_000)))),
         expect!["ResourceGeneric: HOST: builder error: Parsed Url is not a valid Uri"],
@@ -325,7 +325,7 @@ fn the_plan_checks_method_and_host_before_the_sink_is_asked() {
 }
 
 #[tokio::test]
-async fn an_operation_for_another_sink_is_refused_and_a_probe_asks_nobody() {
+async fn an_operation_for_another_sink_is_refused_and_a_probe_sends_no_request() {
     let sink = sink(&[]);
     let operation = Operation::Secret(SecretRequest {
         name: "a".into(),

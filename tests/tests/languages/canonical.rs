@@ -89,7 +89,7 @@ fn number(literal: &str) -> String {
 }
 
 #[test]
-fn documents_that_say_the_same_are_the_same() {
+fn equivalent_documents_have_the_same_canonical_form() {
     let same = [
         (
             r#"{ "b": [1.0, "\u00e9"], "a": null }"#,

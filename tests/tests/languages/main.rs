@@ -104,7 +104,7 @@ fn c() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_real_application_is_configured_alike_by_all() -> Result<()> {
+async fn all_languages_configure_a_real_application_identically() -> Result<()> {
     let Some(application) = scenarios::application()? else {
         return Ok(());
     };

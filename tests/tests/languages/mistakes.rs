@@ -111,7 +111,7 @@ fn a_new_module_has_a_name_a_language_and_a_place() -> Result<()> {
 }
 
 #[test]
-fn a_folder_that_is_no_module_says_what_would_make_it_one() -> Result<()> {
+fn a_folder_without_a_module_is_refused_with_a_hint() -> Result<()> {
     let folder = tempfile::tempdir()?;
     let build = || Program::new("build");
     check(

@@ -55,7 +55,7 @@ async fn a_step_waits_for_a_signal() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_is_cancelled_can_be_resumed() -> Result<()> {
+async fn a_cancelled_machine_can_be_resumed() -> Result<()> {
     let things = Things::with(waits_in_the_middle()).await?;
     until_it_waits(&things).await?;
     assert_eq!(things.command("Cancel", json!({})).await?, "done");
@@ -69,7 +69,7 @@ async fn what_is_cancelled_can_be_resumed() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_flow_can_be_resumed_at_its_first_step_and_begun_anew() -> Result<()> {
+async fn a_flow_can_be_resumed_at_its_first_step_and_restarted() -> Result<()> {
     let things = Things::with(waits_in_the_middle()).await?;
     until_it_waits(&things).await?;
     things.command("Cancel", json!({})).await?;
@@ -107,7 +107,7 @@ async fn a_step_can_be_skipped_with_a_reason() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_mark_of_the_object_cancels() -> Result<()> {
+async fn an_annotation_on_the_object_cancels_its_machine() -> Result<()> {
     let things = Things::with(waits_in_the_middle()).await?;
     until_it_waits(&things).await?;
     things
@@ -148,7 +148,7 @@ async fn a_command_is_for_the_object_that_it_names() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_command_may_come_as_soon_as_its_object() -> Result<()> {
+async fn a_command_may_be_created_right_after_its_object() -> Result<()> {
     let things = Things::start().await?;
     things.world.apply(&machine(waits_in_the_middle())).await?;
     things.world.settled(&["things"]).await?;
@@ -278,7 +278,7 @@ async fn commands_for_an_object_that_is_not_selected_wait_up_to_a_limit() -> Res
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_finished_command_is_deleted_when_its_time_is_over() -> Result<()> {
+async fn a_finished_command_is_deleted_after_its_ttl() -> Result<()> {
     let things = with_limits(CommandLimits {
         ttl: Duration::from_millis(500),
         ..CommandLimits::default()

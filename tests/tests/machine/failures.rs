@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use super::things::*;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn past_its_threshold_a_step_fails_for_good_and_can_be_resumed() -> Result<()> {
+async fn a_step_fails_permanently_past_its_threshold_and_can_be_resumed() -> Result<()> {
     let spec = |second: Value| {
         json!({
             "phases": [
@@ -46,7 +46,7 @@ async fn past_its_threshold_a_step_fails_for_good_and_can_be_resumed() -> Result
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_error_code_has_a_remedy_or_guidance_for_a_person() -> Result<()> {
+async fn an_error_code_has_a_remedy_or_guidance_for_the_user() -> Result<()> {
     let things = Things::with(json!({
         "requeueAfter": "20ms",
         "phases": [
@@ -102,7 +102,7 @@ async fn a_step_that_lasts_too_long_has_failed() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn where_the_answer_was_lost_what_may_be_sent_but_once_is_unknown() -> Result<()> {
+async fn a_send_once_request_with_a_lost_response_has_an_unknown_outcome() -> Result<()> {
     let gate = Gate::new(Pass::Away);
     let before = gate.clone();
     let world = World::start_at(&Place::default(), |builder| {
@@ -131,7 +131,7 @@ async fn where_the_answer_was_lost_what_may_be_sent_but_once_is_unknown() -> Res
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_step_waits_for_a_sink_that_is_away() -> Result<()> {
+async fn a_step_waits_for_an_unavailable_sink() -> Result<()> {
     let gate = Gate::new(Pass::Away);
     let before = gate.clone();
     let world = World::start_at(&Place::default(), |builder| {

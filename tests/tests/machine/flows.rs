@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use super::things::*;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_flow_of_its_own_serves_whoever_names_it() -> Result<()> {
+async fn a_standalone_flow_is_used_by_configurators_that_reference_it() -> Result<()> {
     let things = Things::start().await?;
     things
         .world
@@ -58,7 +58,7 @@ spec:
 
 /// A Configurator's machine includes its flows. Once the flows are restored, the Configurator reports no problem.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_flow_that_is_put_back_leaves_no_trouble_behind() -> Result<()> {
+async fn restoring_a_flow_clears_the_reported_problem() -> Result<()> {
     let things = Things::start().await?;
     let flow = |handler: &str| {
         json!({
@@ -155,7 +155,7 @@ async fn an_unfinished_flow_is_finished_before_another_begins() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_unfinished_flow_is_given_up_where_the_next_says_so() -> Result<()> {
+async fn an_unfinished_flow_is_cancelled_when_the_next_flow_is_set_to_cancel_it() -> Result<()> {
     let things = another_begins("Cancel").await?;
     things.until_phase("Running").await?;
     assert_eq!(things.key("create").await?, None);
@@ -166,7 +166,7 @@ async fn an_unfinished_flow_is_given_up_where_the_next_says_so() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_flow_does_not_begin_beside_an_unfinished_one_where_it_says_so() -> Result<()> {
+async fn a_flow_can_refuse_to_start_while_another_is_unfinished() -> Result<()> {
     let things = another_begins("Refuse").await?;
     let refused = "configurator_flows_total{configurator_namespace=\"\",configurator=\"things\",flow=\"modify\",outcome=\"refused\"}";
     things
@@ -212,7 +212,7 @@ fn has_begun(node: &Value) -> bool {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_flow_goes_on_as_it_was_declared_when_it_began() -> Result<()> {
+async fn a_running_flow_keeps_the_definition_that_it_started_with() -> Result<()> {
     let things = waiting(put("earlier", "1")).await?;
     things
         .world
@@ -234,7 +234,7 @@ async fn a_flow_goes_on_as_it_was_declared_when_it_began() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_flow_whose_tree_was_changed_by_somebody_is_not_run() -> Result<()> {
+async fn a_flow_with_a_tampered_tree_is_not_run() -> Result<()> {
     let things = waiting(put("earlier", "1")).await?;
     let trees = things.world.config.scan("trees/").await?;
     let forged = trees
@@ -252,7 +252,7 @@ async fn a_flow_whose_tree_was_changed_by_somebody_is_not_run() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_flow_whose_handler_has_gone_is_interrupted() -> Result<()> {
+async fn a_flow_whose_handler_was_removed_is_interrupted() -> Result<()> {
     let then = json!({"name": "then", "handler": "remedy"});
     let things = waiting(then.clone()).await?;
     let mut other = waits_and_then(then);
@@ -291,7 +291,7 @@ impl RunObserver for Journal {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_embedder_is_told_before_and_after_each_step_and_flow() -> Result<()> {
+async fn an_embedder_is_notified_before_and_after_each_step_and_flow() -> Result<()> {
     let journal = Journal::default();
     let observer = journal.clone();
     let world = World::start_at(&Place::default(), |builder| builder.observer(observer)).await?;

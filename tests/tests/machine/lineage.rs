@@ -48,7 +48,7 @@ async fn refusal(things: &Things) -> Result<String> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_machine_goes_on_when_its_configurator_is_made_again() -> Result<()> {
+async fn a_machine_continues_when_its_configurator_is_recreated() -> Result<()> {
     let things = Things::with(spec()).await?;
     until_waiting(&things).await?;
     things.drop_key("before").await?;
@@ -61,7 +61,7 @@ async fn a_machine_goes_on_when_its_configurator_is_made_again() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_older_state_is_refused_when_the_configurator_is_made_again() -> Result<()> {
+async fn an_older_state_is_refused_when_the_configurator_is_recreated() -> Result<()> {
     let things = Things::with(spec()).await?;
     until_waiting(&things).await?;
     let older = things.get("one").await?["status"].clone();
@@ -215,7 +215,7 @@ async fn a_state_is_refused_when_its_configurator_was_gone_for_too_long() -> Res
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn records_are_kept_for_a_configurator_that_may_be_made_again() -> Result<()> {
+async fn records_are_kept_for_a_configurator_that_may_be_recreated() -> Result<()> {
     let things = Things::with(spec()).await?;
     until_waiting(&things).await?;
     things.drop_configurator().await?;

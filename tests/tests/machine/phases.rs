@@ -48,7 +48,7 @@ async fn an_object_goes_through_its_phases_to_the_end() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_stable_phase_is_left_when_something_is_so() -> Result<()> {
+async fn a_stable_phase_is_left_when_an_event_condition_is_true() -> Result<()> {
     let things = Things::with(json!({
         "initialPhase": "Creating",
         "phases": [
@@ -80,7 +80,7 @@ async fn a_stable_phase_is_left_when_something_is_so() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_object_at_the_end_is_left_alone_until_it_goes() -> Result<()> {
+async fn an_object_in_a_terminal_phase_is_left_alone_until_it_is_deleted() -> Result<()> {
     let mut configurator = machine(json!({"phases": [
         {"name": "Work", "onDone": "Done", "serial": [put("work", "{run}")]},
         {"name": "Done", "terminal": true},
@@ -150,7 +150,7 @@ async fn an_object_whose_first_phase_is_stable_shows_it() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_handlers_say_of_the_status_adds_up() -> Result<()> {
+async fn status_updates_of_handlers_are_merged() -> Result<()> {
     let things = Things::with(json!({"phases": [
         {"name": "First", "onDone": "Second", "parallel": [
             step("a", json!({"status": {"made": {"a": 1, "both": "a"}, "gone": true}})),

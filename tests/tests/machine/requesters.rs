@@ -87,7 +87,7 @@ async fn check_denied(commands: &Api<Command>, command: Command, expected: Expec
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_real_server_checks_who_creates_a_command() -> Result<()> {
+async fn a_real_server_checks_the_creator_of_a_command() -> Result<()> {
     let plane = ControlPlane::start(&Default::default()).await?;
     let world = World::start_on(plane.about().servers().await?, |builder| builder).await?;
     let things = Things { world };

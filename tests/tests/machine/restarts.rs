@@ -17,7 +17,7 @@ fn place(folder: &TempDir) -> Place {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_waits_survives_a_restart() -> Result<()> {
+async fn a_waiting_machine_survives_a_restart() -> Result<()> {
     let folder = tempfile::tempdir()?;
     let place = place(&folder);
     let things = Things::start_at(&place).await?;
@@ -89,7 +89,7 @@ async fn a_host_that_stops_finishes_the_step_and_begins_no_other() -> Result<()>
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_waits_for_an_hour_does_not_begin_sooner_after_a_restart() -> Result<()> {
+async fn a_wait_of_an_hour_does_not_end_early_after_a_restart() -> Result<()> {
     let folder = tempfile::tempdir()?;
     let place = place(&folder);
     let things = Things::start_at(&place).await?;
@@ -119,7 +119,7 @@ async fn who_waits_for_an_hour_does_not_begin_sooner_after_a_restart() -> Result
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_is_under_way_side_by_side_when_a_host_stops_is_finished_and_stored() -> Result<()> {
+async fn running_parallel_steps_are_finished_and_stored_when_the_host_stops() -> Result<()> {
     let folder = tempfile::tempdir()?;
     let place = place(&folder);
     let (world, gate) = held_at(&place).await?;
@@ -153,7 +153,7 @@ async fn what_is_under_way_side_by_side_when_a_host_stops_is_finished_and_stored
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_command_acts_once_whoever_is_there() -> Result<()> {
+async fn a_command_takes_effect_once_across_restarts() -> Result<()> {
     let folder = tempfile::tempdir()?;
     let place = place(&folder);
     let things = Things::start_at(&place).await?;

@@ -17,7 +17,7 @@ fn two_steps(state: Value) -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_state_can_be_in_fields_of_other_names() -> Result<()> {
+async fn a_state_can_be_stored_in_fields_with_custom_names() -> Result<()> {
     let state = json!({
         "phasePath": ".status.clusterStatus", "statePath": ".status.engine.nodes", "mementoPath": ".status.engine.memento",
     });
@@ -72,7 +72,7 @@ async fn a_state_can_be_in_a_config_map_beside_the_object() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_state_can_be_in_the_config_store_and_goes_with_the_object() -> Result<()> {
+async fn a_state_can_be_in_the_config_store_and_is_deleted_with_the_object() -> Result<()> {
     let things = Things::with(two_steps(json!({"in": "ConfigStore"}))).await?;
     let stored = || async {
         let mut keys = things.world.config.scan("states/").await?;

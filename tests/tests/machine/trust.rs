@@ -78,7 +78,7 @@ async fn a_node_of_another_form_is_noticed() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_that_was_taken_away_is_noticed() -> Result<()> {
+async fn a_removed_node_is_noticed() -> Result<()> {
     check(
         |_| json!({"state": {"Work": {"state": {"before": null}}}}),
         expect!["the stored state is not trusted, so nothing is done: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"],
@@ -87,17 +87,17 @@ async fn a_node_that_was_taken_away_is_noticed() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_memento_that_was_taken_away_is_noticed() -> Result<()> {
+async fn a_removed_memento_is_noticed() -> Result<()> {
     check(|_| json!({"memento": null}), expect!["the stored state is not trusted, so nothing is done: its memento was removed. A Command with verb Restart starts again at the initial phase"]).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_state_that_was_taken_away_is_noticed() -> Result<()> {
+async fn a_removed_state_is_noticed() -> Result<()> {
     check(|_| Value::Null, expect!["the stored state is not trusted, so nothing is done: its memento was removed. A Command with verb Restart starts again at the initial phase"]).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_memento_that_is_none_is_noticed() -> Result<()> {
+async fn an_invalid_memento_is_noticed() -> Result<()> {
     check(|_| json!({"memento": "2.2.base.seal.{}"}), expect!["the stored state is not trusted, so nothing is done: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"]).await?;
     check(
         |_| json!({"memento": "x".repeat(100_000)}),
@@ -107,7 +107,7 @@ async fn a_memento_that_is_none_is_noticed() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_state_of_great_depth_is_noticed() -> Result<()> {
+async fn a_deeply_nested_state_is_noticed() -> Result<()> {
     let deep = (0..40).fold(
         json!({"done": true}),
         |below, _| json!({"state": {"x": below}}),
@@ -116,7 +116,7 @@ async fn a_state_of_great_depth_is_noticed() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_state_of_great_size_is_noticed() -> Result<()> {
+async fn an_oversized_state_is_noticed() -> Result<()> {
     let nodes: Map<String, Value> = (0..5_000)
         .map(|number| {
             (
@@ -168,7 +168,7 @@ async fn an_older_state_that_is_put_back_is_noticed() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_is_for_people_can_be_written_by_anybody_and_changes_nothing() -> Result<()> {
+async fn edits_of_informational_status_fields_do_not_affect_the_machine() -> Result<()> {
     let things = waiting().await?;
     things
         .merge_status(json!({"status": {"state": {"Work": {"description": "mine"}}, "mine": 1}}))

@@ -18,7 +18,7 @@ fn config_map(value: &str) -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_step_is_entered_again_when_its_time_has_come() -> Result<()> {
+async fn a_step_is_entered_again_when_its_wait_expires() -> Result<()> {
     let things = Things::with(json!({"phases": [
         {"name": "Work", "onDone": "Done", "serial": [
             steps("wait", json!([
@@ -76,7 +76,7 @@ fn waits_for_an_object() -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_restart_wakes_only_those_whose_objects_have_changed_meanwhile() -> Result<()> {
+async fn a_restart_wakes_only_machines_whose_awaited_objects_have_changed() -> Result<()> {
     let folder = TempDir::new()?;
     let place = Place {
         folder: Some(folder.path().to_owned()),
@@ -108,7 +108,7 @@ async fn a_restart_wakes_only_those_whose_objects_have_changed_meanwhile() -> Re
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn nobody_waits_for_what_no_rule_allows() -> Result<()> {
+async fn a_wait_for_an_object_that_no_rule_allows_is_refused() -> Result<()> {
     let things = Things::with(json!({"phases": [
         {"name": "Work", "onDone": "Done", "onError": "Failed", "serial": [
             step("wait", json!({"wait": {"configMaps": ["awaited"]}})),

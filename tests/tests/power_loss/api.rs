@@ -20,7 +20,7 @@ const HISTORIES: u64 = 700;
 const CONFIG_MAPS: &str = "/api/v1/namespaces/default/configmaps";
 
 #[test]
-fn the_api_keeps_its_word_over_faults_and_power_losses_and_watchers_miss_nothing() {
+fn the_api_is_durable_across_faults_and_power_losses_and_watchers_miss_nothing() {
     let (count, witnesses) = play_all::<Api>(HISTORIES);
     crate::assert_all_happened(&count);
     let sum = |part: fn(&Watcher) -> usize| witnesses.iter().map(part).sum::<usize>();
@@ -34,7 +34,7 @@ fn the_api_keeps_its_word_over_faults_and_power_losses_and_watchers_miss_nothing
 }
 
 #[test]
-fn the_api_keeps_its_word_whichever_operation_fails() {
+fn the_api_is_durable_when_any_operation_fails() {
     assert!(fail_each_operation::<Api>() > 8);
 }
 

@@ -113,7 +113,7 @@ mod tests {
     }
 
     #[test]
-    fn an_unknown_write_is_there_or_not_but_does_not_come_after_its_end() {
+    fn a_write_with_an_unknown_outcome_may_take_effect_but_not_after_it_ends() {
         let write = (Some(1), 1, 2, None);
         check(&[write, (None, 3, 4, Some(0))], true);
         check(&[write, (None, 3, 4, Some(1))], true);

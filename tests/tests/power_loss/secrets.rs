@@ -15,13 +15,13 @@ use crate::outcome;
 const HISTORIES: u64 = 700;
 
 #[test]
-fn the_secret_store_keeps_its_word_over_faults_and_power_losses() {
+fn the_secret_store_is_durable_across_faults_and_power_losses() {
     let (count, _) = play_all::<Secrets>(HISTORIES);
     crate::assert_all_happened(&count);
 }
 
 #[test]
-fn the_secret_store_keeps_its_word_whichever_operation_fails() {
+fn the_secret_store_is_durable_when_any_operation_fails() {
     assert!(fail_each_operation::<Secrets>() > 8);
 }
 

@@ -92,7 +92,7 @@ impl Cache {
 }
 
 #[test]
-fn an_operator_sees_and_removes_what_is_no_good() -> Result<()> {
+fn an_operator_can_list_verify_and_remove_damaged_cache_files() -> Result<()> {
     let cache = Cache::new()?;
     expect![[r#"
         MODULE BYTES LAST USED NOTE
@@ -135,7 +135,7 @@ fn an_operator_sees_and_removes_what_is_no_good() -> Result<()> {
 }
 
 #[test]
-fn what_is_of_another_build_is_no_fault() -> Result<()> {
+fn a_cache_file_of_another_build_passes_verification() -> Result<()> {
     let cache = Cache::new()?;
     let file = cache.file("NOTHING")?;
     let hex = cache.modules[0].0.hex();
@@ -159,7 +159,7 @@ fn what_is_of_another_build_is_no_fault() -> Result<()> {
 }
 
 #[test]
-fn what_is_too_much_or_old_is_removed() -> Result<()> {
+fn prune_removes_files_over_the_size_or_age_limit() -> Result<()> {
     let cache = Cache::new()?;
     let size = fs::metadata(cache.file("SCRIPTED")?)?.len();
     let prune = format!("prune --unused-for 1h --max-size {size}");

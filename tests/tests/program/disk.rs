@@ -66,7 +66,7 @@ fn limited(place: &Place, kib: u32) -> Result<Output> {
 }
 
 #[test]
-fn a_manifest_that_finds_no_room_is_named_and_goes_on_where_it_stopped() -> Result<()> {
+fn a_manifest_that_hits_a_full_disk_is_reported_and_resumes_where_it_stopped() -> Result<()> {
     let place = Place::new()?;
     place.write("shop.yaml", &shop())?;
     // A new store needs 1 MiB.
@@ -148,7 +148,7 @@ impl Disk {
 }
 
 #[test]
-fn runs_wait_for_room_on_the_disk_and_go_on_by_themselves() -> Result<()> {
+fn runs_wait_for_disk_space_and_resume_automatically() -> Result<()> {
     let place = Place::new()?;
     place.write("shop.yaml", &shop())?;
     let Some(mut disk) = Disk::of(&place, 400)? else {

@@ -150,7 +150,7 @@ fn timeless(text: &str) -> String {
 }
 
 #[test]
-fn a_person_sees_what_a_machine_does_and_tells_it_what_to_do() -> Result<()> {
+fn a_user_can_inspect_and_control_a_machine() -> Result<()> {
     let host = Host::start()?;
     check(
         &host.until_listed("waits")?,

@@ -221,7 +221,7 @@ fn a_changed_manifest_is_applied_and_one_with_a_mistake_is_not() -> Result<()> {
 }
 
 #[test]
-fn a_watch_shows_what_is_added_and_changed() -> Result<()> {
+fn a_watch_shows_added_and_changed_objects() -> Result<()> {
     let c = Cluster::start("-f pod-config.yaml")?;
     c.kubectl("wait --for=condition=Ready ccfgr/pod-config --timeout=30s")?;
     let watching = Running::start(c.command("get ccfgr --watch"))?;
@@ -265,7 +265,7 @@ fn delete_waits_until_the_object_is_gone() -> Result<()> {
 }
 
 #[test]
-fn whoever_has_no_token_is_refused() -> Result<()> {
+fn a_client_without_a_token_is_refused() -> Result<()> {
     let c = Cluster::start("")?;
     let refused = c.refused("get clusterconfigurators --token=wrong")?;
     assert!(
@@ -426,7 +426,7 @@ fn a_kustomization_is_applied() -> Result<()> {
 }
 
 #[test]
-fn namespaces_have_what_clients_of_clusters_wait_for() -> Result<()> {
+fn namespaces_have_the_default_objects_that_clients_wait_for() -> Result<()> {
     let cluster = Cluster::start("--namespace-defaults")?;
     cluster.kubectl("create namespace new")?;
     cluster.kubectl("wait --for=create serviceaccount/default -n new --timeout=60s")?;

@@ -8,7 +8,7 @@ use serde_json::Value;
 use crate::place::{Place, digestless, timeless};
 
 #[test]
-fn people_see_one_line_for_each_run() -> Result<()> {
+fn text_logs_have_one_line_for_each_run() -> Result<()> {
     let place = Place::new()?;
     let output = place
         .host("-f pod-config.yaml -f shop.yaml --until-settled")
@@ -29,7 +29,7 @@ fn people_see_one_line_for_each_run() -> Result<()> {
 }
 
 #[test]
-fn machines_get_a_json_object_on_each_line_and_nothing_else() -> Result<()> {
+fn json_logs_have_exactly_one_object_on_each_line() -> Result<()> {
     let place = Place::new()?;
     let output = place
         .host("-f pod-config.yaml -f shop.yaml --listen 127.0.0.1:0 --metrics-listen 127.0.0.1:0 --until-settled --log-format json")
@@ -117,7 +117,7 @@ spec:
 }
 
 #[test]
-fn nothing_that_is_logged_holds_a_secret() -> Result<()> {
+fn logs_contain_no_secrets() -> Result<()> {
     let place = Place::new()?;
     let printed = place
         .host("-f pod-config.yaml -f shop.yaml --until-settled --log-format json --log trace,wasmtime=warn,cranelift=warn,regalloc2=warn")

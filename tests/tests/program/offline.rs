@@ -29,7 +29,7 @@ fn inspect_shows_what_a_module_offers() -> Result<()> {
 }
 
 #[test]
-fn inspect_says_what_is_no_module_and_why() -> Result<()> {
+fn inspect_explains_why_a_file_is_an_invalid_module() -> Result<()> {
     let place = Place::new()?;
     std::fs::write(place.path("core.wasm"), b"\0asm\x01\0\0\0")?;
     place.write("script.wasm", "#!/bin/sh\n")?;
@@ -84,7 +84,7 @@ fn validate_accepts_what_the_host_would_run() -> Result<()> {
 }
 
 #[test]
-fn validate_shows_every_mistake_with_its_place() -> Result<()> {
+fn validate_reports_every_error_with_its_location() -> Result<()> {
     let place = Place::new()?;
     let good = place.read("pod-config.yaml")?;
     let mistakes = [

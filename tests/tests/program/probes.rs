@@ -16,7 +16,7 @@ fn address(host: &Running) -> Result<String> {
 }
 
 #[test]
-fn it_is_ready_when_every_object_has_been_configured() -> Result<()> {
+fn the_host_is_ready_when_every_object_has_been_configured() -> Result<()> {
     let place = Place::new()?;
     let server = Server::start()?;
     place.write("asking.yaml", &asking(server.address))?;

@@ -113,7 +113,7 @@ fn without_numbers(text: &str) -> String {
 }
 
 #[test]
-fn a_damaged_file_is_named_with_what_to_do_and_is_left_alone() -> Result<()> {
+fn a_damaged_file_is_reported_with_a_remedy_and_left_unchanged() -> Result<()> {
     let place = Place::new()?;
     place.settle()?;
     let garbage = |bytes: &mut Vec<u8>| *bytes = b"no store at all\n".repeat(4096);
@@ -196,7 +196,7 @@ fn a_data_folder_that_cannot_be_made_or_written_is_named() -> Result<()> {
 }
 
 #[test]
-fn the_data_folder_is_for_its_owner_alone() -> Result<()> {
+fn the_data_folder_is_accessible_only_to_its_owner() -> Result<()> {
     let place = Place::new()?;
     place
         .host("--listen 127.0.0.1:0 --until-settled")
@@ -210,7 +210,7 @@ fn the_data_folder_is_for_its_owner_alone() -> Result<()> {
 }
 
 #[test]
-fn another_key_of_the_secrets_is_refused() -> Result<()> {
+fn a_wrong_secret_store_key_is_refused() -> Result<()> {
     let place = Place::new()?;
     place.settle()?;
     let before = place.revisions()?;
@@ -241,7 +241,7 @@ fn another_key_of_the_secrets_is_refused() -> Result<()> {
 }
 
 #[test]
-fn a_key_of_the_secrets_is_made_where_there_is_none_and_used_from_then_on() -> Result<()> {
+fn a_missing_secret_store_key_is_generated_and_reused() -> Result<()> {
     let place = Place::new()?;
     let run = || {
         place
@@ -316,7 +316,7 @@ fn a_manifest_that_is_refused_is_named_with_its_file() -> Result<()> {
 }
 
 #[test]
-fn a_limited_scope_is_that_of_a_group_of_hosts() -> Result<()> {
+fn a_limited_scope_requires_a_group_of_hosts() -> Result<()> {
     let place = Place::new()?;
     for flags in [
         "--namespaces a,b",

@@ -14,7 +14,7 @@ use crate::place::Place;
 const RUNS: &str = "get ccfgr pod-config -o jsonpath={.status.moduleDigest}";
 
 #[test]
-fn the_module_before_takes_over_again_and_stays() -> Result<()> {
+fn rollback_restores_the_previous_module_and_keeps_it() -> Result<()> {
     let place = Place::new()?;
     let module = fs::read(guests::folder()?.join("pod_config.wasm"))?;
     let [one, two, three] = [1, 2, 3].map(|number| variant(&module, number));

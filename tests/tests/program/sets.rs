@@ -68,7 +68,7 @@ fn kubectl_does_not_prune_a_set() -> Result<()> {
 }
 
 #[test]
-fn a_person_sees_what_sets_wait_for() -> Result<()> {
+fn a_user_can_see_why_sets_are_waiting() -> Result<()> {
     let cluster = shop()?;
     let sets = |arguments: &str| {
         let program = cluster.place.program("sets", "--kubeconfig kubeconfig");
@@ -128,7 +128,7 @@ data:
 "#;
 
 #[test]
-fn a_set_takes_over_what_kubectl_and_helm_have_applied() -> Result<()> {
+fn a_set_adopts_objects_applied_by_kubectl_and_helm() -> Result<()> {
     let place = Place::new()?;
     let configurator = SHOP.split("---").next().unwrap_or_default();
     place.write("shop.yaml", configurator)?;

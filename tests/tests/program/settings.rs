@@ -18,7 +18,7 @@ fn format_of(program: Program) -> Result<&'static str> {
 }
 
 #[test]
-fn flags_win_over_the_environment_and_that_over_the_file() -> Result<()> {
+fn flags_override_the_environment_which_overrides_the_file() -> Result<()> {
     let place = Place::new()?;
     place.write("settings.toml", "log_format = \"json\"\n")?;
     let run = |arguments: &str| {
@@ -48,7 +48,7 @@ fn flags_win_over_the_environment_and_that_over_the_file() -> Result<()> {
 }
 
 #[test]
-fn variables_of_builds_are_no_settings() -> Result<()> {
+fn build_variables_are_not_read_as_settings() -> Result<()> {
     let place = Place::new()?;
     let run = place.program(
         "run",
@@ -62,7 +62,7 @@ fn variables_of_builds_are_no_settings() -> Result<()> {
 }
 
 #[test]
-fn a_mistake_in_the_settings_is_named_with_its_place() -> Result<()> {
+fn an_error_in_the_settings_is_reported_with_its_location() -> Result<()> {
     let place = Place::new()?;
     let folder = place.folder().canonicalize()?.display().to_string();
     let check = |program: Program, expected: Expect| {
@@ -277,7 +277,7 @@ fn a_misspelt_policy_is_refused_before_it_allows_too_much() -> Result<()> {
 }
 
 #[test]
-fn variables_of_a_service_of_this_name_are_left_alone() -> Result<()> {
+fn variables_of_a_kubernetes_service_with_the_same_name_are_ignored() -> Result<()> {
     let place = Place::new()?;
     let program = place
         .program("run", "-f pod-config.yaml --until-settled")

@@ -100,7 +100,7 @@ fn another_outcome_is_shown_as_a_difference_and_accepted_on_demand() -> Result<(
 }
 
 #[test]
-fn what_a_scenario_expects_is_not_mended_by_accepting() -> Result<()> {
+fn update_does_not_fix_a_failed_expectation() -> Result<()> {
     let place = place()?;
     let name = "scenarios/a-pod-appears.yaml";
     let scenario = place.read(name)?;
@@ -122,7 +122,7 @@ fn what_a_scenario_expects_is_not_mended_by_accepting() -> Result<()> {
 }
 
 #[test]
-fn one_that_cannot_be_read_or_played_holds_up_no_others() -> Result<()> {
+fn an_unreadable_or_unplayable_scenario_does_not_block_others() -> Result<()> {
     let place = place()?;
     for name in [
         "a-pod-goes",
@@ -179,7 +179,7 @@ fn a_scenario_with_workloads_prints_its_seed() -> Result<()> {
 }
 
 #[test]
-fn a_junit_report_says_the_same() -> Result<()> {
+fn a_junit_report_has_the_same_results() -> Result<()> {
     let place = place()?;
     let golden = place.read(GOLDEN)?;
     place.write(GOLDEN, &golden.replacen("disk: fast", "disk: slow", 1))?;

@@ -25,7 +25,7 @@ fn host(place: &Place, server: &Server) -> Result<Program> {
 }
 
 #[test]
-fn until_settled_it_stops_by_itself_when_everything_is_done() -> Result<()> {
+fn until_settled_exits_when_all_work_is_done() -> Result<()> {
     let place = Place::new()?;
     let printed = place.settle()?;
     assert_eq!(printed.matches('✓').count(), 2, "{printed}");
@@ -40,7 +40,7 @@ fn until_settled_it_stops_by_itself_when_everything_is_done() -> Result<()> {
 }
 
 #[test]
-fn until_settled_it_waits_for_a_run_that_takes_long() -> Result<()> {
+fn until_settled_waits_for_a_long_run() -> Result<()> {
     let place = Place::new()?;
     let server = Server::start()?;
     let mut host = host(&place, &server)?.arg("--until-settled").start()?;
@@ -124,7 +124,7 @@ fn runs_that_outlive_the_grace_period_are_dropped() -> Result<()> {
 }
 
 #[test]
-fn a_watching_client_does_not_keep_it_from_stopping() -> Result<()> {
+fn a_watching_client_does_not_block_shutdown() -> Result<()> {
     let place = Place::new()?;
     let mut host = place
         .host("-f pod-config.yaml -f shop.yaml --listen 127.0.0.1:0")

@@ -61,7 +61,7 @@ fn runs_calls_and_requests_are_sent_as_spans_without_secrets() -> Result<()> {
 }
 
 #[test]
-fn a_collector_that_is_away_is_named_once_and_harms_nothing() -> Result<()> {
+fn an_unavailable_collector_is_reported_once_and_affects_nothing() -> Result<()> {
     let place = Place::new()?;
     let free = std::net::TcpListener::bind("127.0.0.1:0")?.local_addr()?;
     let output = place.host(RUN).arg(format!("http://{free}")).output()?;
@@ -77,7 +77,7 @@ fn a_collector_that_is_away_is_named_once_and_harms_nothing() -> Result<()> {
 }
 
 #[test]
-fn an_address_of_no_collector_is_refused() -> Result<()> {
+fn an_invalid_collector_address_is_refused() -> Result<()> {
     let place = Place::new()?;
     let refusals = [
         (

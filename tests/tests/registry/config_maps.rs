@@ -22,7 +22,7 @@ fn config_map(name: &str, data: Value) -> Value {
 }
 
 #[tokio::test]
-async fn a_module_is_binary_data() -> Result<()> {
+async fn a_module_is_loaded_from_the_binary_data_of_a_config_map() -> Result<()> {
     let world = world(RegistryOptions::default(), Given::default()).await?;
     let module = |name: &str, digest: String| json!({"configMap": {"namespace": "shop", "name": name}, "digest": digest});
     let wanted = digest(&variant(1));
@@ -74,7 +74,7 @@ async fn a_module_is_binary_data() -> Result<()> {
 }
 
 #[tokio::test]
-async fn one_without_a_digest_is_refused_and_so_are_two_sources() -> Result<()> {
+async fn a_config_map_source_without_a_digest_or_with_a_second_source_is_refused() -> Result<()> {
     let world = world(RegistryOptions::default(), Given::default()).await?;
     for (module, why) in [
         (
@@ -94,7 +94,7 @@ async fn one_without_a_digest_is_refused_and_so_are_two_sources() -> Result<()> 
 }
 
 #[tokio::test]
-async fn who_wants_signatures_takes_none_of_a_config_map() -> Result<()> {
+async fn a_policy_that_requires_signatures_refuses_config_map_modules() -> Result<()> {
     let key = rcgen::KeyPair::generate()?.public_key_pem();
     let given = Given {
         policy: json!({"signers": [key]}),

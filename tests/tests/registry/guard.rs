@@ -81,7 +81,7 @@ fn identity(registry: &str) -> Login {
 }
 
 #[tokio::test]
-async fn an_inner_registry_needs_the_operators_permission() {
+async fn an_internal_registry_needs_the_operators_permission() {
     let (address, asked, _) = server(open).await;
     let options = RegistryOptions {
         plain_http: vec![address.clone()],
@@ -95,7 +95,7 @@ async fn an_inner_registry_needs_the_operators_permission() {
 }
 
 #[tokio::test]
-async fn a_name_of_an_inner_address_is_refused_and_the_address_is_not_told() {
+async fn a_name_that_resolves_to_an_internal_address_is_refused_without_revealing_it() {
     let (address, asked, _) = server(open).await;
     let name = address.replace("127.0.0.1", "localhost");
     let options = RegistryOptions {
@@ -127,7 +127,7 @@ async fn check_redirect(
 }
 
 #[tokio::test]
-async fn a_redirect_is_checked_as_the_registry_is() {
+async fn a_redirect_target_is_checked_like_the_registry() {
     // The address is not permitted, although plain HTTP is allowed for the server.
     check_redirect(
         |other| format!("http://{other}/v2/team/a/blobs/x"),
@@ -175,7 +175,7 @@ async fn a_redirect_is_checked_as_the_registry_is() {
 }
 
 #[tokio::test]
-async fn a_redirect_that_goes_round_ends() {
+async fn a_redirect_loop_ends() {
     let (address, asked, _) = server(|asked: &Asked| match asked.path.contains("/blobs/") {
         true => redirect("/v2/team/a/blobs/again"),
         false => open(asked),
@@ -235,7 +235,7 @@ async fn a_login_is_never_sent_without_tls_unless_the_operator_permits_it() {
 }
 
 #[tokio::test]
-async fn an_inner_token_server_needs_the_operators_permission() {
+async fn an_internal_token_server_needs_the_operators_permission() {
     let (tokens, asked, _) = server(|_| ok(br#"{"token": "good"}"#)).await;
     let realm = tokens.clone();
     let (address, ..) = server(move |_: &Asked| {
@@ -275,7 +275,7 @@ async fn a_token_server_sends_a_login_to_no_other_server() {
 
 /// The redirect target could name its own token server.
 #[tokio::test]
-async fn a_server_that_is_redirected_to_does_not_ask_for_the_login() {
+async fn a_redirect_target_cannot_request_the_login() {
     let (tokens, asked, _) = server(|_| ok(br#"{"token": "good"}"#)).await;
     let realm = tokens.clone();
     let (other, ..) = server(move |_: &Asked| {
@@ -299,7 +299,7 @@ async fn a_server_that_is_redirected_to_does_not_ask_for_the_login() {
 
 /// The author of a Configurator chooses the server and can read the condition.
 #[tokio::test]
-async fn no_message_has_text_of_an_answer() {
+async fn messages_contain_no_text_from_a_response() {
     let refused = |line: &str, body: &str| {
         let length = body.len();
         format!("HTTP/1.1 {line}\r\nx: {SECRET}\r\ncontent-length: {length}\r\n\r\n{body}")
@@ -401,7 +401,7 @@ async fn all_pulls_share_connections() {
 
 /// Users on their own machine can reach any server they name.
 #[tokio::test]
-async fn whoever_may_connect_anywhere_needs_no_permission() {
+async fn an_unrestricted_client_needs_no_permission_to_connect() {
     let (address, ..) = server(open).await;
     let options = RegistryOptions {
         reach: Reach::Anywhere,

@@ -172,7 +172,7 @@ async fn check(
 }
 
 #[tokio::test]
-async fn garbage_is_no_manifest() -> Result<()> {
+async fn a_garbage_manifest_is_refused() -> Result<()> {
     check(|_| ok(b"<html>welcome</html>"), "an invalid manifest").await?;
     check(
         |_| b"NONSENSE\r\n\r\n".to_vec(),
@@ -184,7 +184,7 @@ async fn garbage_is_no_manifest() -> Result<()> {
 }
 
 #[tokio::test]
-async fn other_bytes_than_the_manifest_says_are_not_taken() -> Result<()> {
+async fn bytes_that_do_not_match_the_manifest_are_refused() -> Result<()> {
     check(
         |path| match path.contains("/blobs/") {
             true => ok(&variant(2)),
@@ -223,7 +223,7 @@ pub fn host_of(asked: &Asked) -> String {
 }
 
 #[tokio::test]
-async fn a_token_that_no_request_can_have_ends_nothing() -> Result<()> {
+async fn a_token_that_is_invalid_in_a_header_is_not_fatal() -> Result<()> {
     let has_good_tokens = Arc::new(AtomicBool::new(false));
     let is_good = has_good_tokens.clone();
     let (address, _) = registry(Arc::new(move |asked: &Asked| {
@@ -266,7 +266,7 @@ enum Trouble {
 }
 
 #[tokio::test]
-async fn whatever_is_wrong_with_a_registry_a_tag_stands_for_what_it_stood_for() -> Result<()> {
+async fn a_tag_keeps_its_last_module_during_any_registry_failure() -> Result<()> {
     let trouble = Arc::new(Mutex::new(Trouble::None));
     let now = trouble.clone();
     let (address, _) = registry(Arc::new(move |asked: &Asked| {
@@ -317,7 +317,7 @@ async fn whatever_is_wrong_with_a_registry_a_tag_stands_for_what_it_stood_for() 
 }
 
 #[tokio::test]
-async fn a_tag_that_moved_while_its_module_could_not_be_had_is_taken_later() -> Result<()> {
+async fn a_tag_that_moved_while_its_module_was_unavailable_is_pulled_later() -> Result<()> {
     let shown = Arc::new(Mutex::new((1, true)));
     let now = shown.clone();
     let (address, _) = registry(Arc::new(move |asked: &Asked| {
@@ -347,7 +347,7 @@ async fn a_tag_that_moved_while_its_module_could_not_be_had_is_taken_later() -> 
 }
 
 #[tokio::test]
-async fn one_that_says_nothing_holds_nothing_up() -> Result<()> {
+async fn an_unresponsive_registry_does_not_block_changes_of_the_configurator() -> Result<()> {
     let (slow, asked) = registry(Arc::new(|_: &Asked| MockResponse::Nothing)).await?;
     let (good, _) = registry(Arc::new(|asked: &Asked| {
         MockResponse::This(match asked.path.contains("/blobs/") {

@@ -87,7 +87,8 @@ async fn all_policies_of_a_namespace_must_allow_a_module() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_registry_is_asked_for_nobody_who_is_not_allowed_to() -> Result<()> {
+async fn a_registry_is_not_contacted_for_a_configurator_that_is_not_allowed_to_use_it() -> Result<()>
+{
     let paths = Arc::new(Mutex::new(Vec::new()));
     let seen = paths.clone();
     let answer = move |asked: &Asked| {

@@ -92,7 +92,7 @@ async fn a_module_that_was_pushed_is_pulled() -> Result<()> {
 
 /// The format: <https://tag-runtime.cncf.io/wgs/wasm/deliverables/wasm-oci-artifact/>.
 #[tokio::test]
-async fn what_was_pushed_is_a_wasm_artifact() -> Result<()> {
+async fn a_pushed_module_is_a_wasm_artifact() -> Result<()> {
     let server = RegistryServer::start().await?;
     let module = guests::folder()?.join("scripted.wasm");
     let push = Program::new("push")
@@ -173,7 +173,7 @@ async fn what_was_pushed_is_a_wasm_artifact() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_is_wrong_is_said_with_what_to_do() -> Result<()> {
+async fn errors_are_reported_with_a_remedy() -> Result<()> {
     let server = RegistryServer::with_login("me", "right").await?;
     let folder = tempfile::tempdir()?;
     std::fs::write(folder.path().join("text.wasm"), "text")?;
@@ -245,7 +245,7 @@ fn answer(line: &str, headers: &str) -> MockResponse {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_upload_goes_on_wherever_the_registry_says() -> Result<()> {
+async fn an_upload_continues_at_the_location_that_the_registry_returns() -> Result<()> {
     let uploads = Arc::new(Mutex::new(Vec::new()));
     let seen = uploads.clone();
     let (address, _) = registry(Arc::new(move |asked: &Asked| match &*asked.method {
@@ -271,7 +271,7 @@ async fn an_upload_goes_on_wherever_the_registry_says() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_a_registry_does_not_take_is_said_with_what_to_do() -> Result<()> {
+async fn a_push_that_the_registry_refuses_is_reported_with_a_remedy() -> Result<()> {
     for (line, expected) in [
         (
             "500 Internal Server Error",
@@ -316,7 +316,7 @@ async fn what_a_registry_does_not_take_is_said_with_what_to_do() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_stands_in_the_way_here_is_said_with_what_to_do() -> Result<()> {
+async fn local_errors_are_reported_with_a_remedy() -> Result<()> {
     let server = RegistryServer::start().await?;
     push(&server, "team/scripted:1", scripted()).await?;
     let folder = tempfile::tempdir()?;

@@ -24,7 +24,7 @@ pub fn key() -> (SigningKey, String) {
 }
 
 #[tokio::test]
-async fn a_module_that_must_be_signed_is() -> Result<()> {
+async fn a_module_runs_only_with_the_signature_that_the_policy_requires() -> Result<()> {
     let mut server = RegistryServer::start().await?;
     let (ours, our_public) = key();
     let (strange, _) = key();
@@ -170,7 +170,7 @@ async fn a_module_may_be_signed_by_a_bundle() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_signature_that_is_damaged_hides_no_other() -> Result<()> {
+async fn a_damaged_signature_does_not_hide_a_valid_one() -> Result<()> {
     let (ours, public) = key();
     let text = manifest(&variant(1), variant(1).len());
     let signature = ours.sign("anywhere", &digest(&text))?;
@@ -213,7 +213,7 @@ async fn a_signature_that_is_damaged_hides_no_other() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_a_registry_gave_is_no_file_and_in_no_config_map() -> Result<()> {
+async fn a_pulled_module_cannot_be_used_as_a_file_or_config_map_module() -> Result<()> {
     let server = RegistryServer::start().await?;
     push(&server, "team/scripted:1", variant(1)).await?;
     let folder = tempfile::tempdir()?;

@@ -198,7 +198,7 @@ async fn change(world: &World, object: &str, number: usize) -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_thousand_reloads_from_a_registry_of_many_moods() -> Result<()> {
+async fn a_thousand_reloads_from_an_unreliable_registry() -> Result<()> {
     let (ours, public) = key();
     let (strange, _) = key();
     let first = Shown::new(RegistryBehavior::Well, variant(0), &ours);

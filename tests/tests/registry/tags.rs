@@ -22,7 +22,7 @@ async fn a_tag_that_moves_swaps_the_module() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_is_pinned_stays() -> Result<()> {
+async fn a_pinned_module_is_kept_when_its_tag_moves() -> Result<()> {
     let server = RegistryServer::start().await?;
     let first = push(&server, "team/scripted:1", variant(1)).await?;
     let folder = tempfile::tempdir()?;
@@ -54,7 +54,7 @@ async fn what_is_pinned_stays() -> Result<()> {
 }
 
 #[tokio::test]
-async fn while_the_registry_is_away_what_was_pulled_runs() -> Result<()> {
+async fn a_pulled_module_runs_while_the_registry_is_unavailable() -> Result<()> {
     let mut server = RegistryServer::start().await?;
     push(&server, "team/scripted:1", variant(1)).await?;
     let folder = tempfile::tempdir()?;
@@ -115,7 +115,7 @@ async fn without_a_copy_the_registry_is_waited_for() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_is_not_there_or_no_module_is_said() -> Result<()> {
+async fn a_missing_or_invalid_module_is_reported() -> Result<()> {
     let server = RegistryServer::start().await?;
     let world = world(options(&server), Given::default()).await?;
     world

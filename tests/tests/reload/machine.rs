@@ -124,7 +124,7 @@ async fn swapped(witness: &RunRecorder) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_entry_ends_on_its_module_and_the_next_is_of_the_new_one() -> Result<()> {
+async fn an_entry_finishes_on_its_module_and_the_next_entry_uses_the_new_one() -> Result<()> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
     let (shelf, witness) = (FakeModuleSource::with(one), RunRecorder::new());
     let gate = Gate::new(Pass::Held);
@@ -288,7 +288,7 @@ async fn a_pinned_phase_goes_on_after_a_restart_with_a_copy_of_its_module() -> R
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_pinned_phase_whose_module_is_gone_says_so_and_can_begin_anew() -> Result<()> {
+async fn a_pinned_phase_whose_module_is_gone_reports_it_and_can_be_restarted() -> Result<()> {
     let witness = RunRecorder::new();
     let (_folder, shop) = restarted(false, &witness).await?;
     shop.go().await?;

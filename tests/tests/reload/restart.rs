@@ -63,7 +63,7 @@ async fn refused(world: &World, witness: &RunRecorder, before: &[u8]) -> Result<
 }
 
 #[tokio::test]
-async fn what_was_rolled_back_does_not_run_although_nothing_else_is_there() -> Result<()> {
+async fn a_rolled_back_module_does_not_run_even_if_no_other_is_available() -> Result<()> {
     let (good, bad) = (variant(&scripted(), 1), broken());
     let servers = Place::default().open().await?;
     let (shelf, witness) = (FakeModuleSource::with(good.clone()), RunRecorder::new());

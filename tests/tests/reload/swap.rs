@@ -178,13 +178,13 @@ async fn check_refused(bad: Result<Vec<u8>, String>, reason: &str, says: &str) -
 }
 
 #[tokio::test]
-async fn half_a_module_keeps_the_last_good_one() -> Result<()> {
+async fn a_truncated_module_keeps_the_last_good_one() -> Result<()> {
     let whole = scripted();
     check_refused(Ok(whole[..whole.len() / 2].to_vec()), "ModuleInvalid", "").await
 }
 
 #[tokio::test]
-async fn what_is_no_module_keeps_the_last_good_one() -> Result<()> {
+async fn an_invalid_module_keeps_the_last_good_one() -> Result<()> {
     check_refused(Ok(b"<html>busy</html>".to_vec()), "ModuleInvalid", "").await
 }
 
@@ -219,7 +219,7 @@ async fn a_module_whose_handler_takes_batches_keeps_the_last_good_one() -> Resul
 }
 
 #[tokio::test]
-async fn a_source_that_is_away_keeps_the_last_good_one() -> Result<()> {
+async fn an_unavailable_source_keeps_the_last_good_one() -> Result<()> {
     check_refused(
         Err("nobody answers".to_owned()),
         "ModuleNotFound",
@@ -343,7 +343,7 @@ impl ModuleSource for Door {
 }
 
 #[tokio::test]
-async fn a_person_who_asks_for_another_attempt_stops_no_module_that_comes() -> Result<()> {
+async fn a_manual_retry_does_not_cancel_the_loading_of_a_new_module() -> Result<()> {
     let modules: Vec<Vec<u8>> = (1..4).map(|number| variant(&scripted(), number)).collect();
     let witness = RunRecorder::new();
     let door = Door {

@@ -20,7 +20,7 @@ mod shared_storage_cluster;
 
 /// Runs the samples sequentially, because each host runs every Configurator in the API.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn both_run_on_real_servers() -> Result<()> {
+async fn both_samples_run_on_real_servers() -> Result<()> {
     let servers = ControlPlane::shared().await?;
     move_to_vpc::instances_move(servers.servers().await?).await?;
     shared_storage_cluster::a_cluster_lives(servers.servers().await?).await

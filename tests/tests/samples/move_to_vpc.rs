@@ -42,7 +42,7 @@ fn moved() -> Expect {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn instances_are_moved_with_all_they_have() -> Result<()> {
+async fn instances_are_moved_with_all_their_resources() -> Result<()> {
     instances_move(Place::default().open().await?).await
 }
 
@@ -151,7 +151,7 @@ pub async fn instances_move(servers: Servers) -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_cloud_that_is_slow_throttles_and_attaches_by_halves_is_coped_with() -> Result<()> {
+async fn a_move_tolerates_latency_throttling_and_partial_attachments() -> Result<()> {
     let manners = CloudOptions {
         latency: Duration::from_millis(60),
         throttle_every: 7,
@@ -207,7 +207,7 @@ async fn check_failed(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn nothing_is_begun_where_a_check_fails() -> Result<()> {
+async fn a_move_does_not_start_when_a_check_fails() -> Result<()> {
     check_failed(
         json!({"instances": ["ins-1", "ins-3"]}),
         |_| {},
@@ -257,7 +257,7 @@ async fn nothing_is_begun_where_a_check_fails() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_person_who_is_told_what_to_do_does_it_and_resumes() -> Result<()> {
+async fn a_user_follows_the_guidance_and_resumes_the_move() -> Result<()> {
     let migration = embedded(2, CloudOptions::default()).await?;
     migration.ask(json!({"manuallyConfirm": true})).await?;
     migration.moves.until("web", "it waits", waits).await?;

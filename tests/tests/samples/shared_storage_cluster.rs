@@ -126,7 +126,7 @@ pub async fn a_cluster_lives(servers: Servers) -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_pod_that_has_failed_is_made_again() -> Result<()> {
+async fn a_failed_pod_is_recreated() -> Result<()> {
     let (world, clusters) = embedded().await?;
     clusters.infrastructure.fail("db-ro-1");
     clusters.ask(json!({})).await?;
@@ -187,7 +187,7 @@ async fn a_cluster_that_is_cancelled_is_interrupted_and_can_be_resumed() -> Resu
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_older_version_is_refused_until_the_wish_is_taken_back() -> Result<()> {
+async fn a_downgrade_is_refused_until_the_version_is_reverted() -> Result<()> {
     let (world, clusters) = embedded().await?;
     clusters.ask(json!({})).await?;
     clusters.until("Running").await?;
@@ -206,7 +206,7 @@ async fn an_older_version_is_refused_until_the_wish_is_taken_back() -> Result<()
 }
 
 #[tokio::test(start_paused = true)]
-async fn another_host_goes_on_where_the_leader_was() -> Result<()> {
+async fn another_host_continues_where_the_leader_stopped() -> Result<()> {
     let servers = Place::default().open().await?;
     let join = |name: &str| {
         let mut sharding = Sharding::new("default", name);

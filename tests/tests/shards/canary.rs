@@ -45,7 +45,7 @@ fn counted(status: &ConfiguratorStatus) -> Vec<u32> {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_all_hosts_have_seen_decides_for_all() -> Result<()> {
+async fn a_canary_is_judged_by_the_combined_runs_of_all_hosts() -> Result<()> {
     let folder = tempfile::tempdir()?;
     let canary = json!({"percent": 50, "duration": "10m", "minRuns": 1000});
     let fleet = fleet(folder.path(), canary).await?;
@@ -83,7 +83,7 @@ async fn what_all_hosts_have_seen_decides_for_all() -> Result<()> {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_is_not_good_enough_is_given_up_by_all() -> Result<()> {
+async fn a_faulty_canary_is_rolled_back_by_all_hosts() -> Result<()> {
     let folder = tempfile::tempdir()?;
     let canary = json!({"percent": 50, "duration": "1h", "minRuns": 1, "maxFaults": 0});
     let fleet = fleet(folder.path(), canary).await?;

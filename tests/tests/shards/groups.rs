@@ -204,7 +204,7 @@ async fn a_configurator_moves_with_the_labels_of_its_namespace_alone() -> Result
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_claim_of_a_configurator_that_went_while_no_host_was_there_is_removed() -> Result<()> {
+async fn the_claim_of_a_configurator_deleted_while_no_host_was_running_is_removed() -> Result<()> {
     let mut fleet = Fleet::open(2).await?;
     fleet.join("a").await?;
     fleet.until_claims("shared: configurator, hosts a").await?;

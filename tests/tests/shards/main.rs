@@ -74,7 +74,7 @@ async fn with_one_shard_the_others_stand_by() -> Result<()> {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_object_that_goes_while_its_shard_has_no_host_is_cleaned_up() -> Result<()> {
+async fn an_object_deleted_while_its_shard_has_no_host_is_cleaned_up() -> Result<()> {
     let mut fleet = Fleet::open(2).await?;
     fleet.join("a").await?;
     fleet.shared_out().await?;
@@ -90,7 +90,7 @@ async fn an_object_that_goes_while_its_shard_has_no_host_is_cleaned_up() -> Resu
 
 /// Hosts are killed, cut off from the API, robbed of their Leases, and leave, while objects change.
 #[tokio::test(start_paused = true)]
-async fn a_hundred_forced_hand_overs_lose_and_double_nothing() -> Result<()> {
+async fn a_hundred_forced_hand_overs_lose_and_duplicate_nothing() -> Result<()> {
     let mut fleet = Fleet::open(4).await?;
     for name in ["a", "b", "c"] {
         fleet.join(name).await?;

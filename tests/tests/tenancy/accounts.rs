@@ -170,7 +170,7 @@ async fn a_module_is_read_with_the_rights_of_the_service_account() -> Result<()>
 
 /// A proxy between the host and the API drops the host's impersonation headers.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_api_that_takes_requests_for_the_hosts_is_refused() -> Result<()> {
+async fn an_api_that_ignores_impersonation_is_refused() -> Result<()> {
     let mut servers = Place::default().open().await?;
     let client = servers.cluster.client.clone();
     let forgetful = tower::service_fn(move |mut request: http::Request<Body>| {

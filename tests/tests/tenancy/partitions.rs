@@ -66,12 +66,12 @@ async fn check(world: &World, uids: &[(String, &str)], expected: Expect) -> Resu
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn each_has_its_part_of_the_stores() -> Result<()> {
+async fn each_tenant_has_its_own_partition_of_the_stores() -> Result<()> {
     each_has_its_part(Place::default().open().await?).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn each_has_its_part_of_real_stores() -> Result<()> {
+async fn each_tenant_has_its_own_partition_of_real_stores() -> Result<()> {
     let plane = ControlPlane::start(&Default::default()).await?;
     each_has_its_part(plane.about().servers().await?).await
 }

@@ -118,12 +118,12 @@ async fn check(world: &World, namespace: &str, expected: Expect) -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn each_handles_the_objects_of_its_scope() -> Result<()> {
+async fn each_configurator_handles_the_objects_of_its_scope() -> Result<()> {
     each_has_its_scope(Place::default().open().await?).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn each_handles_the_objects_of_its_scope_on_real_servers() -> Result<()> {
+async fn each_configurator_handles_the_objects_of_its_scope_on_real_servers() -> Result<()> {
     let plane = ControlPlane::start(&Default::default()).await?;
     each_has_its_scope(plane.about().servers().await?).await
 }
@@ -218,7 +218,7 @@ async fn requests_to_another_namespace_are_refused() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_kind_without_namespaces_is_not_watched_by_a_team() -> Result<()> {
+async fn a_team_cannot_watch_a_cluster_scoped_kind() -> Result<()> {
     let world = with_teams(Place::default().open().await?).await?;
     let mut nodes = greeter(Some("team-a"), json!({}));
     nodes["spec"]["watch"] = json!({"apiVersion": "v1", "kind": "Node"});

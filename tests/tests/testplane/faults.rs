@@ -140,7 +140,7 @@ pub fn stale_read(operator: &str) -> String {
 }
 
 #[test]
-fn a_stale_read_repeats_the_answer_before() {
+fn a_stale_read_repeats_the_previous_response() {
     check_all(
         &[("stale".into(), stale_read("=="))],
         "--allow-faults",

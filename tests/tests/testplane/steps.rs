@@ -62,7 +62,7 @@ steps:
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_sequential_step_applies_converges_gets_ready_and_meets_expectations_in_turn() {
+async fn a_sequential_step_applies_converges_gets_ready_and_meets_expectations_in_order() {
     let spec = r#"
 steps:
   - name: a

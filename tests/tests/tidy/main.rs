@@ -45,7 +45,7 @@ fn every_kind_of_fault_has_a_page_and_every_page_a_kind() {
 
 /// After changing the contract, review the page that explains it and write the new digest there.
 #[test]
-fn the_protocol_page_knows_the_contract() {
+fn the_protocol_page_has_the_digest_of_the_current_contract() {
     let mut files: Vec<_> = fs::read_dir(workspace().join("wit"))
         .unwrap()
         .map(|entry| entry.unwrap().path())
