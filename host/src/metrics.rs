@@ -191,7 +191,7 @@ impl Metrics {
         );
         registry.register(
             "declarative_given_up",
-            "Declarative requests that failed for good",
+            "Declarative requests that failed permanently",
             metrics.declarative_given_up.clone(),
         );
         registry.register(

@@ -195,7 +195,7 @@ pub(crate) async fn take_turn(parts: TurnParts) -> RunReport {
         TurnEnd::Ended(end) => end,
         TurnEnd::Foreign => {
             let message =
-                "somebody else has written the state of the object meanwhile; it is read again";
+                "another writer changed the state of the object; the host reads it again";
             end_by(&start, Fault::new(FaultKind::ResourceConflict, message))
         }
     };

@@ -581,7 +581,7 @@ impl StateStore {
                 Err(error) => return Err(fault_of(&what, true, &error)),
             }
         }
-        let message = format!("{what}: somebody else keeps writing to the object");
+        let message = format!("{what}: another writer keeps changing the object");
         Err(Fault::new(FaultKind::ResourceConflict, message))
     }
 

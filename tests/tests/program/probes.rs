@@ -115,7 +115,7 @@ fn metrics_count_what_happened() -> Result<()> {
         # HELP configurator_compilations_waiting Modules that wait to be compiled.
         # TYPE configurator_compilations_waiting gauge
         configurator_compilations_waiting 0
-        # HELP configurator_declarative_given_up Declarative requests that failed for good.
+        # HELP configurator_declarative_given_up Declarative requests that failed permanently.
         # TYPE configurator_declarative_given_up counter
         configurator_declarative_given_up_total 0
         # HELP configurator_declarative_refused Declarative requests refused because too many were pending.
