@@ -194,8 +194,7 @@ pub(crate) async fn take_turn(parts: TurnParts) -> RunReport {
     let end = match end {
         TurnEnd::Ended(end) => end,
         TurnEnd::Foreign => {
-            let message =
-                "another writer changed the state of the object; the host reads it again";
+            let message = "another writer changed the state of the object; the host reads it again";
             end_by(&start, Fault::new(FaultKind::ResourceConflict, message))
         }
     };
