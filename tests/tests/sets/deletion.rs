@@ -119,7 +119,7 @@ on_both!(
         scene.meddle("configurator.dev/v1alpha1", "ObjectSet", &name, json!({"spec": earlier.spec})).await?;
         let scene = scene.restart().await?;
         let failure = scene.failure("web").await?;
-        assert!(failure.contains("it is older than the newest"), "{failure}");
+        assert!(failure.contains("has the sequence number 1, but the config store has recorded 2"), "{failure}");
         scene.world.stop().await
     }
 );

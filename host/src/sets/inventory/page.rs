@@ -109,7 +109,7 @@ impl InventoryStore {
         let is_ending = booked == 0 && spec.members.is_empty();
         if !is_newest && !is_ending {
             return Err(page.damaged(&format!(
-                "has the sequence number {}, and the newest one is {booked}: it is older than the newest",
+                "has the sequence number {}, but the config store has recorded {booked}",
                 spec.sequence
             )));
         }
