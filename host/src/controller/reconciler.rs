@@ -456,9 +456,14 @@ impl Reconciler {
             ReconcilerEvent::CanaryDecisionDue => self.decide_canary(),
             ReconcilerEvent::Version(answered) => self.on_version(answered),
             ReconcilerEvent::Loaded(arrived) => {
+                let was_running = self.worker.is_some();
                 // This future is larger than all the others, so it gets its own box.
                 Box::pin(self.on_loaded(*arrived)).await;
-                self.write_status().await;
+                // A first worker is about to report its objects, so one write covers both.
+                match self.worker.is_some() && !was_running {
+                    true => self.status_reporter.schedule_write(),
+                    false => self.write_status().await,
+                }
             }
             ReconcilerEvent::LookAgain => {
                 let resource = self.desired.borrow().clone();
