@@ -279,7 +279,10 @@ impl MachineRun {
             has_written,
             ..
         } = outcome;
-        self.is_fresh = false;
+        // Between checkpoints, the watch reports the changes of others.
+        self.is_fresh &= own_writes.is_empty()
+            && run.continues_at_once()
+            && !self.checkpoint.is_due(self.context.clock.now());
         self.written.has_written |= has_written;
         self.written.own_writes.extend(own_writes);
         for secret in run.secrets() {
