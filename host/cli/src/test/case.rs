@@ -52,6 +52,11 @@ impl Case {
             .any(|step| step.get("fault").is_some())
     }
 
+    /// Returns whether the test names the function `CEL`, in an expectation or in a binding.
+    pub fn uses_cel(&self) -> bool {
+        self.manifest.object.to_string().contains(r#""CEL""#)
+    }
+
     /// Runs the test under its own name, and returns its last status.
     pub async fn run(&self, client: &Client, control: &Control) -> anyhow::Result<Value> {
         let (api, name) = self.create(client, self.manifest.object.clone()).await?;

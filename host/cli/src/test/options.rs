@@ -23,7 +23,7 @@ pub struct Options {
     /// Only tests with this label. Repeatable.
     #[arg(long, short = 'l', value_name = "KEY=VALUE", value_parser = pair)]
     pub selector: Vec<(String, String)>,
-    /// Number of tests to run concurrently. Default: one per core, or one in total on a cluster.
+    /// Number of tests to run concurrently. Default: the number of cores plus one, or one on a cluster.
     #[arg(long, value_name = "N")]
     pub parallel: Option<NonZeroUsize>,
     /// Run each test this many times. Default: once, or without limit with --until-failure.

@@ -49,13 +49,13 @@ impl Runner {
         suite: &Suite,
         allows_faults: bool,
     ) -> anyhow::Result<Self> {
-        let (target, cores) = match options.on {
+        let (target, parallel) = match options.on {
             Place::Virtual | Place::Embedded => {
                 let sandbox = Sandbox::new(options, suite, allows_faults).await?;
-                (
-                    Target::Sandbox(Box::new(sandbox)),
-                    std::thread::available_parallelism().ok(),
-                )
+                let cores = std::thread::available_parallelism().ok();
+                // The extra test uses the core that is idle between the end of one test and the start of the next.
+                let parallel = cores.map(|cores| cores.saturating_add(1));
+                (Target::Sandbox(Box::new(sandbox)), parallel)
             }
             Place::Cluster => {
                 let client = options.connection.client().await?;
@@ -79,7 +79,7 @@ impl Runner {
         Ok(Self {
             target,
             seed: options.seed.map_or_else(simulate::seed, Ok)?,
-            parallel: options.parallel.or(cores).map_or(1, NonZeroUsize::get),
+            parallel: options.parallel.or(parallel).map_or(1, NonZeroUsize::get),
             cancel,
             timeout: Duration::from_secs(options.timeout.into()),
             allows_faults,

@@ -33,7 +33,7 @@ use tokio::runtime::Handle;
 use self::http::InstantHttp;
 use self::modules::SharedModules;
 use self::stage::Stage;
-use self::template::Template;
+use self::template::{Controller, Template};
 use super::case::{Case, Control};
 use super::mutation::Mutator;
 use super::options::{Options, Place};
@@ -58,8 +58,7 @@ pub struct Sandbox {
     modules: SharedModules,
     http: InstantHttp,
     secrets: Arc<[(String, Document)]>,
-    /// The template for each kind of test.
-    templates: BTreeMap<&'static str, Template>,
+    templates: BTreeMap<Controller, Template>,
     configurators: Arc<[String]>,
 }
 
@@ -167,13 +166,13 @@ impl Sandbox {
             (!options.no_workloads).then_some(options.nodes),
         );
         let mut templates = BTreeMap::new();
-        for Case { kind, .. } in &suite.cases {
-            if let Entry::Vacant(missing) = templates.entry(kind.kind) {
+        for case in &suite.cases {
+            if let Entry::Vacant(missing) = templates.entry(Controller::of(case)) {
                 let api = match is_virtual {
                     true => seeded(ApiServerOptions::new(|| timestamp(START)), TEMPLATE_SEED),
                     false => ApiServerOptions::new(|| timestamp(SystemClock.now())),
                 };
-                missing.insert(template::open(*kind, nodes, suite, allows_faults, api).await?);
+                missing.insert(template::open(case, nodes, suite, allows_faults, api).await?);
             }
         }
         Ok(Self {
@@ -195,7 +194,7 @@ impl Sandbox {
 
     fn template(&self, case: &Case) -> anyhow::Result<&Template> {
         self.templates
-            .get(case.kind.kind)
+            .get(&Controller::of(case))
             .context("the test is not part of the suite")
     }
 

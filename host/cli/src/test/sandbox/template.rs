@@ -4,7 +4,6 @@ use configurator_apiserver::{ApiServer, ApiServerOptions};
 use configurator_core::request::ObjectRef;
 use configurator_host::objects::{self, ObjectError};
 use configurator_host::resource::ClusterConfigurator;
-use configurator_host::testplane::TestKind;
 use configurator_host::{resource, workloads};
 use configurator_store::Store;
 use k8s_openapi::api::core::v1::Node;
@@ -12,6 +11,7 @@ use kube::api::{DeleteParams, Patch, PatchParams};
 use kube::{Api, Client};
 use serde_json::{Value, json};
 
+use crate::test::case::Case;
 use crate::test::options::DEFAULT_NODES;
 use crate::test::suite::Suite;
 use crate::{embedded, manifests};
@@ -24,9 +24,26 @@ pub struct Template {
     pub controller: ObjectRef,
 }
 
-/// Opens an API and installs the controller for `kind`, the workloads if `nodes` is set, and the setup objects of the suite.
+/// The controller that a test needs. Tests with equal values share a template.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Controller {
+    kind: &'static str,
+    /// False for tests with CEL. The order in which CEL iterates a map depends on the earlier calls of an instance, so a replay would differ.
+    reuses_instances: bool,
+}
+
+impl Controller {
+    pub fn of(case: &Case) -> Self {
+        Self {
+            kind: case.kind.kind,
+            reuses_instances: !case.uses_cel(),
+        }
+    }
+}
+
+/// Opens an API and installs the controller for `case`, the workloads if `nodes` is set, and the setup objects of the suite.
 pub async fn open(
-    kind: TestKind,
+    case: &Case,
     nodes: Option<u16>,
     suite: &Suite,
     may_restart: bool,
@@ -40,14 +57,19 @@ pub async fn open(
     {
         apply(client, &object).await?;
     }
-    let name = kind.install(client).await?;
+    let name = case.kind.install(client).await?;
+    let mut spec = json!({});
     // Only a restarted host reads the stored states of a test.
     if !may_restart {
-        let patch = Patch::Merge(json!({"spec": {"machine": {"checkpointInterval": "1s"}}}));
-        Api::<ClusterConfigurator>::all(client.clone())
-            .patch(&name, &PatchParams::default(), &patch)
-            .await?;
+        spec["machine"] = json!({"checkpointInterval": "1s"});
     }
+    if Controller::of(case).reuses_instances {
+        spec["instancePolicy"] = json!("Reuse");
+    }
+    let patch = Patch::Merge(json!({"spec": spec}));
+    Api::<ClusterConfigurator>::all(client.clone())
+        .patch(&name, &PatchParams::default(), &patch)
+        .await?;
     if let Some(nodes) = nodes {
         workloads::install(client).await?;
         set_nodes(client, nodes).await?;
