@@ -9,7 +9,7 @@ use configurator_store::Store;
 use k8s_openapi::api::core::v1::Node;
 use kube::api::{DeleteParams, Patch, PatchParams};
 use kube::{Api, Client};
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 
 use crate::test::case::Case;
 use crate::test::options::DEFAULT_NODES;
@@ -58,13 +58,13 @@ pub async fn open(
         apply(client, &object).await?;
     }
     let name = case.kind.install(client).await?;
-    let mut spec = json!({});
+    let mut spec = Map::new();
     // Only a restarted host reads the stored states of a test.
     if !may_restart {
-        spec["machine"] = json!({"checkpointInterval": "1s"});
+        spec.insert("machine".into(), json!({"checkpointInterval": "1s"}));
     }
     if Controller::of(case).reuses_instances {
-        spec["instancePolicy"] = json!("Reuse");
+        spec.insert("instancePolicy".into(), json!("Reuse"));
     }
     let patch = Patch::Merge(json!({"spec": spec}));
     Api::<ClusterConfigurator>::all(client.clone())
