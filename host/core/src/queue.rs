@@ -18,21 +18,25 @@ use crate::run::{Chain, Member};
 use crate::time::Timestamp;
 
 pub use canary::CanaryObjects;
+pub use counts::{Counts, Delayed};
 pub use objects::Observed;
 
 use batches::{Lane, OpenBatch};
 use lines::{Lines, Running};
 use pace::Pace;
-use slot::{Live, RetryState, Slot, Work};
+use slot::{Live, Slot, Work};
 use timers::{Timer, TimerKey};
 
 mod batches;
 mod canary;
+mod counts;
 mod lines;
+mod members;
 mod objects;
 mod outcomes;
 pub mod pace;
 mod requeue;
+mod reruns;
 mod servers;
 mod slot;
 mod starts;
@@ -128,38 +132,6 @@ pub enum Action<R> {
         /// The number of these objects that failed permanently.
         given_up: usize,
     },
-}
-
-/// Object counts for status and metrics.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Counts {
-    /// Objects that exist.
-    pub objects: usize,
-    /// Objects in a run.
-    pub running: usize,
-    /// Objects that are queued for a run.
-    pub queued: usize,
-    /// Objects that wait for a retry.
-    pub waiting: usize,
-    /// Objects that failed permanently.
-    pub failed: usize,
-    /// Objects that a server has refused temporarily. They are waiting or being retried.
-    pub delayed: usize,
-}
-
-/// An object that a server has refused temporarily.
-#[derive(Debug, Clone, PartialEq)]
-pub struct Delayed<'a> {
-    /// The namespace and name of the object.
-    pub key: &'a ObjectRef,
-    /// The uid of the object.
-    pub uid: &'a str,
-    /// The last refusal.
-    pub failure: &'a Failure,
-    /// The number of consecutive refusals. Refusals consume no attempts.
-    pub refusals: u32,
-    /// The time of the last refusal.
-    pub at: Timestamp,
 }
 
 #[derive(Debug)]
@@ -271,45 +243,6 @@ impl<R> Queue<R> {
         Self { shards, ..self }
     }
 
-    /// Returns object counts for status and metrics.
-    #[must_use]
-    pub fn counts(&self) -> Counts {
-        let mut counts = Counts::default();
-        for slot in self.slots.values() {
-            counts.objects += usize::from(slot.live.is_some());
-            counts.failed += usize::from(slot.is_given_up);
-            counts.delayed += usize::from(slot.refused().is_some());
-            match slot.work {
-                Work::Idle => {}
-                Work::Queued(_) => counts.queued += 1,
-                Work::Running(_) => counts.running += 1,
-                Work::Delayed(_) | Work::Paused(_) => counts.waiting += 1,
-            }
-        }
-        counts
-    }
-
-    /// Returns the most recently refused objects, up to `most`, with the latest refusal last.
-    #[must_use]
-    pub fn delayed(&self, most: usize) -> Vec<Delayed<'_>> {
-        let slots = self.slots.iter();
-        let mut delayed: Vec<Delayed<'_>> = slots
-            .filter_map(|(key, slot)| {
-                let (uid, refused) = slot.refused()?;
-                Some(Delayed {
-                    key,
-                    uid,
-                    failure: &refused.failure,
-                    refusals: refused.refusals,
-                    at: refused.at,
-                })
-            })
-            .collect();
-        delayed.sort_by_key(|delayed| delayed.at);
-        delayed.drain(..delayed.len().saturating_sub(most));
-        delayed
-    }
-
     /// Returns whether no object is running, queued or waiting for a retry. A resync may still be scheduled. A run counts as settled if only
     /// an external change can let it progress: it waits for members of its set without a deadline, or it [has polled objects without
     /// progress](Self::reads_in_vain).
@@ -364,170 +297,11 @@ impl<R> Queue<R> {
         self.finish_call(now)
     }
 
-    /// Schedules a run of the object as soon as possible, because it has new input. Does nothing if the object is running. In that case the
-    /// caller must call this again after the run ends.
-    pub fn nudge(&mut self, key: &ObjectRef, now: Timestamp) -> Vec<Action<R>> {
-        let work = self.slots.get(key).map(|slot| slot.work);
-        if let Some(Work::Idle | Work::Delayed(_) | Work::Paused(_)) = work
-            && let Some(live) = self.live_mut(key)
-            && !live.is_deleting
-        {
-            live.pending.get_or_insert(WatchEvent::Resync);
-            if work != Some(Work::Idle) {
-                self.abandon(key, now);
-            }
-            self.wake(key, now);
-        }
-        self.finish_call(now)
-    }
-
-    /// Handles a change to members of the object's set. A run that waits for the members resumes. An object without a run gets one, no
-    /// earlier than [`MEMBERS_PAUSE`] after its last run started. This limits the handler calls that constantly changing members cause. Does
-    /// nothing if the object is running. In that case the caller must call this again after the run ends.
-    ///
-    /// With [`Configurator::reruns_on_member_change`], a new run replaces the one that waits.
-    pub fn on_members(&mut self, key: &ObjectRef, now: Timestamp) -> Vec<Action<R>> {
-        if self.configurator.reruns_on_member_change() {
-            self.supersede_paused_run(key, now);
-        }
-        match self.slots.get(key).map(|slot| slot.work) {
-            None | Some(Work::Running(_)) => {}
-            Some(Work::Paused(ticket)) => self.resume_awaiting(ticket, now),
-            Some(work @ (Work::Idle | Work::Queued(_) | Work::Delayed(_))) => {
-                let mut is_deleting = true;
-                if let Some(live) = self.live_mut(key) {
-                    is_deleting = live.is_deleting;
-                    let event = match is_deleting {
-                        true => WatchEvent::Deleted,
-                        false => WatchEvent::Resync,
-                    };
-                    if !live.deletion_done {
-                        live.pending.get_or_insert(event);
-                    }
-                }
-                match (work, self.members_due(key, now)) {
-                    (Work::Idle, Some(due)) if !is_deleting => self.delay(key, due),
-                    (Work::Delayed(_), Some(_)) if !is_deleting => {}
-                    _ => self.wake(key, now),
-                }
-            }
-        }
-        self.finish_call(now)
-    }
-
-    /// Returns the earliest start of a run that only member changes trigger, or `None` if it may start at once.
-    fn members_due(&self, key: &ObjectRef, now: Timestamp) -> Option<Timestamp> {
-        let slot = self.slots.get(key)?;
-        let [last, _] = slot.began;
-        let due = last?.after(MEMBERS_PAUSE);
-        (due > now).then_some(due)
-    }
-
-    /// Resumes a run that waits for members. Ignores a run that waits for anything else.
-    fn resume_awaiting(&mut self, ticket: Ticket, now: Timestamp) {
-        let Some(paused) = self.paused.get_mut(&ticket) else {
-            return;
-        };
-        if paused.awaits != AwaitedObjects::Members {
-            return;
-        }
-        paused.awaits = AwaitedObjects::None;
-        if let Some(timer) = paused.timer.take() {
-            self.timers.remove(&timer);
-        }
-        let keys: Vec<ObjectRef> = paused.members.iter().map(|one| one.key.clone()).collect();
-        let is_suspect = self.is_suspect(&keys, now);
-        self.lines.push_ready(ticket, is_suspect);
-    }
-
     /// Returns whether the object has a run in progress.
     #[must_use]
     pub fn is_running(&self, key: &ObjectRef) -> bool {
         let work = self.slots.get(key).map(|slot| slot.work);
         matches!(work, Some(Work::Running(_)))
-    }
-
-    /// Immediately retries every object that failed permanently, at a person's request.
-    pub fn retry_given_up(&mut self, now: Timestamp) -> Vec<Action<R>> {
-        let given_up: Vec<ObjectRef> = self
-            .slots
-            .iter()
-            .filter(|(_, slot)| slot.is_given_up)
-            .map(|(key, _)| key.clone())
-            .collect();
-        let again = given_up.iter().flat_map(|key| self.retry_now(key, now));
-        again.collect()
-    }
-
-    /// Queues another run for each object whose uid matches `is_one`, though its content is unchanged. This includes objects that failed
-    /// permanently. Runs that are in progress or paused continue, and the new runs follow them. A run that waits for objects is abandoned,
-    /// because those objects may never become ready.
-    pub fn renew(&mut self, is_one: impl Fn(&str) -> bool, now: Timestamp) -> Vec<Action<R>> {
-        self.restart_waits(&is_one, now);
-        let all = self.slots.iter();
-        let all: Vec<(ObjectRef, Work)> = all.map(|(key, slot)| (key.clone(), slot.work)).collect();
-        for (key, work) in all {
-            if let Some(live) = self.live_mut(&key)
-                && !live.is_deleting
-                && is_one(&live.uid)
-            {
-                match work {
-                    Work::Running(_) | Work::Paused(_) => live.renews = true,
-                    Work::Idle | Work::Queued(_) | Work::Delayed(_) => {
-                        live.vain = RetryState::default();
-                        live.pending.get_or_insert(WatchEvent::Resync);
-                        self.wake(&key, now);
-                    }
-                }
-            }
-        }
-        self.finish_call(now)
-    }
-
-    /// Abandons and restarts the runs of matching objects that wait for other objects. Returns the resulting actions.
-    pub fn renew_waiting(
-        &mut self,
-        is_one: impl Fn(&str) -> bool,
-        now: Timestamp,
-    ) -> Vec<Action<R>> {
-        self.restart_waits(&is_one, now);
-        self.finish_call(now)
-    }
-
-    fn restart_waits(&mut self, is_one: &impl Fn(&str) -> bool, now: Timestamp) {
-        let paused = self.paused.values();
-        let waiting = paused.filter(|paused| paused.awaits != AwaitedObjects::None);
-        let members = waiting.flat_map(|paused| &paused.members);
-        let its = members.filter(|member| is_one(&member.uid));
-        let keys: Vec<ObjectRef> = its.map(|member| member.key.clone()).collect();
-        for key in keys {
-            if let Some(live) = self.live_mut(&key).filter(|live| !live.is_deleting) {
-                live.pending.get_or_insert(WatchEvent::Resync);
-                self.abandon(&key, now);
-                self.wake(&key, now);
-            }
-        }
-    }
-
-    /// Immediately retries this object, at a person's request.
-    fn retry_now(&mut self, key: &ObjectRef, now: Timestamp) -> Vec<Action<R>> {
-        if let Some(live) = self.live_mut(key) {
-            live.vain = RetryState::default();
-            live.completed = None;
-            live.pending = Some(WatchEvent::Resync);
-        }
-        if let Some(slot) = self.slots.get_mut(key) {
-            slot.quiet_until = None;
-        }
-        if self
-            .slots
-            .get(key)
-            .is_some_and(|slot| matches!(slot.work, Work::Delayed(_) | Work::Paused(_)))
-        {
-            self.abandon(key, now);
-        }
-        self.wake(key, now);
-        self.finish_call(now)
     }
 
     /// Returns the chain that runs for a deleted object, if any.

@@ -10,21 +10,20 @@ use std::sync::Arc;
 use self::identity::{jitter, run_id};
 use self::leaf::LeafRun;
 use self::pipeline::PipelineRun;
+use self::set::SetProgress;
 use crate::ceiling::Ceiling;
 use crate::configurator::{Configurator, Phase};
 use crate::content::ContentDigest;
-use crate::desired::DesiredSet;
 use crate::document::Document;
-use crate::fault::{Fault, FaultKind, Reaction};
 use crate::handler::{
     CallFault, Event, HandlerInput, HandlerOutput, Outcome, StatusUpdate, WatchEvent,
 };
 use crate::machine::action::Role;
 use crate::machine::event::LeafOutput;
 use crate::module::RunModule;
-use crate::output::{self, Applied, OutputRules, SetRule};
+use crate::output::{self, Applied, OutputRules};
 use crate::pipeline::HandlerRef;
-use crate::plan::{self, Conclusion, EntryId, Kept, Plan};
+use crate::plan::{EntryId, Kept, Plan};
 use crate::request::{ObjectRef, SinkName};
 use crate::result::{RequestResult, ResultEntry};
 use crate::retry::Tries;
@@ -32,6 +31,7 @@ use crate::time::Timestamp;
 
 pub use failure::host_failure;
 pub use outcome::{Departed, Finish, Pause, RunEnd, RunOutcome, SetOutcome};
+pub use set::SetRequest;
 pub use unready::{LONGEST_WAIT, UnreadyPlan};
 
 mod authorization;
@@ -41,6 +41,8 @@ mod input;
 mod leaf;
 mod outcome;
 mod pipeline;
+mod results;
+mod set;
 mod unready;
 mod writes;
 
@@ -113,19 +115,6 @@ pub enum Step {
     Finish(Finish),
 }
 
-/// A set that a handler returned.
-#[derive(Debug, Clone, PartialEq)]
-pub struct SetRequest {
-    /// The set, which has not been checked.
-    pub set: DesiredSet,
-    /// The names of the requests and groups of the same output.
-    pub taken: Vec<String>,
-    /// True if the next handler receives the members as results.
-    pub needs_results: bool,
-    /// True if a pipeline stopped before its last step. The set lacks the entries of the skipped steps, so the host deletes no member.
-    pub is_partial: bool,
-}
-
 /// A call of a handler.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Call {
@@ -173,22 +162,6 @@ pub struct Run {
     pipeline: Option<Box<PipelineRun>>,
     requeue_at: Option<Timestamp>,
     writes: BTreeSet<String>,
-}
-
-/// The progress of a run with the object's set.
-#[derive(Debug, Clone, Default)]
-enum SetProgress {
-    /// No handler has returned a set.
-    #[default]
-    None,
-    /// The handler of the current phase returned this set. The handler's requests execute first.
-    Returned(Arc<SetRequest>),
-    /// The host is reconciling the members with the set. Also holds the results of the requests.
-    Reconciling(Arc<SetRequest>, Vec<(String, ResultEntry)>),
-    /// The members match the set that the named phase returned. No other phase may return a set.
-    Ready(String),
-    /// All members of a deleted object have been deleted.
-    Dismantled,
 }
 
 /// A value that the host attaches to a run.
@@ -486,130 +459,6 @@ impl Run {
                 self.note_writes(&plan);
                 Step::Execute(plan)
             }
-        }
-    }
-
-    /// Continues with the results of the requests. `results` holds one result for each request, in order.
-    pub fn on_results(&mut self, results: Vec<RequestResult>, now: Timestamp) -> Step {
-        let Some(plan) = self.plan.take() else {
-            let fault = Fault::new(FaultKind::ResourceGeneric, "results came without requests");
-            return self.react(host_failure(fault, Reaction::Fail));
-        };
-        // Without a failure, this phase's entry is complete, and its requests are never sent again.
-        if results.iter().any(|result| result.error.is_some()) {
-            plan::keep_successes(&plan, &results, &mut self.kept);
-        }
-        self.waiting = None;
-        self.learn_secrets(&results);
-        if self.pipeline.is_some() {
-            return self.on_reads(&plan, results);
-        }
-        // The next leaf sees errors caught here.
-        let is_last = self.leaf.is_none() && self.position + 1 >= self.phases().len();
-        let mut concluded = plan::conclude(&plan, results, is_last, self.is_batch());
-        self.park_whole_batch(&mut concluded);
-        let leaving: BTreeSet<&ObjectRef> = concluded.charged.keys().collect();
-        let (leavers, members) = std::mem::take(&mut self.members)
-            .into_iter()
-            .partition(|member| leaving.contains(&member.key));
-        self.members = members;
-        let departed: Vec<Member> = leavers;
-        self.departed
-            .extend(departed.into_iter().filter_map(|member| {
-                let failure = concluded.charged.get(&member.key)?.clone();
-                Some(Departed { member, failure })
-            }));
-        let stays = |of: &Option<ObjectRef>| of.as_ref().is_none_or(|of| !leaving.contains(of));
-        self.pending.statuses.retain(|status| stays(&status.of));
-        self.pending.events.retain(|event| stays(&event.of));
-        if self.members.is_empty() {
-            return Step::Finish(Finish::Succeeded);
-        }
-        if concluded.is_incomplete && concluded.failure.is_none() {
-            // The failures belong to other objects, but some requests of the remaining objects were not sent.
-            let failure = concluded.charged.into_values().next();
-            let nobody = || host_failure(plan::not_sent(""), Reaction::Restart);
-            return Step::Finish(Finish::Split {
-                failure: failure.unwrap_or_else(nobody),
-            });
-        }
-        if let Some(failure) = concluded.failure {
-            return self.react(failure);
-        }
-        self.tries.refusals = 0;
-        for (_, request) in output::applies_of(&plan) {
-            let phase = self.phase().to_owned();
-            self.applied
-                .insert((request.object_key(), request.subresource.clone()), phase);
-        }
-        self.kept.clear();
-        if let SetProgress::Returned(request) = &self.set {
-            let request = request.clone();
-            self.set = SetProgress::Reconciling(request.clone(), concluded.entries);
-            return Step::Reconcile(request);
-        }
-        self.leave(concluded.entries, now)
-    }
-
-    /// Continues with the next phase, which receives these results.
-    fn leave(&mut self, results: Vec<(String, ResultEntry)>, now: Timestamp) -> Step {
-        self.settle_effects();
-        self.position += 1;
-        self.entered = now;
-        self.results = results;
-        self.args = std::mem::take(&mut self.next_args);
-        self.enter()
-    }
-
-    /// Continues with the outcome of a [`Step::Reconcile`] or a [`Step::Dismantle`]. The handler's statuses and Events are published
-    /// regardless of the outcome.
-    pub fn on_set(&mut self, outcome: SetOutcome, now: Timestamp) -> Step {
-        self.settle_effects();
-        match outcome {
-            SetOutcome::Waiting { wake_at } => Step::Pause(Pause::Members {
-                after: wake_at.map(|at| at.since(now)),
-            }),
-            SetOutcome::Failed(failure) => {
-                self.set = SetProgress::None;
-                self.react(failure)
-            }
-            SetOutcome::Ready(members) => match std::mem::take(&mut self.set) {
-                SetProgress::Reconciling(_, mut results) => {
-                    self.set = SetProgress::Ready(self.phase().to_owned());
-                    self.tries.refusals = 0;
-                    results.extend(members);
-                    self.leave(results, now)
-                }
-                _ => {
-                    self.set = SetProgress::Dismantled;
-                    self.enter()
-                }
-            },
-        }
-    }
-
-    /// Returns the rule that determines whether the handler of the current phase may return a set.
-    fn set_rule(&self) -> SetRule<'_> {
-        let leaf = self.leaf.as_ref().map(|leaf| &leaf.entry);
-        match &self.set {
-            SetProgress::Ready(phase) => SetRule::Taken(phase),
-            _ if self.configurator.sets.is_none() => SetRule::Undeclared,
-            _ if self.chain == Chain::Deletion => SetRule::Deletion,
-            _ if leaf.is_some_and(|leaf| leaf.role == Role::Check) => SetRule::Check,
-            _ if leaf.is_some_and(|leaf| leaf.once) => SetRule::Once,
-            _ => SetRule::Allowed,
-        }
-    }
-
-    /// Makes the batch wait as a whole if a server temporarily refused every one of its objects.
-    fn park_whole_batch(&self, concluded: &mut Conclusion) {
-        let charged = &mut concluded.charged;
-        let parks = |member: &Member| {
-            let failure = charged.get(&member.key);
-            failure.is_some_and(|failure| failure.reaction == Reaction::Park)
-        };
-        if concluded.failure.is_none() && self.members.iter().all(parks) {
-            concluded.failure = std::mem::take(charged).into_values().next();
         }
     }
 

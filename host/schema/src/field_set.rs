@@ -28,7 +28,7 @@ pub enum FieldSetError {
     #[error("unknown step {0:?} in fieldsV1; steps start with f:, k:, v: or i:")]
     Step(String),
     /// The value under a step is not an object.
-    #[error("the value of {0:?} in fieldsV1 is no object")]
+    #[error("the value of {0:?} in fieldsV1 is not an object")]
     NoObject(String),
 }
 

@@ -88,7 +88,7 @@ pub fn fields_of(managed_fields: &Value, predicate: impl Fn(&str) -> bool) -> Fi
 /// Why `metadata.managedFields` could not be read.
 #[derive(Debug, Error)]
 pub(crate) enum ManagedError {
-    #[error("managedFields is no list of objects")]
+    #[error("managedFields is not a list of objects")]
     NoList,
     #[error("metadata.managedFields[{0}].{1}: invalid or missing")]
     Entry(usize, &'static str),

@@ -3,26 +3,25 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use regex::{Regex, RegexBuilder};
+use regex::Regex;
 use serde_json::{Map, Value};
 
+mod checks;
 mod junctors;
+mod merging;
 
+use checks::is_trivial;
 use junctors::Junctors;
 
 use crate::{
     FieldError, Schema, builtin,
     cel::Rule,
     prune::UnknownFields,
-    schema::{Kind, ListType, Node},
-    validate::{Bound, Checks},
+    schema::{Kind, Node},
 };
 
 /// The maximum nesting depth of a schema.
 const DEPTH_MAX: usize = 100;
-
-/// The maximum size of one compiled pattern, in bytes.
-const PATTERN_SIZE_MAX: usize = 1 << 20;
 
 /// Reads a schema; errors are sorted by their text, as an API server reports them.
 pub(crate) fn read(schema: &Value) -> Result<Schema, Vec<FieldError>> {
@@ -331,231 +330,6 @@ impl Reader {
         }
     }
 
-    fn merging(&mut self, map: &Map<String, Value>, node: &mut Node, path: &str) {
-        let keys: Vec<&str> = map
-            .get("x-kubernetes-list-map-keys")
-            .and_then(Value::as_array)
-            .into_iter()
-            .flatten()
-            .filter_map(Value::as_str)
-            .collect();
-        let at_keys = join(path, "x-kubernetes-list-map-keys");
-        let list_type = map.get("x-kubernetes-list-type").and_then(Value::as_str);
-        if let Some(name) = list_type {
-            let at = join(path, "x-kubernetes-list-type");
-            if node.kind != Kind::Array {
-                self.invalid(
-                    join(path, "type"),
-                    &node.kind.name().into(),
-                    "must be array if x-kubernetes-list-type is specified",
-                );
-            }
-            match name {
-                "atomic" => {}
-                "set" => {
-                    node.list = ListType::Set;
-                    let items = map.get("items");
-                    let item = |name: &str| items.and_then(|items| items.get(name));
-                    if item("type") == Some(&"object".into())
-                        && item("x-kubernetes-map-type") != Some(&"atomic".into())
-                    {
-                        self.invalid(
-                            join(path, "items.x-kubernetes-map-type"),
-                            item("x-kubernetes-map-type").unwrap_or(&Value::Null),
-                            "must be atomic as item of a list with x-kubernetes-list-type=set",
-                        );
-                    }
-                }
-                "map" => self.map_keys(&keys, node, path),
-                other => self.errors.push(FieldError::not_supported(
-                    at,
-                    &other.into(),
-                    ["atomic", "set", "map"],
-                )),
-            }
-        }
-        if !keys.is_empty() && list_type != Some("map") {
-            self.errors.push(FieldError::required(
-                join(path, "x-kubernetes-list-type"),
-                "must be map if x-kubernetes-list-map-keys is non-empty",
-            ));
-        }
-        if keys.is_empty() && list_type == Some("map") {
-            self.errors.push(FieldError::required(
-                at_keys,
-                "must not be empty if x-kubernetes-list-type is map",
-            ));
-        }
-        match map.get("x-kubernetes-map-type").and_then(Value::as_str) {
-            None | Some("granular") => {}
-            Some("atomic") => node.atomic_map = true,
-            Some(other) => {
-                self.errors.push(FieldError::not_supported(
-                    join(path, "x-kubernetes-map-type"),
-                    &other.into(),
-                    ["atomic", "granular"],
-                ));
-            }
-        }
-    }
-
-    fn map_keys(&mut self, keys: &[&str], node: &mut Node, path: &str) {
-        let at = join(path, "x-kubernetes-list-map-keys");
-        let shown = Value::from(keys.to_vec());
-        let Some(items) = node.items.clone() else {
-            return;
-        };
-        if items.kind != Kind::Object {
-            self.invalid(
-                join(path, "items.type"),
-                &items.kind.name().into(),
-                "must be object if parent array's x-kubernetes-list-type is map",
-            );
-            return;
-        }
-        let required = items
-            .checks
-            .as_ref()
-            .map(|c| c.required.as_slice())
-            .unwrap_or_default();
-        for key in keys {
-            let Some(property) = items.property(key) else {
-                self.invalid(
-                    at.clone(),
-                    &shown,
-                    "entries must all be names of item properties",
-                );
-                continue;
-            };
-            let inner = join(path, &format!("items.properties[{key}]"));
-            if matches!(property.kind, Kind::Object | Kind::Array) {
-                self.invalid(
-                    join(&inner, "type"),
-                    &property.kind.name().into(),
-                    "must be a scalar type if parent array's x-kubernetes-list-type is map",
-                );
-            }
-            if property.default.is_none() && !required.iter().any(|r| r.as_ref() == *key) {
-                self.errors.push(FieldError::required(
-                    join(&inner, "default"),
-                    "this property is in x-kubernetes-list-map-keys, so it must have a default or be a required property",
-                ));
-            }
-            if property.nullable {
-                self.errors.push(FieldError::forbidden(
-                    join(&inner, "nullable"),
-                    "this property is in x-kubernetes-list-map-keys, so it cannot be nullable",
-                ));
-            }
-        }
-        let mut sorted: Vec<Box<str>> = keys.iter().map(|k| Box::from(*k)).collect();
-        sorted.sort();
-        if sorted.windows(2).any(|w| matches!(w, [a, b] if a == b)) {
-            self.invalid(at, &shown, "must not contain duplicate entries");
-        }
-        node.list = ListType::Map(sorted.into());
-    }
-
-    fn checks(
-        &mut self,
-        map: &Map<String, Value>,
-        path: &str,
-        junctors: &Junctors,
-        depth: usize,
-        owner: &Node,
-    ) -> Checks {
-        let number = |name: &str| map.get(name).and_then(|v| v.as_number().cloned());
-        let count = |name: &str| map.get(name).and_then(Value::as_u64);
-        let flag = |name: &str| map.get(name).and_then(Value::as_bool).unwrap_or(false);
-        let bound = |name: &str, exclusive: &str| {
-            number(name).map(|limit| Bound {
-                limit,
-                exclusive: flag(exclusive),
-            })
-        };
-        let mut checks = Checks {
-            required: map
-                .get("required")
-                .and_then(Value::as_array)
-                .into_iter()
-                .flatten()
-                .filter_map(Value::as_str)
-                .map(Box::from)
-                .collect(),
-            allowed: map.get("enum").and_then(Value::as_array).cloned(),
-            minimum: bound("minimum", "exclusiveMinimum"),
-            maximum: bound("maximum", "exclusiveMaximum"),
-            multiple_of: map
-                .get("multipleOf")
-                .and_then(Value::as_f64)
-                .filter(|f| *f > 0.0),
-            min_length: count("minLength"),
-            max_length: count("maxLength"),
-            pattern: None,
-            min_items: count("minItems"),
-            max_items: count("maxItems"),
-            min_properties: count("minProperties"),
-            max_properties: count("maxProperties"),
-            format: map.get("format").and_then(Value::as_str).map(Box::from),
-            all_of: Vec::new(),
-            any_of: Vec::new(),
-            one_of: Vec::new(),
-            not: None,
-        };
-        if flag("uniqueItems") {
-            self.errors.push(FieldError::forbidden(
-                join(path, "uniqueItems"),
-                "uniqueItems cannot be set to true since the runtime complexity becomes quadratic",
-            ));
-        }
-        if let Some(source) = map.get("pattern").and_then(Value::as_str) {
-            let compile = || {
-                RegexBuilder::new(source)
-                    .size_limit(PATTERN_SIZE_MAX)
-                    .build()
-            };
-            let compiled = self
-                .patterns
-                .entry(source.to_owned())
-                .or_insert_with(compile);
-            match compiled.clone() {
-                Ok(regex) => checks.pattern = Some((source.into(), regex)),
-                Err(error) => {
-                    let detail = format!("must be a valid regular expression, but isn't: {error}");
-                    self.invalid(join(path, "pattern"), &source.into(), &detail);
-                }
-            }
-        }
-        let list = |reader: &mut Reader, name: &str| -> Vec<Arc<Node>> {
-            let schemas = map
-                .get(name)
-                .and_then(Value::as_array)
-                .map(Vec::as_slice)
-                .unwrap_or_default();
-            schemas
-                .iter()
-                .enumerate()
-                .map(|(i, s)| {
-                    Arc::new(reader.nested(
-                        s,
-                        &join(path, &format!("{name}[{i}]")),
-                        junctors,
-                        depth + 1,
-                        owner,
-                    ))
-                })
-                .collect()
-        };
-        checks.all_of = list(self, "allOf");
-        checks.any_of = list(self, "anyOf");
-        checks.one_of = list(self, "oneOf");
-        checks.not = map
-            .get("not")
-            .filter(|n| !n.is_null())
-            .map(|s| Arc::new(self.nested(s, &join(path, "not"), junctors, depth + 1, owner)));
-        checks
-    }
-
     fn rules(&mut self, schema: &Value, node: &mut Node, path: &str, root: bool) {
         let entries = schema
             .get("x-kubernetes-validations")
@@ -626,26 +400,6 @@ impl Reader {
     fn invalid(&mut self, path: String, value: &Value, detail: &str) {
         self.errors.push(FieldError::invalid(path, value, detail));
     }
-}
-
-fn is_trivial(c: &Checks) -> bool {
-    c.required.is_empty()
-        && c.allowed.is_none()
-        && c.minimum.is_none()
-        && c.maximum.is_none()
-        && c.multiple_of.is_none()
-        && c.min_length.is_none()
-        && c.max_length.is_none()
-        && c.pattern.is_none()
-        && c.min_items.is_none()
-        && c.max_items.is_none()
-        && c.min_properties.is_none()
-        && c.max_properties.is_none()
-        && c.format.is_none()
-        && c.all_of.is_empty()
-        && c.any_of.is_empty()
-        && c.one_of.is_empty()
-        && c.not.is_none()
 }
 
 fn join(path: &str, name: &str) -> String {

@@ -1,7 +1,6 @@
 //! The HTTP client for Vault's nodes.
 
 use std::collections::{HashMap, VecDeque};
-use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -10,77 +9,22 @@ use percent_encoding::percent_decode_str;
 use reqwest::header::{HeaderValue, LOCATION, RETRY_AFTER};
 use reqwest::{Certificate, Method, Url};
 use rustls::crypto::CryptoProvider;
-use serde::Deserialize;
 
-use crate::failure::{Cause, ErrorHint, VaultFailure};
+use crate::failure::{Cause, VaultFailure};
 use crate::options::VaultOptions;
+
+pub use error::VaultError;
+pub use reply::Reply;
+
+mod error;
+mod reply;
 
 /// The maximum response size, in bytes. This is eight times the largest value, because Vault escapes some characters as six.
 const MAX_ANSWER: usize = 8 << 20;
-/// The maximum number of characters shown from a server's error message.
-const MAX_SAID: usize = 300;
 /// The timeout for opening a connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// The maximum number of redirects per request.
 const MAX_REDIRECTS: u32 = 3;
-
-/// An error in creating a Vault client.
-#[derive(Debug, thiserror::Error)]
-pub enum VaultError {
-    /// No address is configured.
-    #[error("vault: no address is given; set `addresses`, as in `https://vault.example.com:8200`")]
-    NoAddress,
-    /// An address is invalid.
-    #[error(
-        "vault: {address:?} is not a server address; write it as in `https://vault.example.com:8200`"
-    )]
-    Address {
-        /// The address.
-        address: String,
-    },
-    /// A path is not valid in Vault.
-    #[error(
-        "vault: the {setting} {path:?} is not a valid path: write segments of printable characters, with single slashes between them"
-    )]
-    Path {
-        /// The setting.
-        setting: &'static str,
-        /// Its value.
-        path: String,
-    },
-    /// The namespace is not a valid header value.
-    #[error("vault: the namespace {0:?} cannot be sent in a header")]
-    Namespace(String),
-    /// The credential is missing, or is set both directly and as a file.
-    #[error("vault: give either `{setting}` or `{setting}_file`")]
-    Credential {
-        /// The setting.
-        setting: &'static str,
-    },
-    /// The timeout is zero.
-    #[error("vault: `timeout_seconds` must be at least 1")]
-    Timeout,
-    /// The CA file cannot be read.
-    #[error("vault: the authority {path} cannot be read: {source}", path = path.display())]
-    ReadCa {
-        /// The file.
-        path: PathBuf,
-        /// The operating system's error.
-        source: std::io::Error,
-    },
-    /// The CA file contains no certificate.
-    #[error("vault: the authority {path} holds no certificate in PEM", path = path.display())]
-    Ca {
-        /// The file.
-        path: PathBuf,
-    },
-    /// The HTTP client cannot be created.
-    #[error("vault: cannot create the client: {0}")]
-    Client(#[source] reqwest::Error),
-    /// The operating system provided no random bytes.
-    #[error("vault: {0}")]
-    Random(#[source] configurator_host::sinks::secretstore::KeyError),
-}
 
 /// Sends requests to the nodes.
 pub struct Client {
@@ -106,29 +50,6 @@ pub struct Request<'a> {
     pub token: Option<&'a HeaderValue>,
     /// The JSON body.
     pub body: Option<&'a str>,
-}
-
-/// A response from Vault.
-pub struct Reply {
-    /// The HTTP status.
-    pub status: u16,
-    /// The body.
-    pub body: Vec<u8>,
-    /// The address of the responding node, as messages show it.
-    address: String,
-    retry_after: Option<Duration>,
-    location: Option<String>,
-    /// The request's token, so that it can be redacted if the response repeats it.
-    token: Option<HeaderValue>,
-}
-
-/// The body of an error response from Vault.
-#[derive(Deserialize)]
-struct ErrorBody {
-    #[serde(default)]
-    errors: Vec<String>,
-    initialized: Option<bool>,
-    sealed: Option<bool>,
 }
 
 impl Client {
@@ -193,7 +114,7 @@ impl Client {
     /// never sent to another node.
     pub async fn send(&self, request: Request<'_>) -> Result<Reply, VaultFailure> {
         let mut nodes: VecDeque<Url> = self.nodes().into();
-        let mut troubles = Vec::new();
+        let mut failures = Vec::new();
         let mut redirects = 0;
         while let Some(node) = nodes.pop_front() {
             match self.send_to(&node, request).await {
@@ -204,24 +125,24 @@ impl Client {
                             nodes.retain(|other| *other != active);
                             nodes.push_front(active);
                         }
-                        Err(trouble) => troubles.push(trouble),
+                        Err(failure) => failures.push(failure),
                     }
                 }
                 Ok(reply) if !reply.is_success() && reply.trouble().is_of_the_node() => {
-                    troubles.push(reply.trouble());
+                    failures.push(reply.trouble());
                 }
                 Ok(reply) => {
                     *self.preferred() = Some(node);
                     return Ok(reply);
                 }
-                Err(trouble) if trouble.is_of_the_node() => troubles.push(trouble),
-                Err(trouble) => {
-                    self.turn_from(&node);
-                    return Err(trouble);
+                Err(failure) if failure.is_of_the_node() => failures.push(failure),
+                Err(failure) => {
+                    self.prefer_next(&node);
+                    return Err(failure);
                 }
             }
         }
-        Err(together(troubles))
+        Err(combined(failures))
     }
 
     /// Checks the health of each node until it finds a usable one.
@@ -232,16 +153,16 @@ impl Client {
             token: None,
             body: None,
         };
-        let mut troubles = Vec::new();
+        let mut failures = Vec::new();
         for node in self.nodes() {
             match self.send_to(&node, health).await {
                 // The codes for an active node, a standby (which redirects to the active node), and a performance standby.
                 Ok(reply) if matches!(reply.status, 200 | 429 | 473) => return Ok(()),
-                Ok(reply) => troubles.push(reply.trouble()),
-                Err(trouble) => troubles.push(trouble),
+                Ok(reply) => failures.push(reply.trouble()),
+                Err(failure) => failures.push(failure),
             }
         }
-        Err(together(troubles))
+        Err(combined(failures))
     }
 
     /// Returns the nodes in the order in which the client tries them.
@@ -272,7 +193,7 @@ impl Client {
     }
 
     /// Makes the next request try another node first.
-    fn turn_from(&self, node: &Url) {
+    fn prefer_next(&self, node: &Url) {
         let next = self
             .addresses
             .iter()
@@ -424,103 +345,22 @@ impl Client {
     }
 }
 
-impl Reply {
-    /// Returns whether the response has a success status.
-    pub fn is_success(&self) -> bool {
-        (200..300).contains(&self.status)
-    }
-
-    /// Reads the body.
-    pub fn read<'a, T: Deserialize<'a>>(&'a self) -> Result<T, VaultFailure> {
-        // The error could show a part of the body.
-        serde_json::from_slice(&self.body).map_err(|_| self.unreadable())
-    }
-
-    /// Returns the error for a response that is not in Vault's format.
-    pub fn unreadable(&self) -> VaultFailure {
-        VaultFailure {
-            cause: Cause::Unreadable,
-            text: format!(
-                "Vault at {} answers {} with a body that is not a Vault response",
-                self.address, self.status
-            ),
-            retry_after: self.retry_after,
-        }
-    }
-
-    /// Classifies the response's error text, which refines its status.
-    pub fn error_hint(&self) -> ErrorHint {
-        ErrorHint::of(&self.errors(self.error_body().as_ref()))
-    }
-
-    fn error_body(&self) -> Option<ErrorBody> {
-        serde_json::from_slice(&self.body).ok()
-    }
-
-    /// Returns the response's errors as one line.
-    fn errors(&self, told: Option<&ErrorBody>) -> String {
-        let Some(told) = told else {
-            return String::new();
-        };
-        let errors = told.errors.join("; ");
-        let words: Vec<&str> = errors.split_whitespace().collect();
-        let errors = words.join(" ").replace("1 error occurred: * ", "");
-        match self.token.as_ref().and_then(|token| token.to_str().ok()) {
-            Some(token) => errors.replace(token, "…"),
-            None => errors,
-        }
-    }
-
-    /// Returns the error for an unsuccessful response.
-    pub fn trouble(&self) -> VaultFailure {
-        let told = self.error_body();
-        let errors = self.errors(told.as_ref());
-        let said = ErrorHint::of(&errors);
-        let is_sealed = told.as_ref().and_then(|told| told.sealed);
-        let is_initialised = told.as_ref().and_then(|told| told.initialized);
-        let address = &self.address;
-        let how = match self.status {
-            472 => "is a disaster-recovery replica, which serves no requests".into(),
-            _ if is_initialised == Some(false) => {
-                "is not initialised: initialise it with `vault operator init`".into()
-            }
-            503 if is_sealed == Some(true) || errors.contains("is sealed") => {
-                "is sealed: unseal it with `vault operator unseal`".into()
-            }
-            _ if said == ErrorHint::NoActiveNode => {
-                "is a standby, and there is no active node".into()
-            }
-            status if told.is_none() => format!("answers {status}, which is not a Vault response"),
-            status if errors.is_empty() => format!("answers {status}"),
-            status => {
-                let errors: String = errors.chars().take(MAX_SAID).collect();
-                format!("answers {status}: {errors}")
-            }
-        };
-        VaultFailure {
-            cause: Cause::Status(self.status, said),
-            text: format!("Vault at {address} {how}"),
-            retry_after: self.retry_after,
-        }
-    }
-}
-
 /// Combines the errors of several nodes. A status from a node takes precedence over failures without a response.
-fn together(troubles: Vec<VaultFailure>) -> VaultFailure {
-    let texts: Vec<&str> = troubles
+fn combined(failures: Vec<VaultFailure>) -> VaultFailure {
+    let texts: Vec<&str> = failures
         .iter()
-        .map(|trouble| trouble.text.as_str())
+        .map(|failure| failure.text.as_str())
         .collect();
     let text = texts.join("; ");
-    let retry_after = troubles
+    let retry_after = failures
         .iter()
-        .filter_map(|trouble| trouble.retry_after)
+        .filter_map(|failure| failure.retry_after)
         .min();
-    let cause = troubles
+    let cause = failures
         .iter()
-        .map(|trouble| trouble.cause)
+        .map(|failure| failure.cause)
         .find(|cause| matches!(cause, Cause::Status(_, _)))
-        .or_else(|| troubles.first().map(|trouble| trouble.cause))
+        .or_else(|| failures.first().map(|failure| failure.cause))
         .unwrap_or(Cause::Connect);
     VaultFailure {
         cause,

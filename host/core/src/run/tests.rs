@@ -7,6 +7,7 @@ use proptest::prelude::*;
 use super::*;
 use crate::backoff::RetryPolicy;
 use crate::configurator::BatchOptions;
+use crate::fault::{Fault, FaultKind, Reaction};
 use crate::fixtures::{
     answered, apply, asks, at, configurator, content, document, get, key, member, post, put, secret,
 };
@@ -14,7 +15,7 @@ use crate::graph::order::Order;
 use crate::handler::{Cause, EventType, HandlerError, ResourceObject};
 use crate::module::RunModule;
 use crate::plan::attempt::{Attempt, AttemptOutcome, StepEnd};
-use crate::plan::{Failure, PlannedAction, PlannedStep};
+use crate::plan::{self, Failure, PlannedAction, PlannedStep};
 use crate::request::{
     BatchErrorStrategy, ExecuteStrategy, KubernetesVerb, OnError, Operation, Request, SecretVerb,
 };

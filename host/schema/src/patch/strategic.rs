@@ -155,7 +155,7 @@ fn merge_list(
     for item in want {
         let Value::Object(fields) = item else {
             return Err(PatchError::Malformed(format!(
-                "a list that merges by {key:?} holds {item}, which is no object"
+                "a list that merges by {key:?} holds {item}, which is not an object"
             )));
         };
         let Some(value) = fields.get(key) else {

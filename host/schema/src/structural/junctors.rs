@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde_json::Value;
 
-use super::{DEPTH_MAX, Reader, is_trivial, join};
+use super::{DEPTH_MAX, Reader, checks::is_trivial, join};
 use crate::{
     FieldError,
     schema::{Kind, Node},

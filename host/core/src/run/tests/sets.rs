@@ -1,7 +1,7 @@
 //! Handlers that return a set.
 
 use super::*;
-use crate::desired::{Content, DesiredEntry};
+use crate::desired::{Content, DesiredEntry, DesiredSet};
 use crate::fixtures::set_options;
 
 pub(super) fn with_sets() -> Configurator {

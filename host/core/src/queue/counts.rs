@@ -1,0 +1,80 @@
+//! Object counts and refused objects, for status and metrics.
+
+use super::Queue;
+use super::slot::Work;
+use crate::plan::Failure;
+use crate::request::ObjectRef;
+use crate::time::Timestamp;
+
+/// Object counts for status and metrics.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Counts {
+    /// Objects that exist.
+    pub objects: usize,
+    /// Objects in a run.
+    pub running: usize,
+    /// Objects that are queued for a run.
+    pub queued: usize,
+    /// Objects that wait for a retry.
+    pub waiting: usize,
+    /// Objects that failed permanently.
+    pub failed: usize,
+    /// Objects that a server has refused temporarily. They are waiting or being retried.
+    pub delayed: usize,
+}
+
+/// An object that a server has refused temporarily.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Delayed<'a> {
+    /// The namespace and name of the object.
+    pub key: &'a ObjectRef,
+    /// The uid of the object.
+    pub uid: &'a str,
+    /// The last refusal.
+    pub failure: &'a Failure,
+    /// The number of consecutive refusals. Refusals consume no attempts.
+    pub refusals: u32,
+    /// The time of the last refusal.
+    pub at: Timestamp,
+}
+
+impl<R> Queue<R> {
+    /// Returns object counts for status and metrics.
+    #[must_use]
+    pub fn counts(&self) -> Counts {
+        let mut counts = Counts::default();
+        for slot in self.slots.values() {
+            counts.objects += usize::from(slot.live.is_some());
+            counts.failed += usize::from(slot.is_given_up);
+            counts.delayed += usize::from(slot.refused().is_some());
+            match slot.work {
+                Work::Idle => {}
+                Work::Queued(_) => counts.queued += 1,
+                Work::Running(_) => counts.running += 1,
+                Work::Delayed(_) | Work::Paused(_) => counts.waiting += 1,
+            }
+        }
+        counts
+    }
+
+    /// Returns the most recently refused objects, up to `most`, with the latest refusal last.
+    #[must_use]
+    pub fn delayed(&self, most: usize) -> Vec<Delayed<'_>> {
+        let slots = self.slots.iter();
+        let mut delayed: Vec<Delayed<'_>> = slots
+            .filter_map(|(key, slot)| {
+                let (uid, refused) = slot.refused()?;
+                Some(Delayed {
+                    key,
+                    uid,
+                    failure: &refused.failure,
+                    refusals: refused.refusals,
+                    at: refused.at,
+                })
+            })
+            .collect();
+        delayed.sort_by_key(|delayed| delayed.at);
+        delayed.drain(..delayed.len().saturating_sub(most));
+        delayed
+    }
+}

@@ -1,0 +1,69 @@
+//! Schedules the run of an object when members of its set change.
+
+use super::slot::Work;
+use super::{Action, AwaitedObjects, MEMBERS_PAUSE, Queue, Ticket};
+use crate::handler::WatchEvent;
+use crate::request::ObjectRef;
+use crate::time::Timestamp;
+
+impl<R> Queue<R> {
+    /// Handles a change to members of the object's set. A run that waits for the members resumes. An object without a run gets one, no
+    /// earlier than [`MEMBERS_PAUSE`] after its last run started. This limits the handler calls that constantly changing members cause. Does
+    /// nothing if the object is running. In that case the caller must call this again after the run ends.
+    ///
+    /// With [`Configurator::reruns_on_member_change`](crate::configurator::Configurator::reruns_on_member_change), a new run replaces
+    /// the one that waits.
+    pub fn on_members(&mut self, key: &ObjectRef, now: Timestamp) -> Vec<Action<R>> {
+        if self.configurator.reruns_on_member_change() {
+            self.supersede_paused_run(key, now);
+        }
+        match self.slots.get(key).map(|slot| slot.work) {
+            None | Some(Work::Running(_)) => {}
+            Some(Work::Paused(ticket)) => self.resume_awaiting(ticket, now),
+            Some(work @ (Work::Idle | Work::Queued(_) | Work::Delayed(_))) => {
+                let mut is_deleting = true;
+                if let Some(live) = self.live_mut(key) {
+                    is_deleting = live.is_deleting;
+                    let event = match is_deleting {
+                        true => WatchEvent::Deleted,
+                        false => WatchEvent::Resync,
+                    };
+                    if !live.deletion_done {
+                        live.pending.get_or_insert(event);
+                    }
+                }
+                match (work, self.members_due(key, now)) {
+                    (Work::Idle, Some(due)) if !is_deleting => self.delay(key, due),
+                    (Work::Delayed(_), Some(_)) if !is_deleting => {}
+                    _ => self.wake(key, now),
+                }
+            }
+        }
+        self.finish_call(now)
+    }
+
+    /// Returns the earliest start of a run that only member changes trigger, or `None` if it may start at once.
+    fn members_due(&self, key: &ObjectRef, now: Timestamp) -> Option<Timestamp> {
+        let slot = self.slots.get(key)?;
+        let [last, _] = slot.began;
+        let due = last?.after(MEMBERS_PAUSE);
+        (due > now).then_some(due)
+    }
+
+    /// Resumes a run that waits for members. Ignores a run that waits for anything else.
+    fn resume_awaiting(&mut self, ticket: Ticket, now: Timestamp) {
+        let Some(paused) = self.paused.get_mut(&ticket) else {
+            return;
+        };
+        if paused.awaits != AwaitedObjects::Members {
+            return;
+        }
+        paused.awaits = AwaitedObjects::None;
+        if let Some(timer) = paused.timer.take() {
+            self.timers.remove(&timer);
+        }
+        let keys: Vec<ObjectRef> = paused.members.iter().map(|one| one.key.clone()).collect();
+        let is_suspect = self.is_suspect(&keys, now);
+        self.lines.push_ready(ticket, is_suspect);
+    }
+}

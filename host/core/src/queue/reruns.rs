@@ -1,0 +1,109 @@
+//! Runs that the caller requests: after new input, for a renewal, or to retry a permanent failure.
+
+use super::slot::{RetryState, Work};
+use super::{Action, AwaitedObjects, Queue};
+use crate::handler::WatchEvent;
+use crate::request::ObjectRef;
+use crate::time::Timestamp;
+
+impl<R> Queue<R> {
+    /// Schedules a run of the object as soon as possible, because it has new input. Does nothing if the object is running. In that case the
+    /// caller must call this again after the run ends.
+    pub fn nudge(&mut self, key: &ObjectRef, now: Timestamp) -> Vec<Action<R>> {
+        let work = self.slots.get(key).map(|slot| slot.work);
+        if let Some(Work::Idle | Work::Delayed(_) | Work::Paused(_)) = work
+            && let Some(live) = self.live_mut(key)
+            && !live.is_deleting
+        {
+            live.pending.get_or_insert(WatchEvent::Resync);
+            if work != Some(Work::Idle) {
+                self.abandon(key, now);
+            }
+            self.wake(key, now);
+        }
+        self.finish_call(now)
+    }
+
+    /// Immediately retries every object that failed permanently, at a person's request.
+    pub fn retry_given_up(&mut self, now: Timestamp) -> Vec<Action<R>> {
+        let given_up: Vec<ObjectRef> = self
+            .slots
+            .iter()
+            .filter(|(_, slot)| slot.is_given_up)
+            .map(|(key, _)| key.clone())
+            .collect();
+        let again = given_up.iter().flat_map(|key| self.retry_now(key, now));
+        again.collect()
+    }
+
+    /// Queues another run for each object whose uid matches `is_selected`, though its content is unchanged. This includes objects that
+    /// failed permanently. Runs that are in progress or paused continue, and the new runs follow them. A run that waits for objects is
+    /// abandoned, because those objects may never become ready.
+    pub fn renew(&mut self, is_selected: impl Fn(&str) -> bool, now: Timestamp) -> Vec<Action<R>> {
+        self.restart_waits(&is_selected, now);
+        let all = self.slots.iter();
+        let all: Vec<(ObjectRef, Work)> = all.map(|(key, slot)| (key.clone(), slot.work)).collect();
+        for (key, work) in all {
+            if let Some(live) = self.live_mut(&key)
+                && !live.is_deleting
+                && is_selected(&live.uid)
+            {
+                match work {
+                    Work::Running(_) | Work::Paused(_) => live.renews = true,
+                    Work::Idle | Work::Queued(_) | Work::Delayed(_) => {
+                        live.vain = RetryState::default();
+                        live.pending.get_or_insert(WatchEvent::Resync);
+                        self.wake(&key, now);
+                    }
+                }
+            }
+        }
+        self.finish_call(now)
+    }
+
+    /// Abandons and restarts the runs of matching objects that wait for other objects. Returns the resulting actions.
+    pub fn renew_waiting(
+        &mut self,
+        is_selected: impl Fn(&str) -> bool,
+        now: Timestamp,
+    ) -> Vec<Action<R>> {
+        self.restart_waits(&is_selected, now);
+        self.finish_call(now)
+    }
+
+    fn restart_waits(&mut self, is_selected: &impl Fn(&str) -> bool, now: Timestamp) {
+        let paused = self.paused.values();
+        let waiting = paused.filter(|paused| paused.awaits != AwaitedObjects::None);
+        let members = waiting.flat_map(|paused| &paused.members);
+        let selected = members.filter(|member| is_selected(&member.uid));
+        let keys: Vec<ObjectRef> = selected.map(|member| member.key.clone()).collect();
+        for key in keys {
+            if let Some(live) = self.live_mut(&key).filter(|live| !live.is_deleting) {
+                live.pending.get_or_insert(WatchEvent::Resync);
+                self.abandon(&key, now);
+                self.wake(&key, now);
+            }
+        }
+    }
+
+    /// Immediately retries this object, at a person's request.
+    fn retry_now(&mut self, key: &ObjectRef, now: Timestamp) -> Vec<Action<R>> {
+        if let Some(live) = self.live_mut(key) {
+            live.vain = RetryState::default();
+            live.completed = None;
+            live.pending = Some(WatchEvent::Resync);
+        }
+        if let Some(slot) = self.slots.get_mut(key) {
+            slot.quiet_until = None;
+        }
+        if self
+            .slots
+            .get(key)
+            .is_some_and(|slot| matches!(slot.work, Work::Delayed(_) | Work::Paused(_)))
+        {
+            self.abandon(key, now);
+        }
+        self.wake(key, now);
+        self.finish_call(now)
+    }
+}

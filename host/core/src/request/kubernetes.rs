@@ -1,0 +1,209 @@
+//! Requests to the Kubernetes API.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::ObjectKey;
+use crate::document::Document;
+
+/// An operation on a Kubernetes object.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum KubernetesVerb {
+    /// Read one object.
+    Get,
+    /// List objects.
+    List,
+    /// Change parts of an object.
+    Patch,
+    /// Delete an object.
+    Delete,
+    /// Create an object.
+    Create,
+    /// Replace a whole object.
+    Replace,
+    /// Server-side apply.
+    Apply,
+}
+
+impl KubernetesVerb {
+    /// Every verb.
+    pub const ALL: [Self; 7] = [
+        Self::Get,
+        Self::List,
+        Self::Patch,
+        Self::Delete,
+        Self::Create,
+        Self::Replace,
+        Self::Apply,
+    ];
+
+    /// Returns the name used in the protocol and in `capabilities`.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Get => "get",
+            Self::List => "list",
+            Self::Patch => "patch",
+            Self::Delete => "delete",
+            Self::Create => "create",
+            Self::Replace => "replace",
+            Self::Apply => "apply",
+        }
+    }
+
+    /// Returns whether the verb may change something.
+    #[must_use]
+    pub const fn is_mutating(self) -> bool {
+        match self {
+            Self::Get | Self::List => false,
+            Self::Patch | Self::Delete | Self::Create | Self::Replace | Self::Apply => true,
+        }
+    }
+}
+
+/// The format of the body of a `patch`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum PatchType {
+    /// RFC 7396.
+    #[default]
+    Merge,
+    /// RFC 6902.
+    Json,
+    /// Kubernetes' strategic merge patch.
+    Strategic,
+}
+
+/// The policy for the objects that a deleted object owns.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum PropagationPolicy {
+    /// Delete the dependents after the owner.
+    #[default]
+    Background,
+    /// Delete the dependents before the owner.
+    Foreground,
+    /// Keep the dependents.
+    Orphan,
+}
+
+/// Values that must match the stored object if they are set. A mismatch fails the request with a conflict.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Precondition {
+    /// The object's uid.
+    pub uid: Option<String>,
+    /// The object's resource version.
+    pub resource_version: Option<String>,
+}
+
+/// A request to the Kubernetes API.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct KubernetesRequest {
+    /// Empty for the core group.
+    pub group: String,
+    /// The version.
+    pub version: String,
+    /// The resource's plural name, lower case.
+    pub plural: String,
+    /// The kind.
+    pub kind: String,
+    /// Empty for a cluster-scoped resource, or to list all namespaces.
+    pub namespace: String,
+    /// Empty for `list`.
+    pub name: String,
+    /// The operation to perform.
+    pub verb: KubernetesVerb,
+    /// The subresource, such as `status` or `scale`.
+    pub subresource: Option<String>,
+    /// For `list`.
+    pub field_selector: Option<String>,
+    /// For `list`.
+    pub label_selector: Option<String>,
+    /// For `patch`, `create`, `replace` and `apply`.
+    pub body: Option<Document>,
+    /// For `patch`.
+    pub patch_type: PatchType,
+    /// For `create`: if the object already exists, succeed and return it.
+    pub precheck_exist: bool,
+    /// For `apply`: take fields from other managers.
+    pub force: bool,
+    /// For `get` and `list`: allow a response from the host's watch cache.
+    pub cached: bool,
+    /// For `delete`.
+    pub propagation_policy: PropagationPolicy,
+    /// For `patch`, `replace`, `apply` and `delete`.
+    pub precondition: Option<Precondition>,
+}
+
+/// Formats the target for people as `plural.group/subresource namespace/name`, omitting empty parts.
+impl fmt::Display for KubernetesRequest {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.is_discovery() {
+            true => write!(f, "the kind {}", self.kind)?,
+            false => f.write_str(&self.plural)?,
+        }
+        if !self.group.is_empty() {
+            write!(f, ".{}", self.group)?;
+        }
+        if let Some(subresource) = &self.subresource {
+            write!(f, "/{subresource}")?;
+        }
+        match (self.namespace.as_str(), self.name.as_str()) {
+            ("", "") => Ok(()),
+            ("", name) => write!(f, " {name}"),
+            (namespace, name) => write!(f, " {namespace}/{name}"),
+        }
+    }
+}
+
+impl KubernetesRequest {
+    /// Returns whether the request looks up a kind: a `get` that names the kind, and neither a plural nor an object.
+    #[must_use]
+    pub fn is_discovery(&self) -> bool {
+        let parts = [&self.plural, &self.namespace, &self.name];
+        self.verb == KubernetesVerb::Get
+            && !self.kind.is_empty()
+            && self.subresource.is_none()
+            && parts.into_iter().all(String::is_empty)
+    }
+
+    /// Creates a request with the protocol's defaults and an empty kind.
+    #[must_use]
+    pub fn new(verb: KubernetesVerb, group: &str, version: &str, plural: &str) -> Self {
+        Self {
+            group: group.into(),
+            version: version.into(),
+            plural: plural.into(),
+            kind: String::new(),
+            namespace: String::new(),
+            name: String::new(),
+            verb,
+            subresource: None,
+            field_selector: None,
+            label_selector: None,
+            body: None,
+            patch_type: PatchType::Merge,
+            precheck_exist: true,
+            force: false,
+            cached: false,
+            propagation_policy: PropagationPolicy::Background,
+            precondition: None,
+        }
+    }
+
+    /// Returns the key of the target object.
+    #[must_use]
+    pub fn object_key(&self) -> ObjectKey {
+        ObjectKey {
+            group: self.group.clone(),
+            version: self.version.clone(),
+            plural: self.plural.clone(),
+            namespace: self.namespace.clone(),
+            name: self.name.clone(),
+        }
+    }
+}

@@ -1,0 +1,98 @@
+//! Continues a run with the results of its requests.
+
+use std::collections::BTreeSet;
+
+use super::set::SetProgress;
+use super::{Departed, Finish, Member, Run, Step, host_failure};
+use crate::fault::{Fault, FaultKind, Reaction};
+use crate::output;
+use crate::plan::{self, Conclusion};
+use crate::request::ObjectRef;
+use crate::result::{RequestResult, ResultEntry};
+use crate::time::Timestamp;
+
+impl Run {
+    /// Continues with the results of the requests. `results` holds one result for each request, in order.
+    pub fn on_results(&mut self, results: Vec<RequestResult>, now: Timestamp) -> Step {
+        let Some(plan) = self.plan.take() else {
+            let fault = Fault::new(FaultKind::ResourceGeneric, "results came without requests");
+            return self.react(host_failure(fault, Reaction::Fail));
+        };
+        // Without a failure, this phase's entry is complete, and its requests are never sent again.
+        if results.iter().any(|result| result.error.is_some()) {
+            plan::keep_successes(&plan, &results, &mut self.kept);
+        }
+        self.waiting = None;
+        self.learn_secrets(&results);
+        if self.pipeline.is_some() {
+            return self.on_reads(&plan, results);
+        }
+        // The next leaf sees errors caught here.
+        let is_last = self.leaf.is_none() && self.position + 1 >= self.phases().len();
+        let mut concluded = plan::conclude(&plan, results, is_last, self.is_batch());
+        self.park_whole_batch(&mut concluded);
+        let leaving: BTreeSet<&ObjectRef> = concluded.charged.keys().collect();
+        let (leavers, members) = std::mem::take(&mut self.members)
+            .into_iter()
+            .partition(|member| leaving.contains(&member.key));
+        self.members = members;
+        let departed: Vec<Member> = leavers;
+        self.departed
+            .extend(departed.into_iter().filter_map(|member| {
+                let failure = concluded.charged.get(&member.key)?.clone();
+                Some(Departed { member, failure })
+            }));
+        let stays = |of: &Option<ObjectRef>| of.as_ref().is_none_or(|of| !leaving.contains(of));
+        self.pending.statuses.retain(|status| stays(&status.of));
+        self.pending.events.retain(|event| stays(&event.of));
+        if self.members.is_empty() {
+            return Step::Finish(Finish::Succeeded);
+        }
+        if concluded.is_incomplete && concluded.failure.is_none() {
+            // The failures belong to other objects, but some requests of the remaining objects were not sent.
+            let failure = concluded.charged.into_values().next();
+            let not_sent = || host_failure(plan::not_sent(""), Reaction::Restart);
+            return Step::Finish(Finish::Split {
+                failure: failure.unwrap_or_else(not_sent),
+            });
+        }
+        if let Some(failure) = concluded.failure {
+            return self.react(failure);
+        }
+        self.tries.refusals = 0;
+        for (_, request) in output::applies_of(&plan) {
+            let phase = self.phase().to_owned();
+            self.applied
+                .insert((request.object_key(), request.subresource.clone()), phase);
+        }
+        self.kept.clear();
+        if let SetProgress::Returned(request) = &self.set {
+            let request = request.clone();
+            self.set = SetProgress::Reconciling(request.clone(), concluded.entries);
+            return Step::Reconcile(request);
+        }
+        self.leave(concluded.entries, now)
+    }
+
+    /// Continues with the next phase, which receives these results.
+    pub(super) fn leave(&mut self, results: Vec<(String, ResultEntry)>, now: Timestamp) -> Step {
+        self.settle_effects();
+        self.position += 1;
+        self.entered = now;
+        self.results = results;
+        self.args = std::mem::take(&mut self.next_args);
+        self.enter()
+    }
+
+    /// Makes the batch wait as a whole if a server temporarily refused every one of its objects.
+    fn park_whole_batch(&self, concluded: &mut Conclusion) {
+        let charged = &mut concluded.charged;
+        let parks = |member: &Member| {
+            let failure = charged.get(&member.key);
+            failure.is_some_and(|failure| failure.reaction == Reaction::Park)
+        };
+        if concluded.failure.is_none() && self.members.iter().all(parks) {
+            concluded.failure = std::mem::take(charged).into_values().next();
+        }
+    }
+}

@@ -1,0 +1,81 @@
+//! The progress of a run with the object's set.
+
+use std::sync::Arc;
+
+use super::{Chain, Pause, Run, SetOutcome, Step};
+use crate::desired::DesiredSet;
+use crate::machine::action::Role;
+use crate::output::SetRule;
+use crate::result::ResultEntry;
+use crate::time::Timestamp;
+
+/// A set that a handler returned.
+#[derive(Debug, Clone, PartialEq)]
+pub struct SetRequest {
+    /// The set, which has not been checked.
+    pub set: DesiredSet,
+    /// The names of the requests and groups of the same output.
+    pub taken: Vec<String>,
+    /// True if the next handler receives the members as results.
+    pub needs_results: bool,
+    /// True if a pipeline stopped before its last step. The set lacks the entries of the skipped steps, so the host deletes no member.
+    pub is_partial: bool,
+}
+
+/// The progress of a run with the object's set.
+#[derive(Debug, Clone, Default)]
+pub(super) enum SetProgress {
+    /// No handler has returned a set.
+    #[default]
+    None,
+    /// The handler of the current phase returned this set. The handler's requests execute first.
+    Returned(Arc<SetRequest>),
+    /// The host is reconciling the members with the set. Also holds the results of the requests.
+    Reconciling(Arc<SetRequest>, Vec<(String, ResultEntry)>),
+    /// The members match the set that the named phase returned. No other phase may return a set.
+    Ready(String),
+    /// All members of a deleted object have been deleted.
+    Dismantled,
+}
+
+impl Run {
+    /// Continues with the outcome of a [`Step::Reconcile`] or a [`Step::Dismantle`]. The handler's statuses and Events are published
+    /// regardless of the outcome.
+    pub fn on_set(&mut self, outcome: SetOutcome, now: Timestamp) -> Step {
+        self.settle_effects();
+        match outcome {
+            SetOutcome::Waiting { wake_at } => Step::Pause(Pause::Members {
+                after: wake_at.map(|at| at.since(now)),
+            }),
+            SetOutcome::Failed(failure) => {
+                self.set = SetProgress::None;
+                self.react(failure)
+            }
+            SetOutcome::Ready(members) => match std::mem::take(&mut self.set) {
+                SetProgress::Reconciling(_, mut results) => {
+                    self.set = SetProgress::Ready(self.phase().to_owned());
+                    self.tries.refusals = 0;
+                    results.extend(members);
+                    self.leave(results, now)
+                }
+                _ => {
+                    self.set = SetProgress::Dismantled;
+                    self.enter()
+                }
+            },
+        }
+    }
+
+    /// Returns the rule that determines whether the handler of the current phase may return a set.
+    pub(super) fn set_rule(&self) -> SetRule<'_> {
+        let leaf = self.leaf.as_ref().map(|leaf| &leaf.entry);
+        match &self.set {
+            SetProgress::Ready(phase) => SetRule::Taken(phase),
+            _ if self.configurator.sets.is_none() => SetRule::Undeclared,
+            _ if self.chain == Chain::Deletion => SetRule::Deletion,
+            _ if leaf.is_some_and(|leaf| leaf.role == Role::Check) => SetRule::Check,
+            _ if leaf.is_some_and(|leaf| leaf.once) => SetRule::Once,
+            _ => SetRule::Allowed,
+        }
+    }
+}

@@ -1,0 +1,61 @@
+//! Errors in creating a Vault client.
+
+use std::path::PathBuf;
+
+/// An error in creating a Vault client.
+#[derive(Debug, thiserror::Error)]
+pub enum VaultError {
+    /// No address is configured.
+    #[error("vault: no address is given; set `addresses`, as in `https://vault.example.com:8200`")]
+    NoAddress,
+    /// An address is invalid.
+    #[error(
+        "vault: {address:?} is not a server address; write it as in `https://vault.example.com:8200`"
+    )]
+    Address {
+        /// The address.
+        address: String,
+    },
+    /// A path is not valid in Vault.
+    #[error(
+        "vault: the {setting} {path:?} is not a valid path: write segments of printable characters, with single slashes between them"
+    )]
+    Path {
+        /// The setting.
+        setting: &'static str,
+        /// Its value.
+        path: String,
+    },
+    /// The namespace is not a valid header value.
+    #[error("vault: the namespace {0:?} cannot be sent in a header")]
+    Namespace(String),
+    /// The credential is missing, or is set both directly and as a file.
+    #[error("vault: give either `{setting}` or `{setting}_file`")]
+    Credential {
+        /// The setting.
+        setting: &'static str,
+    },
+    /// The timeout is zero.
+    #[error("vault: `timeout_seconds` must be at least 1")]
+    Timeout,
+    /// The CA file cannot be read.
+    #[error("vault: the authority {path} cannot be read: {source}", path = path.display())]
+    ReadCa {
+        /// The file.
+        path: PathBuf,
+        /// The operating system's error.
+        source: std::io::Error,
+    },
+    /// The CA file contains no certificate.
+    #[error("vault: the authority {path} holds no certificate in PEM", path = path.display())]
+    Ca {
+        /// The file.
+        path: PathBuf,
+    },
+    /// The HTTP client cannot be created.
+    #[error("vault: cannot create the client: {0}")]
+    Client(#[source] reqwest::Error),
+    /// The operating system provided no random bytes.
+    #[error("vault: {0}")]
+    Random(#[source] configurator_host::sinks::secretstore::KeyError),
+}
