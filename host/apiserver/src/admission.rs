@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use crate::names::{self, fault};
 use crate::object;
 use crate::resource::{NameRule, Resource};
-use crate::server::Inner;
+use crate::state::Inner;
 use crate::status::{Result, Status};
 
 /// A value that only one object may hold: a cluster IP or a node port of a Service.

@@ -6,11 +6,13 @@ use std::sync::Arc;
 use configurator_store::Store;
 use serde_json::{Value, json};
 
+use crate::error::OpenServerError;
 use crate::registry::Registry;
-use crate::server::{Inner, OpenServerError};
+use crate::state::Inner;
 use crate::status::Result;
-use crate::write::{Target, WriteAction};
-use crate::{admission, crd, keys, object, update};
+use crate::target::Target;
+use crate::write::WriteAction;
+use crate::{admission, crd, keys, object};
 
 const NAMESPACES: [&str; 4] = ["default", "kube-node-lease", "kube-public", "kube-system"];
 
@@ -81,7 +83,7 @@ pub(crate) fn own_object(server: &Inner, target: &Target, mut object: Value) -> 
     let namespace = (!target.namespace.is_empty()).then_some(&target.namespace);
     let metadata = json!({
         "name": target.name, "namespace": namespace, "uid": admission::new_uid(server),
-        "creationTimestamp": update::timestamp(server.now()),
+        "creationTimestamp": object::timestamp(server.now()),
     });
     object::set_field(&mut object, "metadata", Some(metadata));
     admission::prepare_create(server, &target.resource, &mut object)?;

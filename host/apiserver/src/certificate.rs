@@ -9,9 +9,9 @@ use rustls::ServerConfig;
 use rustls::pki_types::{PrivateKeyDer, PrivatePkcs8KeyDer};
 use serde::{Deserialize, Serialize};
 
+use crate::error::ServeError;
 use crate::keys;
 use crate::options::ApiServerOptions;
-use crate::serve::ServeError;
 
 /// The CA certificate, CA key and bearer token, which persist across restarts.
 #[derive(Clone, Serialize, Deserialize)]

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::resource::Resource;
+use crate::resource::{EVENTS_GROUP, Resource};
 use crate::{autoscaler, event};
 
 /// Returns whether the resource serves other fields than it stores.
@@ -10,7 +10,7 @@ pub(crate) fn is_converted(resource: &Resource) -> bool {
     resource.custom.is_none()
         && matches!(
             (resource.group.as_str(), resource.version.as_str()),
-            (event::GROUP, _) | (autoscaler::GROUP, "v1")
+            (EVENTS_GROUP, _) | (autoscaler::GROUP, "v1")
         )
 }
 
@@ -23,7 +23,7 @@ pub(crate) fn stored_version(resource: &Resource) -> (&str, &str) {
 pub(crate) fn to_served(resource: &Resource, stored: Value) -> Value {
     match resource.group.as_str() {
         _ if !is_converted(resource) => stored,
-        event::GROUP => event::to_events_group(stored),
+        EVENTS_GROUP => event::to_events_group(stored),
         _ => autoscaler::to_v1(stored),
     }
 }
@@ -31,7 +31,7 @@ pub(crate) fn to_served(resource: &Resource, stored: Value) -> Value {
 pub(crate) fn to_stored(resource: &Resource, served: Value) -> Value {
     match resource.group.as_str() {
         _ if !is_converted(resource) => served,
-        event::GROUP => event::to_core_group(served),
+        EVENTS_GROUP => event::to_core_group(served),
         _ => autoscaler::to_v2(served),
     }
 }

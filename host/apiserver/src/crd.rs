@@ -1,166 +1,18 @@
-//! CustomResourceDefinitions (CRDs): their validation, and the resources that they define.
-
-use std::sync::{Arc, OnceLock};
+//! CustomResourceDefinitions (CRDs): their defaults, status and validation.
 
 use configurator_schema::FieldError;
-use configurator_schema::table::Table;
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
-use crate::object;
-use crate::resource::{Custom, NameRule, Resource, Rules, ScalePaths, SelectableField};
-use crate::server::Inner;
-use crate::update::timestamp;
+use crate::custom_resource::{condition, is_true, text};
+use crate::object::{self, timestamp};
+use crate::resource::Resource;
+use crate::state::Inner;
 
 pub(crate) const STORAGE: &str = "apiextensions.k8s.io/customresourcedefinitions";
 
 /// The finalizer that keeps a CRD until its objects are deleted.
 pub(crate) const CLEANUP: &str = "customresourcecleanup.apiextensions.k8s.io";
-
-/// Returns the resources of an established CRD, one for each served version.
-pub(crate) fn served_resources(definition: &Value) -> Vec<Arc<Resource>> {
-    if !is_true(definition, "Established") {
-        return Vec::new();
-    }
-    let versions = definition
-        .pointer("/spec/versions")
-        .and_then(Value::as_array);
-    let stored = versions
-        .into_iter()
-        .flatten()
-        .find(|version| version.get("storage") == Some(&Value::Bool(true)));
-    let stored = stored
-        .and_then(|version| version.get("name"))
-        .and_then(Value::as_str)
-        .unwrap_or_default();
-    let group = text(definition, "/spec/group");
-    versions
-        .into_iter()
-        .flatten()
-        .filter(|version| version.get("served") == Some(&Value::Bool(true)))
-        .filter_map(|version| served_resource(definition, version, &format!("{group}/{stored}")))
-        .map(Arc::new)
-        .collect()
-}
-
-fn served_resource(
-    definition: &Value,
-    version: &Value,
-    stored_api_version: &str,
-) -> Option<Resource> {
-    let group = text(definition, "/spec/group");
-    let plural = text(definition, "/spec/names/plural");
-    let name = text(version, "/name");
-    let kind = text(definition, "/spec/names/kind");
-    let openapi = version
-        .pointer("/schema/openAPIV3Schema")
-        .cloned()
-        .unwrap_or_else(|| json!({"type": "object", "x-kubernetes-preserve-unknown-fields": true}));
-    // A stored CRD has already been validated.
-    let table = Table::from_crd(version.get("additionalPrinterColumns")).ok()?;
-    let list = |pointer: &str| -> Vec<String> {
-        let values = definition.pointer(pointer).and_then(Value::as_array);
-        values
-            .into_iter()
-            .flatten()
-            .filter_map(Value::as_str)
-            .map(str::to_owned)
-            .collect()
-    };
-    let scale = version
-        .pointer("/subresources/scale")
-        .map(|scale| ScalePaths {
-            spec_replicas: pointer(&text(scale, "/specReplicasPath")),
-            status_replicas: pointer(&text(scale, "/statusReplicasPath")),
-            selector: scale
-                .get("labelSelectorPath")
-                .and_then(Value::as_str)
-                .map(pointer),
-        });
-    let fields = version
-        .get("selectableFields")
-        .and_then(Value::as_array)
-        .into_iter()
-        .flatten()
-        .filter_map(|field| {
-            let path = field.get("jsonPath")?.as_str()?;
-            Some(SelectableField {
-                name: path.trim_start_matches('.').to_owned(),
-                pointer: pointer(path),
-                absent: "",
-            })
-        });
-    let deprecated = version.get("deprecated") == Some(&Value::Bool(true));
-    Some(Resource {
-        list_kind: text(definition, "/spec/names/listKind"),
-        singular: text(definition, "/spec/names/singular"),
-        short_names: list("/spec/names/shortNames"),
-        categories: list("/spec/names/categories"),
-        namespaced: text(definition, "/spec/scope") == "Namespaced",
-        status: version.pointer("/subresources/status").is_some(),
-        scale,
-        storage: Arc::from(format!("{group}/{plural}")),
-        stored_api_version: stored_api_version.to_owned(),
-        rules: Rules {
-            generation: true,
-            create_on_update: false,
-            unconditional_update: false,
-            returns_deleted: false,
-            names: NameRule::Subdomain,
-        },
-        review: false,
-        fields: fields.collect(),
-        custom: Some(Custom {
-            compiled: OnceLock::new(),
-            openapi: Arc::new(openapi),
-            defaults_on_read: version.get("storage") == Some(&Value::Bool(true))
-                && definition.pointer("/metadata/generation") != Some(&json!(1)),
-            table: Arc::new(table),
-            deprecation: deprecated.then(|| {
-                let warning = version.get("deprecationWarning").and_then(Value::as_str);
-                warning.map_or_else(
-                    || format!("{group}/{name} {kind} is deprecated"),
-                    str::to_owned,
-                )
-            }),
-        }),
-        table: OnceLock::new(),
-        group,
-        version: name,
-        kind,
-        plural,
-    })
-}
-
-/// Converts a path such as `.spec.replicas` to a JSON pointer.
-fn pointer(path: &str) -> String {
-    path.split('.')
-        .filter(|part| !part.is_empty())
-        .map(|part| format!("/{}", part.replace('~', "~0").replace('/', "~1")))
-        .collect()
-}
-
-fn text(value: &Value, pointer: &str) -> String {
-    value
-        .pointer(pointer)
-        .and_then(Value::as_str)
-        .unwrap_or_default()
-        .to_owned()
-}
-
-fn condition<'a>(definition: &'a Value, kind: &str) -> Option<&'a Value> {
-    let conditions = definition
-        .pointer("/status/conditions")
-        .and_then(Value::as_array)?;
-    conditions
-        .iter()
-        .find(|condition| condition.get("type").and_then(Value::as_str) == Some(kind))
-}
-
-fn is_true(definition: &Value, kind: &str) -> bool {
-    condition(definition, kind).and_then(|condition| condition.get("status"))
-        == Some(&json!("True"))
-}
 
 /// Sets the defaults, finalizer and status of a new CRD. The CRD is established immediately, without waiting for a controller.
 pub(crate) fn prepare_create(server: &Inner, definition: &mut Value, now: Timestamp) {
@@ -357,48 +209,4 @@ pub(crate) fn validate(
         }
     }
     errors
-}
-
-/// Returns the sort key of a version in discovery: stable before beta before alpha, newer before older.
-pub(crate) fn version_priority(version: &str) -> (u8, u64, u64, std::cmp::Reverse<String>) {
-    let last = || (0, 0, 0, std::cmp::Reverse(version.to_owned()));
-    let Some(rest) = version.strip_prefix('v') else {
-        return last();
-    };
-    let digits = rest.bytes().take_while(u8::is_ascii_digit).count();
-    let (major, tail) = rest.split_at_checked(digits).unwrap_or((rest, ""));
-    let Ok(major) = major.parse() else {
-        return last();
-    };
-    let ranked = |stability: u8, minor: &str| {
-        minor.parse().map_or_else(
-            |_| last(),
-            |minor| (stability, major, minor, std::cmp::Reverse(String::new())),
-        )
-    };
-    match (tail, tail.strip_prefix("beta"), tail.strip_prefix("alpha")) {
-        ("", _, _) => (3, major, 0, std::cmp::Reverse(String::new())),
-        (_, Some(minor), _) => ranked(2, minor),
-        (_, _, Some(minor)) => ranked(1, minor),
-        _ => last(),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn versions_are_ordered_by_stability_and_age() {
-        let mut versions = vec![
-            "foo1", "v1alpha1", "v2", "v1", "v10", "v1beta2", "v1beta10", "bar",
-        ];
-        versions.sort_by_key(|version| std::cmp::Reverse(version_priority(version)));
-        assert_eq!(
-            versions,
-            [
-                "v10", "v2", "v1", "v1beta10", "v1beta2", "v1alpha1", "bar", "foo1"
-            ]
-        );
-    }
 }

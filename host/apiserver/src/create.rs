@@ -7,14 +7,13 @@ use configurator_schema::{FieldError, Reason, builtin_defaults, builtin_validate
 use http::StatusCode;
 use serde_json::{Value, json};
 
-use crate::object;
+use crate::call::{Call, Part, Reply};
 use crate::query::FieldValidation;
-use crate::resource::Resource;
-use crate::server::{Call, Inner, Reply};
+use crate::resource::{EVENTS_GROUP, Resource};
+use crate::state::Inner;
 use crate::status::{Result, Status};
-use crate::update::{self, Part};
 use crate::write::WriteAction;
-use crate::{admission, conversion, crd, event, quota, strict};
+use crate::{admission, conversion, crd, json_body, object, quota, strict};
 
 /// The number of generated names to try.
 const NAMES: usize = 8;
@@ -125,7 +124,7 @@ pub(crate) fn prepare(
     object::set_meta(
         &mut object,
         "creationTimestamp",
-        json!(update::timestamp(call.now())),
+        json!(object::timestamp(call.now())),
     );
     if resource.custom.is_some() || resource.rules.generation {
         object::set_meta(&mut object, "generation", json!(1));
@@ -211,7 +210,7 @@ pub(crate) fn validate(
                 "the stored schema is invalid; update the CustomResourceDefinition",
             )],
         }
-    } else if resource.group == event::GROUP {
+    } else if resource.group == EVENTS_GROUP {
         if old.is_none() && object.get("eventTime").is_none_or(Value::is_null) {
             return vec![FieldError::required("eventTime", "")];
         }
@@ -260,7 +259,7 @@ fn check_kind(resource: &Resource, document: &mut Value) -> Result<()> {
     if resource.custom.is_some() && kind.is_empty() {
         let body = document.to_string();
         let why = format!("Object 'Kind' is missing in '{body}'");
-        return Err(crate::document::unrecognized(
+        return Err(json_body::unrecognized(
             &resource.kind,
             &why,
             body.as_bytes(),
@@ -475,7 +474,7 @@ pub(crate) async fn bind(server: &Arc<Inner>, call: &Call, name: &str) -> Result
             }
             object::child_mut(&mut pod, "spec").insert("nodeName".to_owned(), json!(node));
             let scheduled = json!({
-                "type": "PodScheduled", "status": "True", "lastProbeTime": null, "lastTransitionTime": update::timestamp(call.now())
+                "type": "PodScheduled", "status": "True", "lastProbeTime": null, "lastTransitionTime": object::timestamp(call.now())
             });
             let status = object::child_mut(&mut pod, "status");
             let conditions = status.entry("conditions").or_insert_with(|| json!([]));

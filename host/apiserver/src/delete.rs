@@ -7,15 +7,19 @@ use jiff::Timestamp;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use crate::call::{Call, Reply};
+use crate::json_body::Purpose;
+use crate::object::{self, FOREGROUND, ORPHAN, timestamp};
 use crate::output::ListMeta;
 use crate::query::Query;
+use crate::read;
 use crate::resource::Resource;
 use crate::selector::Selector;
-use crate::server::{Call, Inner, Reply};
+use crate::state::Inner;
 use crate::status::{Result, Status};
-use crate::update::{settle, timestamp};
-use crate::write::{Outcome, Target, WriteAction};
-use crate::{document, keys, object, read};
+use crate::target::Target;
+use crate::update::settle;
+use crate::write::{Outcome, WriteAction};
 
 /// The options of a deletion, from the body or the query parameters.
 #[derive(Debug, Default, Deserialize)]
@@ -76,10 +80,6 @@ impl Propagation {
     }
 }
 
-/// The finalizer that keeps an object until its dependents are deleted.
-pub(crate) const FOREGROUND: &str = "foregroundDeletion";
-/// The finalizer that keeps an object until its dependents are orphaned.
-pub(crate) const ORPHAN: &str = "orphan";
 const JOB_WARNING: &str = "child pods are preserved by default when jobs are deleted; \
     set propagationPolicy=Background to remove them or set propagationPolicy=Orphan to suppress this warning";
 
@@ -95,7 +95,7 @@ impl Deletion {
         let options: DeleteOptions = if call.body.is_empty() {
             DeleteOptions::default()
         } else {
-            let (value, _) = call.body_for(document::Purpose::Options)?;
+            let (value, _) = call.body_for(Purpose::Options)?;
             let text = |field: &str| value.get(field).and_then(Value::as_str).unwrap_or_default();
             if !matches!(text("kind"), "" | "DeleteOptions") {
                 return Err(Status::bad_request(format!(
@@ -105,7 +105,7 @@ impl Deletion {
                 )));
             }
             serde_json::from_value(value).map_err(|error| {
-                Status::bad_request(format!("the body is no DeleteOptions: {error}"))
+                Status::bad_request(format!("the body is not valid DeleteOptions: {error}"))
             })?
         };
         Self::new(call, options)
@@ -377,23 +377,12 @@ pub(crate) async fn collection(server: &Arc<Inner>, call: &Call) -> Result<Reply
         .map(|list| deletion.warn(&call.resource, Reply::ok(list)))
 }
 
-/// Returns the target that a store key refers to.
-pub(crate) fn target_at(server: &Inner, key: &str) -> Option<Target> {
-    let (storage, namespace, name) = keys::parts(key)?;
-    let resource = server.registry().by_storage(storage)?;
-    Some(Target {
-        resource,
-        namespace: namespace.to_owned(),
-        name: name.to_owned(),
-    })
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn a_later_deletion_says_anew_how_dependents_are_treated() {
+    fn a_later_deletion_overrides_the_propagation_policy() {
         let live = json!({"metadata": {"finalizers": ["f", ORPHAN, FOREGROUND]}});
         let check = |propagation: Propagation, expected: &[&str]| {
             assert_eq!(propagation.finalizers(&live), expected);

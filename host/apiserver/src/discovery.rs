@@ -7,12 +7,13 @@ use http::{HeaderMap, Method, Response, StatusCode};
 use serde_json::{Value, json};
 
 use crate::body::ApiBody;
+use crate::call::respond;
 use crate::media;
 use crate::object;
 use crate::registry::Registry;
 use crate::request::ResourcePath;
 use crate::resource::Resource;
-use crate::server::{Inner, respond};
+use crate::state::Inner;
 use crate::status::{Result, Status};
 
 /// The Kubernetes version that this server emulates.

@@ -5,8 +5,8 @@ use http::header::CONTENT_TYPE;
 use serde_json::Value;
 use serde_saphyr::DuplicateKeyPolicy;
 
-use crate::json;
-use crate::protobuf::PROTOBUF;
+use crate::json_body::{self, Purpose, too_deep};
+use crate::media::PROTOBUF;
 use crate::query::FieldValidation;
 use crate::status::{Result, Status};
 use crate::wire;
@@ -23,17 +23,6 @@ pub(crate) fn media_type(headers: &HeaderMap) -> &str {
     }
 }
 
-/// The purpose of a body, which determines the error message if it is rejected.
-#[derive(Debug, Clone, Copy)]
-pub(crate) enum Purpose<'a> {
-    /// An object of this kind.
-    Object(&'a str),
-    Patch,
-    StrategicPatch,
-    /// The options of a deletion.
-    Options,
-}
-
 /// Parses an API document of at most `depth` levels, and returns it with the paths of its duplicate fields. Strict validation rejects YAML
 /// with a duplicate key. Otherwise the last value wins.
 pub(crate) fn parse(
@@ -48,14 +37,14 @@ pub(crate) fn parse(
         | "application/merge-patch+json"
         | "application/json-patch+json"
         | "application/strategic-merge-patch+json" => {
-            return parse_json(body, depth, purpose);
+            return json_body::parse(body, depth, purpose);
         }
         "application/yaml" => parse_yaml(body, depth, validation)?,
         // Server-side apply sends YAML. Nearly all JSON is valid YAML and parses faster, so try JSON first. YAML in braces may also have
         // comments and a trailing comma.
         "application/apply-patch+yaml" => {
             let is_braced = body.iter().find(|byte| !byte.is_ascii_whitespace()) == Some(&b'{');
-            match is_braced.then(|| parse_json(body, depth, purpose)) {
+            match is_braced.then(|| json_body::parse(body, depth, purpose)) {
                 Some(Ok(read)) => return Ok(read),
                 Some(Err(_)) | None => parse_yaml(body, depth, validation)?,
             }
@@ -72,60 +61,6 @@ pub(crate) fn parse(
         }
     };
     Ok((value, Vec::new()))
-}
-
-fn parse_json(body: &[u8], depth: usize, purpose: Purpose<'_>) -> Result<(Value, Vec<String>)> {
-    // Counting is fast, and most bodies have too few brackets to exceed the depth limit.
-    let has_many_brackets = memchr::memchr2_iter(b'{', b'[', body).nth(depth).is_some();
-    if has_many_brackets && depth_of(body) > depth {
-        return Err(too_deep(depth));
-    }
-    let read = json::parse(body).map_err(|why| match purpose {
-        Purpose::Object(kind) => unrecognized(
-            kind,
-            &format!("couldn't get version/kind; json parse error: {why}"),
-            body,
-        ),
-        Purpose::Patch => Status::bad_request(format!("error decoding patch: {why}")),
-        Purpose::StrategicPatch => Status::bad_request(why),
-        Purpose::Options => Status::bad_request(format!(
-            "couldn't get version/kind; json parse error: {why}"
-        )),
-    })?;
-    if let Purpose::Object(kind) = purpose {
-        let found = match &read.0 {
-            Value::Object(_) => return Ok(read),
-            Value::Array(_) => "array",
-            Value::String(_) => "string",
-            Value::Number(_) => "number",
-            Value::Bool(_) => "bool",
-            Value::Null => "null",
-        };
-        const HEAD: &str = r#"struct { APIVersion string "json:\"apiVersion,omitempty\""; Kind string "json:\"kind,omitempty\"" }"#;
-        let why = format!(
-            "couldn't get version/kind; json parse error: json: cannot unmarshal {found} into Go value of type {HEAD}"
-        );
-        return Err(unrecognized(kind, &why, body));
-    }
-    Ok(read)
-}
-
-/// Returns the error for a body that is not an object of this kind. The message quotes the start of the body.
-pub(crate) fn unrecognized(kind: &str, why: &str, body: &[u8]) -> Status {
-    /// The maximum number of body bytes to quote.
-    const SHOWN: usize = 30;
-    let head = body.get(..SHOWN).unwrap_or(body);
-    let mut shown = match body.first() {
-        None => "<empty>".to_owned(),
-        Some(b'{') => String::from_utf8_lossy(head).into_owned(),
-        Some(_) => head.iter().map(|byte| format!("{byte:02x}")).collect(),
-    };
-    if head.len() < body.len() {
-        shown.push_str(" ...");
-    }
-    Status::bad_request(format!(
-        "the object provided is unrecognized (must be of type {kind}): {why} ({shown})"
-    ))
 }
 
 fn parse_yaml(body: &[u8], depth: usize, validation: FieldValidation) -> Result<Value> {
@@ -150,39 +85,6 @@ fn parse_yaml(body: &[u8], depth: usize, validation: FieldValidation) -> Result<
     } else {
         Err(too_deep(depth))
     }
-}
-
-fn too_deep(depth: usize) -> Status {
-    Status::bad_request(format!(
-        "the document is nested too deeply: at most {depth} levels are allowed"
-    ))
-}
-
-/// Returns the nesting depth of a JSON text without parsing it into values.
-fn depth_of(body: &[u8]) -> usize {
-    let (mut depth, mut deepest) = (0usize, 0usize);
-    let (mut in_string, mut escaped) = (false, false);
-    for &byte in body {
-        if in_string {
-            match byte {
-                _ if escaped => escaped = false,
-                b'\\' => escaped = true,
-                b'"' => in_string = false,
-                _ => {}
-            }
-            continue;
-        }
-        match byte {
-            b'"' => in_string = true,
-            b'{' | b'[' => {
-                depth += 1;
-                deepest = deepest.max(depth);
-            }
-            b'}' | b']' => depth = depth.saturating_sub(1),
-            _ => {}
-        }
-    }
-    deepest
 }
 
 /// Returns whether a value is at most `left` levels deep.

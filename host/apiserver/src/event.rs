@@ -13,9 +13,6 @@ use crate::{keys, object::stored_revision};
 /// The storage name of events. They are stored with the field names of the core group.
 pub(crate) const STORAGE: &str = "/events";
 
-/// The other group that serves events.
-pub(crate) const GROUP: &str = "events.k8s.io";
-
 /// Pairs of field names: the name in the core group, and the name in `events.k8s.io`.
 const WORDS: [(&str, &str); 6] = [
     ("involvedObject", "regarding"),
@@ -117,7 +114,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn events_keep_their_content_in_both_words() {
+    fn events_keep_their_content_in_both_groups() {
         let event = json!({
             "apiVersion": "events.k8s.io/v1", "kind": "Event", "metadata": {"name": "a"}, "regarding": {"kind": "Pod"}, "note": "n",
             "reportingController": "c", "eventTime": "t", "action": "x", "deprecatedCount": 3,

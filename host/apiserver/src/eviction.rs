@@ -5,13 +5,14 @@ use std::sync::Arc;
 use http::StatusCode;
 use serde_json::{Value, json};
 
+use crate::call::{Call, Reply};
 use crate::delete::{Deletion, delete};
-use crate::object::{self, SelectableFields};
+use crate::object::{self, SelectableFields, timestamp};
 use crate::scale::selector_text;
-use crate::server::{Call, Inner, Reply};
+use crate::state::Inner;
 use crate::status::{Result, Status};
-use crate::update::timestamp;
-use crate::write::{Target, WriteAction};
+use crate::target::Target;
+use crate::write::WriteAction;
 use crate::{create, labels, read};
 
 /// The retry delay for clients while the status of a budget is out of date.

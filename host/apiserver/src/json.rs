@@ -336,7 +336,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_told_as_by_a_kubernetes_server() {
+    fn syntax_errors_match_those_of_a_kubernetes_server() {
         check("", expect!["unexpected end of JSON input"]);
         check(
             "{x",
@@ -370,7 +370,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_there_twice_is_found() {
+    fn duplicate_fields_are_detected() {
         check(
             r#"{"a":{"b":1,"b":2},"c":[{"d":1,"d":1}]}"#,
             expect![[r#"{"a":{"b":2},"c":[{"d":1}]} ["a.b", "c[0].d"]"#]],

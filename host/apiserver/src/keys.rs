@@ -49,7 +49,7 @@ pub(crate) fn claim(kind: &str, value: &str) -> String {
 }
 
 /// The key prefix of the garbage collector's cleanup tasks, which survive a restart.
-pub(crate) const CHORES: &str = "x/chore/";
+pub(crate) const CLEANUP_TASKS: &str = "x/chore/";
 
 /// The certificate authority and the key of the served API.
 pub(crate) const CERTIFICATES: &str = "x/certificates";

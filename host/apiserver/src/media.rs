@@ -3,9 +3,10 @@
 use http::HeaderMap;
 use http::header::ACCEPT;
 
-use crate::protobuf::PROTOBUF;
 use crate::status::{Result, Status};
 
+/// The media type of documents in protobuf.
+pub(crate) const PROTOBUF: &str = "application/vnd.kubernetes.protobuf";
 /// The media type of OpenAPI v2 in protobuf.
 pub(crate) const OPENAPI_PROTOBUF: &str =
     "application/com.github.proto-openapi.spec.v2.v1.0+protobuf";

@@ -8,48 +8,31 @@ use serde_json::{Value, json};
 
 use crate::bootstrap::own_object;
 use crate::certificate::Identity;
-use crate::delete::target_at;
-use crate::garbage::enqueue_cleanup;
-use crate::server::Inner;
+use crate::cleanup::{self, ROOT_CA, SERVICE_ACCOUNT};
+use crate::state::Inner;
 use crate::status::{Result, Status};
-use crate::write::{Target, WriteAction};
+use crate::target::target_at;
+use crate::write::WriteAction;
 use crate::{keys, object};
 
-const SERVICE_ACCOUNT: &str = "default";
-const ROOT_CA: &str = "kube-root-ca.crt";
 /// The storage names of the kinds.
 const NAMESPACES: &str = "/namespaces";
 const SERVICE_ACCOUNTS: &str = "/serviceaccounts";
 const CONFIG_MAPS: &str = "/configmaps";
 
-pub(crate) fn task_key(namespace: &str) -> String {
-    format!("defaults {namespace}")
-}
-
-/// Returns the task to queue if a namespace was created, or if one of its default objects was changed or deleted.
-pub(crate) fn chore_of(target: &Target, is_new: bool, is_removed: bool) -> Option<String> {
-    let resource = &target.resource;
-    if resource.is("", "namespaces") {
-        return (is_new && !is_removed).then(|| task_key(&target.name));
-    }
-    let is_default = resource.is("", "serviceaccounts") && target.name == SERVICE_ACCOUNT
-        || resource.is("", "configmaps") && target.name == ROOT_CA;
-    (is_default && !is_new).then(|| task_key(&target.namespace))
-}
-
 /// Queues the task for every namespace, because namespaces may have been created before the option was enabled.
-pub(crate) async fn order_all(server: &Inner) -> Result<()> {
-    let mut chores = Vec::new();
+pub(crate) async fn enqueue_all(server: &Inner) -> Result<()> {
+    let mut tasks = Vec::new();
     server.store.read(|state| {
         let prefix = keys::resource_prefix(NAMESPACES);
         state.scan(prefix.as_bytes(), None, &mut |key, _| {
             if let Some((_, name)) = keys::namespace_and_name(key) {
-                chores.push(task_key(name));
+                tasks.push(cleanup::defaults_task(name));
             }
             ControlFlow::Continue(())
         })
     })??;
-    enqueue_cleanup(server, chores).await
+    cleanup::enqueue(server, tasks).await
 }
 
 /// Creates the missing defaults of a namespace, unless it is terminating.

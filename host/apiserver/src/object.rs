@@ -1,12 +1,18 @@
 //! Access to the metadata of objects, and their stored form.
 
 use bytes::Bytes;
+use jiff::Timestamp;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
 use crate::resource::Resource;
 use crate::status::{Result, Status};
 use crate::stored_labels;
+
+/// The finalizer that keeps an object until its dependents are deleted.
+pub(crate) const FOREGROUND: &str = "foregroundDeletion";
+/// The finalizer that keeps an object until its dependents are orphaned.
+pub(crate) const ORPHAN: &str = "orphan";
 
 /// A stored object, parsed.
 #[derive(Debug, Clone)]
@@ -65,6 +71,13 @@ pub(crate) fn uid(object: &Value) -> &str {
 
 pub(crate) fn is_terminating(object: &Value) -> bool {
     !meta(object, "deletionTimestamp").is_empty()
+}
+
+/// Formats a timestamp as the API does, in whole seconds.
+pub(crate) fn timestamp(now: Timestamp) -> String {
+    Timestamp::from_second(now.as_second())
+        .unwrap_or(now)
+        .to_string()
 }
 
 /// Returns the metadata. Creates it if it is absent or malformed.

@@ -1,8 +1,5 @@
 //! `/openapi/v2` and `/openapi/v3`: the schemas, as kubectl reads them to explain, to patch and to print.
 
-use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
-
 use bytes::Bytes;
 use configurator_schema::openapi;
 use http::{HeaderMap, Response, StatusCode};
@@ -10,45 +7,15 @@ use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
 use crate::body::ApiBody;
+use crate::call::respond;
 use crate::media;
 use crate::output::encode;
 use crate::registry::Registry;
-use crate::server::{Inner, respond};
+use crate::state::Inner;
 use crate::status::{Result, Status};
 use crate::wire;
 
 const JSON: &str = "application/json";
-
-/// A cache of the encoded documents, which are slow to build.
-#[derive(Default)]
-pub(crate) struct Cache(Mutex<BTreeMap<String, Bytes>>);
-
-impl Cache {
-    /// Clears the cache after the resources have changed.
-    pub(crate) fn forget(&self) {
-        self.0
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .clear();
-    }
-
-    fn get(&self, key: &str, make: impl FnOnce() -> Result<Bytes>) -> Result<Bytes> {
-        if let Some(bytes) = self
-            .0
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .get(key)
-        {
-            return Ok(bytes.clone());
-        }
-        let bytes = make()?;
-        self.0
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .insert(key.to_owned(), bytes.clone());
-        Ok(bytes)
-    }
-}
 
 pub(crate) fn answer(server: &Inner, path: &str, headers: &HeaderMap) -> Result<Response<ApiBody>> {
     let registry = server.registry();

@@ -8,13 +8,14 @@ use configurator_schema::{FieldError, patch as patches};
 use http::StatusCode;
 use serde_json::{Value, json};
 
+use crate::call::{Call, Part, Reply};
 use crate::create::{self, WriteKind};
+use crate::json_body::Purpose;
 use crate::object::{self, Live};
-use crate::server::{Call, Inner, Reply};
+use crate::state::Inner;
 use crate::status::{Result, Status};
-use crate::update::{self, Part};
 use crate::write::WriteAction;
-use crate::{conversion, document};
+use crate::{conversion, update};
 
 pub(crate) async fn patch(
     server: &Arc<Inner>,
@@ -32,9 +33,9 @@ pub(crate) async fn patch(
         _ => return Err(unsupported(call)),
     };
     let (document, repeated) = call.body_for(if kind == Kind::Strategic {
-        document::Purpose::StrategicPatch
+        Purpose::StrategicPatch
     } else {
-        document::Purpose::Patch
+        Purpose::Patch
     })?;
     if call.query.force.is_some() {
         let error = FieldError::forbidden("force", "may not be specified for non-apply patch");
@@ -64,11 +65,7 @@ pub(crate) async fn patch(
             update::change(server, call, live, wanted, part, WriteKind::Update)
         })
         .await?;
-    Ok(Reply {
-        code: StatusCode::OK,
-        body: call.output.one(&call.resource, &outcome.object)?.into(),
-        warnings,
-    })
+    update::reply(call, &outcome, warnings)
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -86,7 +83,7 @@ fn patched(
     warnings: &mut Vec<String>,
 ) -> Result<Value> {
     let mut object = merged(call, live, kind, patch)?;
-    check_identity(live, &object)?;
+    update::check_name(&object, object::name(&live.value))?;
     // The stored form of a built-in kind is decoded already, so its large parts are skipped unless the patch changed them.
     let is_decoded = call.resource.custom.is_none() && !conversion::is_converted(&call.resource);
     let unchanged = is_decoded.then(|| Unchanged::take(&mut object, &live.value));
@@ -264,19 +261,6 @@ fn as_served(call: &Call, stored: &Value) -> Value {
     object
 }
 
-fn check_identity(live: &Live, object: &Value) -> Result<()> {
-    let name = object::name(&live.value);
-    match object::name(object) {
-        given if given == name => Ok(()),
-        "" => Err(Status::bad_request(format!(
-            "the name of the object ({name} based on URL) was undeterminable: name must be provided"
-        ))),
-        given => Err(Status::bad_request(format!(
-            "the name of the object ({given}) does not match the name on the URL ({name})"
-        ))),
-    }
-}
-
 /// Handles a server-side apply. The body is the complete desired state of this manager.
 async fn apply(server: &Arc<Inner>, call: &Call, name: &str, part: Part) -> Result<Reply> {
     if call.query.field_manager.is_none() {
@@ -295,19 +279,7 @@ async fn apply(server: &Arc<Inner>, call: &Call, name: &str, part: Part) -> Resu
         object::name(&document)
     );
     let config = create::decode_applied(call, document)?;
-    match object::name(&config) {
-        "" => {
-            return Err(Status::bad_request(format!(
-                "the name of the object ({name} based on URL) was undeterminable: name must be provided"
-            )));
-        }
-        given if given != name => {
-            return Err(Status::bad_request(format!(
-                "the name of the object ({given}) does not match the name on the URL ({name})"
-            )));
-        }
-        _ => {}
-    }
+    update::check_name(&config, name)?;
     if object::at(&config, "/metadata/managedFields")
         .is_some_and(|fields| !fields.is_null() && *fields != json!([]))
     {
@@ -367,16 +339,7 @@ async fn apply(server: &Arc<Inner>, call: &Call, name: &str, part: Part) -> Resu
     let outcome = server
         .commit(&call.target(name), call.query.dry_run, compute)
         .await?;
-    let code = if outcome.created {
-        StatusCode::CREATED
-    } else {
-        StatusCode::OK
-    };
-    Ok(Reply {
-        code,
-        body: call.output.one(&call.resource, &outcome.object)?.into(),
-        warnings: Vec::new(),
-    })
+    update::reply(call, &outcome, Vec::new())
 }
 
 /// Restricts an applied configuration to the requested part. The main path ignores the status, and the status path ignores everything else.

@@ -6,12 +6,11 @@ use http::header::CONTENT_TYPE;
 use http::{HeaderValue, Response};
 
 use crate::body::ApiBody;
-use crate::server::Inner;
+use crate::media::PROTOBUF;
+use crate::state::Inner;
 use crate::status::{Result, Status};
 use crate::wire;
 
-/// The media type of documents in protobuf.
-pub(crate) const PROTOBUF: &str = "application/vnd.kubernetes.protobuf";
 /// The media type of a watch in protobuf.
 pub(crate) const PROTOBUF_WATCH: &str = "application/vnd.kubernetes.protobuf;stream=watch";
 

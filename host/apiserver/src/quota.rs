@@ -8,7 +8,8 @@ use configurator_schema::quantity::Quantity;
 use http::StatusCode;
 use serde_json::{Value, json};
 
-use crate::server::{Call, Inner};
+use crate::call::Call;
+use crate::state::Inner;
 use crate::status::{Result, Status};
 use crate::write::WriteAction;
 use crate::{object, read};

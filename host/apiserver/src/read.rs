@@ -11,6 +11,7 @@ use configurator_store::Read;
 use http::StatusCode;
 use serde_json::{Value, json};
 
+use crate::call::Call;
 use crate::continuation::Continuation;
 use crate::history::ChangeKind;
 use crate::keys;
@@ -21,9 +22,9 @@ use crate::query::Query;
 use crate::request::ResourcePath;
 use crate::resource::Resource;
 use crate::selector::Selector;
-use crate::server::{Call, Inner};
+use crate::state::Inner;
 use crate::status::{Result, Status};
-use crate::write::Target;
+use crate::target::Target;
 
 /// Returns one object in its stored form.
 pub(crate) fn one(

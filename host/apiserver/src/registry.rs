@@ -6,7 +6,7 @@ use std::sync::Arc;
 use serde_json::Value;
 
 use crate::resource::Resource;
-use crate::{builtin, crd, object};
+use crate::{builtin, custom_resource, object};
 
 /// An immutable set of resources. Each change of a CRD creates a new set.
 #[derive(Debug)]
@@ -45,7 +45,7 @@ impl Registry {
     pub(crate) fn with_definition(&self, definition: &Value) -> Self {
         let mut custom = self.custom.clone();
         let name = object::name(definition).to_owned();
-        let resources = crd::served_resources(definition);
+        let resources = custom_resource::served_resources(definition);
         if resources.is_empty() {
             custom.remove(&name);
         } else {
@@ -115,7 +115,7 @@ impl Registry {
             }
         }
         for (_, versions) in &mut groups {
-            versions.sort_by_key(|version| std::cmp::Reverse(crd::version_priority(version)));
+            versions.sort_by_key(|version| std::cmp::Reverse(version_priority(version)));
         }
         groups
     }
@@ -141,5 +141,49 @@ impl Registry {
             .filter(move |(name, _)| *name != except)
             .flat_map(|(_, resources)| resources)
             .filter(move |r| r.group == group)
+    }
+}
+
+/// Returns the sort key of a version in discovery: stable before beta before alpha, newer before older.
+fn version_priority(version: &str) -> (u8, u64, u64, std::cmp::Reverse<String>) {
+    let last = || (0, 0, 0, std::cmp::Reverse(version.to_owned()));
+    let Some(rest) = version.strip_prefix('v') else {
+        return last();
+    };
+    let digits = rest.bytes().take_while(u8::is_ascii_digit).count();
+    let (major, tail) = rest.split_at_checked(digits).unwrap_or((rest, ""));
+    let Ok(major) = major.parse() else {
+        return last();
+    };
+    let ranked = |stability: u8, minor: &str| {
+        minor.parse().map_or_else(
+            |_| last(),
+            |minor| (stability, major, minor, std::cmp::Reverse(String::new())),
+        )
+    };
+    match (tail, tail.strip_prefix("beta"), tail.strip_prefix("alpha")) {
+        ("", _, _) => (3, major, 0, std::cmp::Reverse(String::new())),
+        (_, Some(minor), _) => ranked(2, minor),
+        (_, _, Some(minor)) => ranked(1, minor),
+        _ => last(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn versions_are_ordered_by_stability_and_age() {
+        let mut versions = vec![
+            "foo1", "v1alpha1", "v2", "v1", "v10", "v1beta2", "v1beta10", "bar",
+        ];
+        versions.sort_by_key(|version| std::cmp::Reverse(version_priority(version)));
+        assert_eq!(
+            versions,
+            [
+                "v10", "v2", "v1", "v1beta10", "v1beta2", "v1alpha1", "bar", "foo1"
+            ]
+        );
     }
 }

@@ -6,6 +6,9 @@ use configurator_schema::Schema;
 use configurator_schema::table::Table;
 use serde_json::Value;
 
+/// The second group that serves events, besides the core group.
+pub(crate) const EVENTS_GROUP: &str = "events.k8s.io";
+
 /// A resource in one version.
 #[derive(Debug)]
 pub(crate) struct Resource {

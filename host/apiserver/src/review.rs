@@ -3,9 +3,9 @@
 use http::{HeaderMap, StatusCode};
 use serde_json::{Value, json};
 
+use crate::call::{Call, Reply};
 use crate::media::Form;
 use crate::object;
-use crate::server::{Call, Reply};
 use crate::status::{Result, Status};
 
 pub(crate) fn create(call: &Call, headers: &HeaderMap) -> Result<Reply> {

@@ -6,13 +6,14 @@ use configurator_schema::{FieldError, patch as patches};
 use http::{Method, StatusCode};
 use serde_json::{Value, json};
 
+use crate::call::{Call, Part, Reply};
 use crate::create::WriteKind;
+use crate::json_body::Purpose;
 use crate::object::{self, Live};
 use crate::resource::{Resource, ScalePaths};
-use crate::server::{Call, Inner, Reply};
+use crate::state::Inner;
 use crate::status::{Result, Status};
-use crate::update::{self, Part};
-use crate::{document, read};
+use crate::{read, update};
 
 pub(crate) async fn answer(
     server: &Arc<Inner>,
@@ -31,9 +32,9 @@ pub(crate) async fn answer(
         return Err(Status::method_not_allowed());
     }
     let purpose = if *method == Method::PUT {
-        document::Purpose::Object("Scale")
+        Purpose::Object("Scale")
     } else {
-        document::Purpose::Patch
+        Purpose::Patch
     };
     let (document, _) = call.body_for(purpose)?;
     let outcome = server

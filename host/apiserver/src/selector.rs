@@ -247,7 +247,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_text_is_an_answer(labels in ".{0,40}", fields in ".{0,40}") {
+        fn arbitrary_text_does_not_panic(labels in ".{0,40}", fields in ".{0,40}") {
             let _ = Selector::parse(&labels, &fields, &pods());
         }
     }

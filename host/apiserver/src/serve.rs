@@ -9,7 +9,6 @@ use std::time::Duration;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
-use configurator_store::StoreError;
 use futures::future::{self, BoxFuture};
 use futures::{FutureExt as _, TryFutureExt as _};
 use http::header::AUTHORIZATION;
@@ -26,9 +25,11 @@ use tokio::sync::Semaphore;
 use tokio_rustls::TlsAcceptor;
 use tower::{BoxError, Service};
 
+use crate::call::refuse;
 use crate::certificate::Identity;
+use crate::error::ServeError;
 use crate::options::ApiServerOptions;
-use crate::server::{ApiServer, refuse};
+use crate::server::ApiServer;
 use crate::status::Status;
 
 /// The paths that the embedded API serves without a token.
@@ -73,39 +74,6 @@ impl ServedAt {
             STANDARD.encode(&self.ca_pem),
             serde_json::Value::from(self.token.as_str())
         )
-    }
-}
-
-/// Why the API could not be served.
-#[derive(Debug, thiserror::Error)]
-pub enum ServeError {
-    /// The address can be reached from other machines.
-    #[error(
-        "{0} is no loopback address. The embedded API is only for this machine: use 127.0.0.1 or [::1]"
-    )]
-    NotLoopback(SocketAddr),
-    /// Another program is listening on the port.
-    #[error("port {port} of {ip} is in use by another program. Stop it, or choose another port", port = .0.port(), ip = .0.ip())]
-    PortInUse(SocketAddr),
-    /// The operating system refused to listen.
-    #[error("cannot listen on {addr}: {source}")]
-    Listen {
-        /// The address.
-        addr: SocketAddr,
-        /// The error from the operating system.
-        source: io::Error,
-    },
-    /// The certificate could not be created or read.
-    #[error("the certificate of the API cannot be used: {0}")]
-    Certificate(String),
-    /// The store could not be read or written.
-    #[error(transparent)]
-    Store(#[from] StoreError),
-}
-
-impl From<rcgen::Error> for ServeError {
-    fn from(error: rcgen::Error) -> Self {
-        Self::Certificate(error.to_string())
     }
 }
 

@@ -1,26 +1,23 @@
-//! The state of the server, and the dispatch of requests to their verbs.
+//! Opens the server, and routes requests to their verbs.
 
 use std::convert::Infallible;
 use std::future::Future;
 use std::pin::Pin;
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use bytes::Bytes;
-use configurator_background::work::{Background, LARGE};
-use configurator_store::{Store, StoreError};
+use configurator_background::work::LARGE;
+use configurator_store::Store;
 use futures::StreamExt as _;
-use http::header::{CONTENT_TYPE, RETRY_AFTER, USER_AGENT, WARNING};
-use http::{HeaderMap, HeaderValue, Method, Request, Response, StatusCode};
+use http::header::USER_AGENT;
+use http::{HeaderMap, Method, Request, Response, StatusCode};
 use http_body::Body;
 use http_body_util::{BodyExt, Limited};
-use jiff::Timestamp;
-use serde_json::Value;
-use tokio::sync::{Notify, Semaphore, watch};
 
 use crate::body::ApiBody;
-use crate::event::EventLimit;
-use crate::history::History;
+use crate::call::{Call, Part, Reply, refuse, respond};
+use crate::error::OpenServerError;
 use crate::media::{self, Accepted, Encoding};
 use crate::options::ApiServerOptions;
 use crate::output::{Include, Output};
@@ -30,11 +27,11 @@ use crate::query::Query;
 use crate::registry::Registry;
 use crate::request::ResourcePath;
 use crate::resource::Resource;
+use crate::state::Inner;
 use crate::status::{Result, Status};
-use crate::write::Target;
 use crate::{
-    bootstrap, create, delete, discovery, document, garbage, namespace_defaults, openapi, patch,
-    read, review, scale, update, watch as watches,
+    bootstrap, create, delete, discovery, document, garbage, namespace_defaults, patch, read,
+    review, scale, update, watch,
 };
 
 /// The embedded API server. Clones share the same server.
@@ -43,45 +40,6 @@ use crate::{
 #[derive(Clone)]
 pub struct ApiServer {
     pub(crate) inner: Arc<Inner>,
-}
-
-/// Why a server could not be opened.
-#[derive(Debug, thiserror::Error)]
-pub enum OpenServerError {
-    /// The API to fork keeps its objects in a file.
-    #[error("only an API in memory can be forked")]
-    NotInMemory,
-    /// The store could not be read or written.
-    #[error(transparent)]
-    Store(#[from] StoreError),
-    /// The store contains data that is not an object of this API.
-    #[error(
-        "the store holds something that is no object of the API: {0}. Restore the file from a copy, or move it away to start with an empty one"
-    )]
-    Damaged(String),
-}
-
-pub(crate) struct Inner {
-    pub(crate) store: Store,
-    pub(crate) options: ApiServerOptions,
-    registry: RwLock<Arc<Registry>>,
-    pub(crate) history: History,
-    pub(crate) watches: Arc<Semaphore>,
-    pub(crate) events: EventLimit,
-    /// Wakes the garbage collector.
-    pub(crate) collector: Arc<Notify>,
-    /// Ends the watches when the server stops.
-    pub(crate) stopping: watch::Sender<bool>,
-    pub(crate) openapi: openapi::Cache,
-    /// Encodes large lists.
-    pub(crate) background: Background,
-}
-
-impl Drop for Inner {
-    fn drop(&mut self) {
-        // The collector holds only a weak reference. Wake it, so that it sees that the server was dropped and exits.
-        self.collector.notify_one();
-    }
 }
 
 impl ApiServer {
@@ -116,32 +74,12 @@ impl ApiServer {
         registry: Arc<Registry>,
         options: ApiServerOptions,
     ) -> Result<Self, OpenServerError> {
-        let events = EventLimit::read(&store, options.events)?;
-        let inner = Arc::new(Inner {
-            history: History::new(
-                store.revision()?,
-                options.history_events,
-                options.history_bytes,
-            ),
-            watches: Arc::new(Semaphore::new(options.watches)),
-            registry: RwLock::new(registry),
-            events,
-            collector: Arc::new(Notify::new()),
-            stopping: watch::Sender::new(false),
-            openapi: openapi::Cache::default(),
-            // A store in memory runs everything on the caller's thread.
-            background: match store.is_in_memory() {
-                true => Background::inline(),
-                false => options.background.clone(),
-            },
-            store,
-            options,
-        });
+        let inner = Arc::new(Inner::new(store, registry, options)?);
         bootstrap::namespaces(&inner)
             .await
             .map_err(|status| OpenServerError::Damaged(status.message))?;
         if inner.options.namespace_defaults {
-            namespace_defaults::order_all(&inner)
+            namespace_defaults::enqueue_all(&inner)
                 .await
                 .map_err(|status| OpenServerError::Damaged(status.message))?;
         }
@@ -217,148 +155,6 @@ where
     }
 }
 
-impl Inner {
-    pub(crate) fn registry(&self) -> Arc<Registry> {
-        Arc::clone(&self.registry.read().unwrap_or_else(PoisonError::into_inner))
-    }
-
-    pub(crate) fn change_registry(&self, change: impl FnOnce(&Registry) -> Registry) {
-        let mut registry = self
-            .registry
-            .write()
-            .unwrap_or_else(PoisonError::into_inner);
-        *registry = Arc::new(change(&registry));
-        self.openapi.forget();
-    }
-
-    pub(crate) fn now(&self) -> Timestamp {
-        (self.options.clock)()
-    }
-}
-
-/// A request to one resource, with the data that all verbs need.
-#[derive(Debug)]
-pub(crate) struct Call {
-    pub(crate) resource: Arc<Resource>,
-    pub(crate) path: ResourcePath,
-    pub(crate) query: Query,
-    pub(crate) output: Output,
-    /// The field manager to record in the managed fields.
-    pub(crate) manager: String,
-    pub(crate) media: String,
-    pub(crate) is_patch: bool,
-    pub(crate) body: Bytes,
-    pub(crate) depth: usize,
-}
-
-impl Call {
-    pub(crate) fn target(&self, name: &str) -> Target {
-        Target {
-            resource: Arc::clone(&self.resource),
-            namespace: self.path.namespace.clone().unwrap_or_default(),
-            name: name.to_owned(),
-        }
-    }
-
-    /// Parses the body as an object. Also returns the paths of its duplicate fields.
-    pub(crate) fn document(&self) -> Result<(Value, Vec<String>)> {
-        self.body_for(document::Purpose::Object(&self.resource.kind))
-    }
-
-    /// Parses the body for the given purpose.
-    pub(crate) fn body_for(&self, purpose: document::Purpose<'_>) -> Result<(Value, Vec<String>)> {
-        document::parse(
-            &self.media,
-            &self.body,
-            self.depth,
-            purpose,
-            self.query.field_validation,
-        )
-    }
-
-    pub(crate) fn now(&self) -> Timestamp {
-        self.output.now
-    }
-}
-
-/// The response of a verb's handler.
-#[derive(Debug)]
-pub(crate) struct Reply {
-    pub(crate) code: StatusCode,
-    pub(crate) body: Pieces,
-    pub(crate) warnings: Vec<String>,
-}
-
-impl Reply {
-    pub(crate) fn ok(body: impl Into<Pieces>) -> Self {
-        Self {
-            code: StatusCode::OK,
-            body: body.into(),
-            warnings: Vec::new(),
-        }
-    }
-
-    pub(crate) fn value(value: &Value) -> Result<Self> {
-        crate::output::encode(value).map(Self::ok)
-    }
-
-    fn into_response(self) -> Response<ApiBody> {
-        let mut response = respond(self.code, "application/json", self.body);
-        for warning in self.warnings {
-            let mut text = String::with_capacity(warning.len());
-            for character in warning.chars() {
-                match character {
-                    '"' | '\\' => text.extend(['\\', character]),
-                    control if control.is_control() => text.push(' '),
-                    plain => text.push(plain),
-                }
-            }
-            if let Ok(value) = HeaderValue::from_str(&format!("299 - \"{text}\"")) {
-                response.headers_mut().append(WARNING, value);
-            }
-        }
-        response
-    }
-}
-
-pub(crate) fn respond(
-    code: StatusCode,
-    media: &'static str,
-    body: impl Into<Pieces>,
-) -> Response<ApiBody> {
-    let mut response = Response::new(ApiBody::whole(body));
-    *response.status_mut() = code;
-    response
-        .headers_mut()
-        .insert(CONTENT_TYPE, HeaderValue::from_static(media));
-    response.headers_mut().insert(
-        http::header::CACHE_CONTROL,
-        HeaderValue::from_static("no-cache, private"),
-    );
-    response
-}
-
-pub(crate) fn refuse(status: &Status) -> Response<ApiBody> {
-    if status.is_text {
-        return respond(
-            status.code,
-            "text/plain; charset=utf-8",
-            Bytes::from(status.message.clone()),
-        );
-    }
-    let mut response = respond(
-        status.code,
-        "application/json",
-        Bytes::from(status.to_value().to_string()),
-    );
-    if let Some(seconds) = status.retry_after_seconds {
-        response
-            .headers_mut()
-            .insert(RETRY_AFTER, HeaderValue::from(seconds));
-    }
-    response
-}
-
 async fn answer(
     server: &Arc<Inner>,
     method: &Method,
@@ -429,7 +225,7 @@ async fn answer(
         && (call.query.watch || call.path.watch)
         && call.path.subresource.is_none()
     {
-        let lines = watches::start(
+        let lines = watch::start(
             server,
             &call.resource,
             &call.path,
@@ -462,18 +258,16 @@ async fn dispatch(server: &Arc<Inner>, method: &Method, call: &Call) -> Result<R
         ("GET", Some(name), None) => get(server, call, name)?,
         ("GET", Some(name), Some("status")) if call.resource.status => get(server, call, name)?,
         ("POST", None, None) => create::create(server, call).await?,
-        ("PUT", Some(name), None) => {
-            update::replace(server, call, name, update::Part::Main).await?
-        }
+        ("PUT", Some(name), None) => update::replace(server, call, name, Part::Main).await?,
         ("PUT", Some(name), Some("status")) if call.resource.status => {
-            update::replace(server, call, name, update::Part::Status).await?
+            update::replace(server, call, name, Part::Status).await?
         }
         ("PUT", Some(name), Some("finalize")) if call.resource.is("", "namespaces") => {
-            update::replace(server, call, name, update::Part::Finalize).await?
+            update::replace(server, call, name, Part::Finalize).await?
         }
-        ("PATCH", Some(name), None) => patch::patch(server, call, name, update::Part::Main).await?,
+        ("PATCH", Some(name), None) => patch::patch(server, call, name, Part::Main).await?,
         ("PATCH", Some(name), Some("status")) if call.resource.status => {
-            patch::patch(server, call, name, update::Part::Status).await?
+            patch::patch(server, call, name, Part::Status).await?
         }
         ("DELETE", Some(name), None) => delete::one(server, call, name).await?,
         ("DELETE", None, None) => delete::collection(server, call).await?,

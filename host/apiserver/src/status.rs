@@ -5,7 +5,7 @@ use configurator_store::StoreError;
 use http::StatusCode;
 use serde_json::{Value, json};
 
-use crate::resource::Resource;
+use crate::resource::{EVENTS_GROUP, Resource};
 
 /// An error response.
 #[derive(Debug, Clone, PartialEq)]
@@ -127,7 +127,7 @@ impl Status {
 
     pub(crate) fn invalid(resource: &Resource, name: &str, errors: &[FieldError]) -> Self {
         // Events are checked in the form of the core group, in which they are stored.
-        let group = if resource.group == crate::event::GROUP {
+        let group = if resource.group == EVENTS_GROUP {
             ""
         } else {
             resource.group.as_str()

@@ -2,8 +2,8 @@
 
 use std::collections::HashSet;
 
+use crate::call::Call;
 use crate::json;
-use crate::server::Call;
 
 /// The maximum number of messages about a document of a built-in kind.
 const MAX_MESSAGES: usize = 100;

@@ -4,38 +4,16 @@ use std::sync::Arc;
 
 use configurator_schema::FieldError;
 use http::StatusCode;
-use jiff::Timestamp;
 use serde_json::{Value, json};
 
+use crate::call::{Call, Part, Reply};
 use crate::create::{self, WriteKind};
 use crate::object::{self, Live};
 use crate::resource::Resource;
-use crate::server::{Call, Inner, Reply};
+use crate::state::Inner;
 use crate::status::{Result, Status};
-use crate::write::WriteAction;
+use crate::write::{Outcome, WriteAction};
 use crate::{admission, crd};
-
-/// The part of an object that a request may change.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Part {
-    Main,
-    Status,
-    /// The `spec.finalizers` of a namespace.
-    Finalize,
-    Scale,
-}
-
-impl Part {
-    /// Returns the subresource name that managed fields use for this part.
-    pub(crate) fn subresource(self) -> &'static str {
-        match self {
-            Self::Main => "",
-            Self::Status => "status",
-            Self::Finalize => "finalize",
-            Self::Scale => "scale",
-        }
-    }
-}
 
 pub(crate) async fn replace(
     server: &Arc<Inner>,
@@ -46,19 +24,7 @@ pub(crate) async fn replace(
     let mut warnings = Vec::new();
     let (document, repeated) = call.document()?;
     let document = create::decode(call, document, repeated, &mut warnings)?;
-    match object::name(&document) {
-        "" => {
-            return Err(Status::bad_request(format!(
-                "the name of the object ({name} based on URL) was undeterminable: name must be provided"
-            )));
-        }
-        given if given != name => {
-            return Err(Status::bad_request(format!(
-                "the name of the object ({given}) does not match the name on the URL ({name})"
-            )));
-        }
-        _ => {}
-    }
+    check_name(&document, name)?;
     let creates = call.resource.rules.create_on_update && part == Part::Main;
     let mut unused = Some(document);
     let compute = |live: Option<&Live>| {
@@ -102,6 +68,24 @@ pub(crate) async fn replace(
     let outcome = server
         .commit(&call.target(name), call.query.dry_run, compute)
         .await?;
+    reply(call, &outcome, warnings)
+}
+
+/// Checks that an object has the name that the URL gives.
+pub(crate) fn check_name(document: &Value, name: &str) -> Result<()> {
+    match object::name(document) {
+        "" => Err(Status::bad_request(format!(
+            "the name of the object ({name} based on URL) was undeterminable: name must be provided"
+        ))),
+        given if given != name => Err(Status::bad_request(format!(
+            "the name of the object ({given}) does not match the name on the URL ({name})"
+        ))),
+        _ => Ok(()),
+    }
+}
+
+/// Returns the response to a PUT or PATCH, with the object as it was written.
+pub(crate) fn reply(call: &Call, outcome: &Outcome, warnings: Vec<String>) -> Result<Reply> {
     let code = if outcome.created {
         StatusCode::CREATED
     } else {
@@ -372,11 +356,4 @@ fn same_except(old: &Value, new: &Value, ignored: &[&str]) -> bool {
             .all(|(name, value)| ignored.contains(&name.as_str()) || whole.get(name) == Some(value))
     };
     is_within(old, new) && is_within(new, old)
-}
-
-/// Formats a timestamp as the API does, in whole seconds.
-pub(crate) fn timestamp(now: Timestamp) -> String {
-    Timestamp::from_second(now.as_second())
-        .unwrap_or(now)
-        .to_string()
 }

@@ -17,7 +17,7 @@ use crate::output::Output;
 use crate::request::ResourcePath;
 use crate::resource::Resource;
 use crate::selector::Selector;
-use crate::server::Inner;
+use crate::state::Inner;
 use crate::status::{Result, Status};
 use crate::{query::Query, read};
 

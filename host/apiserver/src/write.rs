@@ -9,29 +9,15 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use configurator_store::{Read, StoreError, Transaction, WriteError};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::history::{self, Change, ChangeKind};
 use crate::object::{self, Encoded, Live, SelectableFields};
 use crate::resource::Resource;
-use crate::server::Inner;
+use crate::state::Inner;
 use crate::status::{Result, Status};
-use crate::{admission, garbage, keys, namespace_defaults};
-
-/// The object that a request refers to.
-#[derive(Debug, Clone)]
-pub(crate) struct Target {
-    pub(crate) resource: Arc<Resource>,
-    /// Empty if the resource is cluster-scoped.
-    pub(crate) namespace: String,
-    pub(crate) name: String,
-}
-
-impl Target {
-    pub(crate) fn key(&self) -> String {
-        keys::object(&self.resource.storage, &self.namespace, &self.name)
-    }
-}
+use crate::target::{self, Target};
+use crate::{admission, cleanup, keys, stored_metadata};
 
 /// The write to perform on an object.
 #[derive(Debug)]
@@ -193,12 +179,12 @@ impl Inner {
                 ))
             })
             .collect();
-        let mut chores = Vec::new();
+        let mut tasks = Vec::new();
         if !remove {
-            chores.extend(garbage::cleanup_tasks_for(resource, &key, value));
+            tasks.extend(cleanup::tasks_for(resource, &key, value));
         }
         if self.options.namespace_defaults {
-            chores.extend(namespace_defaults::chore_of(target, old.is_none(), remove));
+            tasks.extend(cleanup::defaults_task_for(target, old.is_none(), remove));
         }
         let traits = SelectableFields::of(value, resource);
         let before = old.as_ref().map(|old| SelectableFields::of(old, resource));
@@ -232,7 +218,7 @@ impl Inner {
                 .collect(),
             owner_keys,
             waiting_owners: if remove {
-                garbage::owner_keys(&registry, &target.namespace, &old_owners)
+                target::owner_keys(&registry, &target.namespace, &old_owners)
             } else {
                 Vec::new()
             },
@@ -242,7 +228,7 @@ impl Inner {
             expected,
             encoded,
             remove,
-            chores,
+            tasks,
         })
     }
 }
@@ -250,7 +236,7 @@ impl Inner {
 /// A change that has been written to the store.
 struct Written {
     change: Arc<Change>,
-    has_chores: bool,
+    has_tasks: bool,
 }
 
 /// The actions that follow a change once it is durable. They run in revision order.
@@ -283,7 +269,7 @@ impl Publisher {
             && &*change.storage == crate::event::STORAGE
             && self.server.events.add(&change.name, &change.namespace);
         self.server.history.publish(Arc::clone(change));
-        if written.has_chores || too_many_events {
+        if written.has_tasks || too_many_events {
             self.server.collector.notify_one();
         }
     }
@@ -328,7 +314,7 @@ struct Plan {
     owner_keys: Vec<Option<(String, String)>>,
     /// The owners of a removed object. Any of them may be waiting for its removal.
     waiting_owners: Vec<String>,
-    chores: Vec<String>,
+    tasks: Vec<String>,
 }
 
 impl Plan {
@@ -353,8 +339,8 @@ impl Plan {
                 state.get(keys::object("/namespaces", "", &self.target.namespace).as_bytes())?;
             match namespace {
                 None => return Err(Status::namespace_not_found(&self.target.namespace)),
-                Some(bytes) if garbage::is_terminating(&bytes) => {
-                    return Err(garbage::namespace_terminating(
+                Some(bytes) if stored_metadata::is_terminating(&bytes) => {
+                    return Err(namespace_terminating(
                         resource,
                         &self.target.name,
                         &self.target.namespace,
@@ -378,7 +364,7 @@ impl Plan {
             return Err(Refusal::Stale);
         }
         self.check(tx)?;
-        let chores = self.all_chores(tx)?;
+        let tasks = self.all_tasks(tx)?;
         for key in self.index_remove {
             tx.delete(key);
         }
@@ -391,9 +377,9 @@ impl Plan {
         for claim in self.claims_add {
             tx.put(claim.key, self.key.clone());
         }
-        let has_chores = !chores.is_empty();
-        for chore in &chores {
-            garbage::put_chore(tx, chore);
+        let has_tasks = !tasks.is_empty();
+        for task in &tasks {
+            cleanup::put(tx, task);
         }
         let kind = match (&self.expected, self.remove) {
             (_, true) => ChangeKind::Deleted,
@@ -419,26 +405,26 @@ impl Plan {
             left: self.left.map(|left| left.with_revision(tx.revision())),
             line,
         });
-        Ok(Written { change, has_chores })
+        Ok(Written { change, has_tasks })
     }
 
     /// Returns the garbage collector's cleanup tasks for this change.
-    fn all_chores(&self, tx: &Transaction<'_>) -> Result<Vec<String>, StoreError> {
-        let mut chores = self.chores.clone();
+    fn all_tasks(&self, tx: &Transaction<'_>) -> Result<Vec<String>, StoreError> {
+        let mut tasks = self.tasks.clone();
         if !self.owner_keys.is_empty() {
             let mut any = false;
             for (key, uid) in self.owner_keys.iter().flatten() {
                 any |= tx
                     .get(key.as_bytes())?
-                    .is_some_and(|owner| garbage::has_uid(&owner, uid));
+                    .is_some_and(|owner| stored_metadata::has_uid(&owner, uid));
             }
             // An owner's kind may be served later. Collect the object only if all its owners are certainly absent.
             if !any && self.owner_keys.iter().all(Option::is_some) {
-                chores.push(garbage::absent_owner_chore(&self.key));
+                tasks.push(cleanup::absent_owner_task(&self.key));
             }
         }
         if !self.remove {
-            return Ok(chores);
+            return Ok(tasks);
         }
         let mut has_dependents = false;
         tx.scan(
@@ -450,14 +436,14 @@ impl Plan {
             },
         )?;
         if has_dependents {
-            chores.push(garbage::dependents_chore(&self.uid));
+            tasks.push(cleanup::dependents_task(&self.uid));
         }
         for owner in &self.waiting_owners {
             if tx
                 .get(owner.as_bytes())?
-                .is_some_and(|owner| garbage::is_terminating(&owner))
+                .is_some_and(|owner| stored_metadata::is_terminating(&owner))
             {
-                chores.push(garbage::foreground_chore(owner));
+                tasks.push(cleanup::foreground_task(owner));
             }
         }
         let resource = &self.target.resource;
@@ -465,9 +451,9 @@ impl Plan {
             let namespace = keys::object("/namespaces", "", &self.target.namespace);
             if tx
                 .get(namespace.as_bytes())?
-                .is_some_and(|namespace| garbage::is_terminating(&namespace))
+                .is_some_and(|namespace| stored_metadata::is_terminating(&namespace))
             {
-                chores.push(garbage::namespace_chore(&self.target.namespace));
+                tasks.push(cleanup::namespace_task(&self.target.namespace));
             }
         }
         if resource.custom.is_some() {
@@ -475,11 +461,24 @@ impl Plan {
             let definition = keys::object(crate::crd::STORAGE, "", &name);
             if tx
                 .get(definition.as_bytes())?
-                .is_some_and(|definition| garbage::is_terminating(&definition))
+                .is_some_and(|definition| stored_metadata::is_terminating(&definition))
             {
-                chores.push(garbage::definition_chore(&name));
+                tasks.push(cleanup::definition_task(&name));
             }
         }
-        Ok(chores)
+        Ok(tasks)
     }
+}
+
+/// Returns the error for creating an object in a terminating namespace.
+fn namespace_terminating(resource: &Resource, name: &str, namespace: &str) -> Status {
+    let why = format!(
+        "unable to create new content in namespace {namespace} because it is being terminated"
+    );
+    let mut status = Status::forbidden(resource, name, &why);
+    if let Some(details) = &mut status.details {
+        let cause = json!({"reason": "NamespaceTerminating", "message": format!("namespace {namespace} is being terminated"), "field": "metadata.namespace"});
+        object::set_field(details, "causes", Some(json!([cause])));
+    }
+    status
 }

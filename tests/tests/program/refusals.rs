@@ -58,13 +58,13 @@ fn an_address_that_other_machines_reach_is_refused() -> Result<()> {
     refuses(
         place.host("--listen 0.0.0.0:0"),
         expect![[r#"
-        error: 0.0.0.0:0 is no loopback address. The embedded API is only for this machine: use 127.0.0.1 or [::1]
+        error: 0.0.0.0:0 is not a loopback address. The embedded API is only for this machine: use 127.0.0.1 or [::1]
     "#]],
     );
     refuses(
         place.host("--listen [::]:6480"),
         expect![[r#"
-        error: [::]:6480 is no loopback address. The embedded API is only for this machine: use 127.0.0.1 or [::1]
+        error: [::]:6480 is not a loopback address. The embedded API is only for this machine: use 127.0.0.1 or [::1]
     "#]],
     );
     let output = place.host("--listen localhost:6480").output()?;

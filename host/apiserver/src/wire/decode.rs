@@ -7,6 +7,7 @@ use serde_json::{Map, Value, json};
 
 use super::message::{self, Field, Scalar, Shape, Table};
 use super::{MAGIC, message_name};
+use crate::json_body::{self, Purpose};
 
 /// Decodes a protobuf document of at most `depth` levels into JSON.
 ///
@@ -163,7 +164,7 @@ fn fill(
             }
             Shape::Map => {
                 let Wire::Bytes(entry) = wire else {
-                    return Err(format!("the field {name} is no map"));
+                    return Err(format!("the field {name} is not a map"));
                 };
                 let (mut key, mut entry_value) = (String::new(), None);
                 each(entry, |number, wire| {
@@ -239,16 +240,9 @@ fn value(table: &Table, scalar: &Scalar, wire: Wire<'_>, depth: usize) -> Result
             if inner.is_empty() {
                 return Ok(Value::Null);
             }
-            let purpose = crate::document::Purpose::Patch;
-            crate::document::parse(
-                "application/json",
-                inner,
-                depth,
-                purpose,
-                Default::default(),
-            )
-            .map(|(value, _)| value)
-            .map_err(|status| status.message)
+            json_body::parse(inner, depth, Purpose::Patch)
+                .map(|(value, _)| value)
+                .map_err(|status| status.message)
         }
         Scalar::Texts => {
             let mut items = Vec::new();
@@ -429,7 +423,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_bytes_are_an_answer(bytes in prop::collection::vec(any::<u8>(), 0..200)) {
+        fn arbitrary_bytes_do_not_panic(bytes in prop::collection::vec(any::<u8>(), 0..200)) {
             let _ = decode(&bytes, 100);
             let _ = decode(&[MAGIC, &bytes].concat(), 100);
             for kind in ["Pod", "Event", "ConfigMap", "Service"] {

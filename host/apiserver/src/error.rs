@@ -1,0 +1,55 @@
+//! The errors of opening and serving the API.
+
+use std::io;
+use std::net::SocketAddr;
+
+use configurator_store::StoreError;
+
+/// Why a server could not be opened.
+#[derive(Debug, thiserror::Error)]
+pub enum OpenServerError {
+    /// The API to fork keeps its objects in a file.
+    #[error("only an API in memory can be forked")]
+    NotInMemory,
+    /// The store could not be read or written.
+    #[error(transparent)]
+    Store(#[from] StoreError),
+    /// The store contains data that is not an object of this API.
+    #[error(
+        "the store holds something that is not an object of the API: {0}. Restore the file from a copy, or move it away to start with an empty one"
+    )]
+    Damaged(String),
+}
+
+/// Why the API could not be served.
+#[derive(Debug, thiserror::Error)]
+pub enum ServeError {
+    /// The address can be reached from other machines.
+    #[error(
+        "{0} is not a loopback address. The embedded API is only for this machine: use 127.0.0.1 or [::1]"
+    )]
+    NotLoopback(SocketAddr),
+    /// Another program is listening on the port.
+    #[error("port {port} of {ip} is in use by another program. Stop it, or choose another port", port = .0.port(), ip = .0.ip())]
+    PortInUse(SocketAddr),
+    /// The operating system refused to listen.
+    #[error("cannot listen on {addr}: {source}")]
+    Listen {
+        /// The address.
+        addr: SocketAddr,
+        /// The error from the operating system.
+        source: io::Error,
+    },
+    /// The certificate could not be created or read.
+    #[error("the certificate of the API cannot be used: {0}")]
+    Certificate(String),
+    /// The store could not be read or written.
+    #[error(transparent)]
+    Store(#[from] StoreError),
+}
+
+impl From<rcgen::Error> for ServeError {
+    fn from(error: rcgen::Error) -> Self {
+        Self::Certificate(error.to_string())
+    }
+}

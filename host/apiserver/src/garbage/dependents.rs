@@ -1,0 +1,182 @@
+//! Deletes or orphans the dependents of an owner.
+
+use std::sync::Arc;
+
+use serde_json::Value;
+
+use super::{BATCH, drop_finalizer, ignore_absence};
+use crate::delete::deletion;
+use crate::keys;
+use crate::object::{self, FOREGROUND, ORPHAN, OwnerReference};
+use crate::state::Inner;
+use crate::status::{Result, Status};
+use crate::stored_metadata::has_uid;
+use crate::target::{Target, owner_key, target_at};
+use crate::write::WriteAction;
+
+/// Returns the next batch of an owner's dependents, starting after a key.
+fn dependents(server: &Inner, uid: &str, after: Option<&str>) -> Result<Vec<String>> {
+    let prefix = keys::dependents_prefix(uid);
+    let after = after.map(|after| keys::dependent(uid, after));
+    let mut found = Vec::new();
+    server.store.read(|state| {
+        state.scan(
+            prefix.as_bytes(),
+            after.as_deref().map(str::as_bytes),
+            &mut |key, _| {
+                if let Some(dependent) = std::str::from_utf8(key)
+                    .ok()
+                    .and_then(|key| key.strip_prefix(&prefix))
+                {
+                    found.push(dependent.to_owned());
+                }
+                if found.len() < BATCH {
+                    std::ops::ControlFlow::Continue(())
+                } else {
+                    std::ops::ControlFlow::Break(())
+                }
+            },
+        )
+    })??;
+    Ok(found)
+}
+
+/// Deletes the dependents of a deleted owner, unless they have another owner.
+pub(super) async fn collect_dependents(server: &Arc<Inner>, uid: &str) -> Result<()> {
+    let mut after: Option<String> = None;
+    loop {
+        let batch = dependents(server, uid, after.as_deref())?;
+        let Some(last) = batch.last() else {
+            return Ok(());
+        };
+        after = Some(last.clone());
+        for key in &batch {
+            let Some(target) = target_at(server, key) else {
+                continue;
+            };
+            release_from(server, &target, uid, true).await?;
+        }
+    }
+}
+
+/// Removes one owner from an object. If `collect` is true and no other owner exists, deletes the object instead.
+async fn release_from(
+    server: &Arc<Inner>,
+    target: &Target,
+    uid: &str,
+    collect: bool,
+) -> Result<()> {
+    let now = server.now();
+    let registry = server.registry();
+    let result = server
+        .commit(target, false, |live| {
+            let live = live.ok_or_else(|| Status::not_found(&target.resource, &target.name))?;
+            let owners = object::owners(&live.value);
+            if owners.iter().all(|owner| owner.uid != uid) {
+                return Ok(WriteAction::Keep);
+            }
+            let mut kept = false;
+            for owner in owners.iter().filter(|owner| owner.uid != uid) {
+                kept |= match owner_key(&registry, &target.namespace, owner) {
+                    Some(key) => server
+                        .store
+                        .get(key.as_bytes())?
+                        .is_some_and(|stored| has_uid(&stored, &owner.uid)),
+                    // The kind is not currently served, so assume that the owner still exists.
+                    None => true,
+                };
+            }
+            if collect && !kept {
+                return Ok(deletion(&target.resource, &live.value, now));
+            }
+            let mut released = live.value.clone();
+            let references = released
+                .pointer_mut("/metadata/ownerReferences")
+                .and_then(Value::as_array_mut);
+            if let Some(references) = references {
+                references
+                    .retain(|reference| reference.get("uid").and_then(Value::as_str) != Some(uid));
+                if references.is_empty() {
+                    object::set_meta(&mut released, "ownerReferences", Value::Null);
+                }
+            }
+            Ok(WriteAction::Put(released))
+        })
+        .await;
+    ignore_absence(result.map(|_| ()))
+}
+
+/// Deletes or orphans the dependents that a terminating object waits for.
+pub(super) async fn release_held(server: &Arc<Inner>, key: &str) -> Result<()> {
+    let Some(target) = target_at(server, key) else {
+        return Ok(());
+    };
+    let Some(live) = server.live(&target)? else {
+        return Ok(());
+    };
+    if !object::is_terminating(&live.value) {
+        return Ok(());
+    }
+    let uid = object::uid(&live.value).to_owned();
+    let orphans = object::finalizers(&live.value).any(|finalizer| finalizer == ORPHAN);
+    let mut after: Option<String> = None;
+    let mut blocked = false;
+    loop {
+        let batch = dependents(server, &uid, after.as_deref())?;
+        let Some(last) = batch.last() else { break };
+        after = Some(last.clone());
+        for key in &batch {
+            let Some(dependent) = target_at(server, key) else {
+                continue;
+            };
+            if orphans {
+                release_from(server, &dependent, &uid, false).await?;
+                continue;
+            }
+            release_from(server, &dependent, &uid, true).await?;
+            if let Some(left) = server.live(&dependent)? {
+                blocked |= object::owners(&left.value)
+                    .iter()
+                    .any(|owner| owner.uid == uid && owner.block_owner_deletion);
+            }
+        }
+    }
+    if blocked {
+        return Ok(());
+    }
+    let finalizer = if orphans { ORPHAN } else { FOREGROUND };
+    drop_finalizer(server, &target, finalizer).await
+}
+
+/// Handles an object that was written with nonexistent owners, as if those owners had been deleted afterward.
+pub(super) async fn collect_ownerless(server: &Arc<Inner>, key: &str) -> Result<()> {
+    let Some(target) = target_at(server, key) else {
+        return Ok(());
+    };
+    let Some(live) = server.live(&target)? else {
+        return Ok(());
+    };
+    for owner in object::owners(&live.value) {
+        release_from_absent(server, &target, &owner).await?;
+    }
+    Ok(())
+}
+
+async fn release_from_absent(
+    server: &Arc<Inner>,
+    target: &Target,
+    owner: &OwnerReference,
+) -> Result<()> {
+    let registry = server.registry();
+    let Some(key) = owner_key(&registry, &target.namespace, owner) else {
+        return Ok(());
+    };
+    if server
+        .store
+        .get(key.as_bytes())?
+        .is_some_and(|stored| has_uid(&stored, &owner.uid))
+    {
+        return Ok(());
+    }
+    release_from(server, target, &owner.uid, true).await
+}

@@ -1,0 +1,110 @@
+//! Parses a JSON request body within a depth limit, and reports errors as a Kubernetes server does.
+
+use serde_json::Value;
+
+use crate::json;
+use crate::status::{Result, Status};
+
+/// The purpose of a body, which determines the error message if it is rejected.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Purpose<'a> {
+    /// An object of this kind.
+    Object(&'a str),
+    Patch,
+    StrategicPatch,
+    /// The options of a deletion.
+    Options,
+}
+
+/// Parses a body of at most `depth` levels, and returns it with the paths of its duplicate fields.
+pub(crate) fn parse(
+    body: &[u8],
+    depth: usize,
+    purpose: Purpose<'_>,
+) -> Result<(Value, Vec<String>)> {
+    // Counting is fast, and most bodies have too few brackets to exceed the depth limit.
+    let has_many_brackets = memchr::memchr2_iter(b'{', b'[', body).nth(depth).is_some();
+    if has_many_brackets && depth_of(body) > depth {
+        return Err(too_deep(depth));
+    }
+    let read = json::parse(body).map_err(|why| match purpose {
+        Purpose::Object(kind) => unrecognized(
+            kind,
+            &format!("couldn't get version/kind; json parse error: {why}"),
+            body,
+        ),
+        Purpose::Patch => Status::bad_request(format!("error decoding patch: {why}")),
+        Purpose::StrategicPatch => Status::bad_request(why),
+        Purpose::Options => Status::bad_request(format!(
+            "couldn't get version/kind; json parse error: {why}"
+        )),
+    })?;
+    if let Purpose::Object(kind) = purpose {
+        let found = match &read.0 {
+            Value::Object(_) => return Ok(read),
+            Value::Array(_) => "array",
+            Value::String(_) => "string",
+            Value::Number(_) => "number",
+            Value::Bool(_) => "bool",
+            Value::Null => "null",
+        };
+        const HEAD: &str = r#"struct { APIVersion string "json:\"apiVersion,omitempty\""; Kind string "json:\"kind,omitempty\"" }"#;
+        let why = format!(
+            "couldn't get version/kind; json parse error: json: cannot unmarshal {found} into Go value of type {HEAD}"
+        );
+        return Err(unrecognized(kind, &why, body));
+    }
+    Ok(read)
+}
+
+/// Returns the error for a body that is not an object of this kind. The message quotes the start of the body.
+pub(crate) fn unrecognized(kind: &str, why: &str, body: &[u8]) -> Status {
+    /// The maximum number of body bytes to quote.
+    const SHOWN: usize = 30;
+    let head = body.get(..SHOWN).unwrap_or(body);
+    let mut shown = match body.first() {
+        None => "<empty>".to_owned(),
+        Some(b'{') => String::from_utf8_lossy(head).into_owned(),
+        Some(_) => head.iter().map(|byte| format!("{byte:02x}")).collect(),
+    };
+    if head.len() < body.len() {
+        shown.push_str(" ...");
+    }
+    Status::bad_request(format!(
+        "the object provided is unrecognized (must be of type {kind}): {why} ({shown})"
+    ))
+}
+
+/// Returns the error for a body of more than `depth` levels.
+pub(crate) fn too_deep(depth: usize) -> Status {
+    Status::bad_request(format!(
+        "the document is nested too deeply: at most {depth} levels are allowed"
+    ))
+}
+
+/// Returns the nesting depth of a JSON text without parsing it into values.
+fn depth_of(body: &[u8]) -> usize {
+    let (mut depth, mut deepest) = (0usize, 0usize);
+    let (mut in_string, mut escaped) = (false, false);
+    for &byte in body {
+        if in_string {
+            match byte {
+                _ if escaped => escaped = false,
+                b'\\' => escaped = true,
+                b'"' => in_string = false,
+                _ => {}
+            }
+            continue;
+        }
+        match byte {
+            b'"' => in_string = true,
+            b'{' | b'[' => {
+                depth += 1;
+                deepest = deepest.max(depth);
+            }
+            b'}' | b']' => depth = depth.saturating_sub(1),
+            _ => {}
+        }
+    }
+    deepest
+}

@@ -1,0 +1,39 @@
+//! The cache of OpenAPI documents.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, PoisonError};
+
+use bytes::Bytes;
+
+use crate::status::Result;
+
+/// A cache of the encoded documents, which are slow to build.
+#[derive(Default)]
+pub(crate) struct OpenApiCache(Mutex<BTreeMap<String, Bytes>>);
+
+impl OpenApiCache {
+    /// Clears the cache after the resources have changed.
+    pub(crate) fn forget(&self) {
+        self.0
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .clear();
+    }
+
+    pub(crate) fn get(&self, key: &str, make: impl FnOnce() -> Result<Bytes>) -> Result<Bytes> {
+        if let Some(bytes) = self
+            .0
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .get(key)
+        {
+            return Ok(bytes.clone());
+        }
+        let bytes = make()?;
+        self.0
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .insert(key.to_owned(), bytes.clone());
+        Ok(bytes)
+    }
+}
