@@ -4,29 +4,30 @@
 //! then with random pairs of faults. Each such rerun is called a world. After each world the host restarts, and the final state must match
 //! the state without faults.
 
+mod comparison;
+mod injection;
+mod report;
+
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_core::backoff::mix;
-use configurator_core::fault::FaultKind;
 use configurator_core::handler::{CallFault, CallLimits, HandlerInput};
 use configurator_core::module::RunModule;
-use configurator_core::request::SinkName;
 use configurator_guest::digest::Digest;
 use configurator_guest::log::no_log;
 use configurator_guest::module::Module;
 use configurator_guest::runtime::GuestRuntime;
 use configurator_host::recording::result_as_json;
-use serde_json::Value;
 
+use self::comparison::{difference, state};
+pub use self::report::{Coverage, Entropy, ExplorationReport, Finding, FindingKind};
 use crate::SimulatorError;
-use crate::faults::{SeenRequest, TOUCHED};
-use crate::outcome::Outcome;
+use crate::faults::SeenRequest;
 use crate::play::{End, Played, Unsettled, play_with_faults};
 use crate::record::{RecordedCall, Recorder};
-use crate::scenario::{InjectedAnswer, InjectedFault, Scenario, Step, default_message};
+use crate::scenario::{InjectedFault, Scenario, Step};
 
 /// The call budget of a world with faults, as a multiple of the calls without faults. [`SPARE_CALLS`] is added to it.
 const MANY_CALLS: usize = 20;
@@ -56,120 +57,6 @@ impl Default for Exploration {
             max_calls: 2_000,
         }
     }
-}
-
-/// A kind of module misbehavior.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum FindingKind {
-    /// A handler traps or returns invalid output.
-    Traps,
-    /// A handler does not terminate, or is called endlessly.
-    Loops,
-    /// After a transient fault, the final state differs from the state without the fault.
-    NeverConverges,
-    /// All work is done, but restarting the host still changes something.
-    WritesAgain,
-    /// A handler returns different output for the same input.
-    Differs,
-}
-
-impl FindingKind {
-    /// Returns a short name.
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Traps => "traps",
-            Self::Loops => "loops",
-            Self::NeverConverges => "never converges",
-            Self::WritesAgain => "writes again",
-            Self::Differs => "differs",
-        }
-    }
-}
-
-/// A problem, described for the first world in which it occurred.
-#[derive(Debug, Clone, PartialEq)]
-pub struct Finding {
-    /// The kind of problem.
-    pub kind: FindingKind,
-    /// A description of the problem and the handler, request or object involved.
-    pub what: String,
-    /// The faults to add to the scenario to reproduce the problem.
-    pub faults: Vec<InjectedFault>,
-    /// The number of worlds in which the problem occurred.
-    pub worlds: usize,
-}
-
-impl fmt::Display for Finding {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: {}", self.kind.name(), self.what)?;
-        if self.worlds > 1 {
-            write!(f, " (in {} worlds)", self.worlds)?;
-        }
-        if !self.faults.is_empty() {
-            let faults = BTreeMap::from([("faults", &self.faults)]);
-            let text = serde_saphyr::to_string(&faults).map_err(|_| fmt::Error)?;
-            write!(f, "\nto see it, add to the scenario:")?;
-            for line in text.trim_end().lines() {
-                write!(f, "\n  {line}")?;
-            }
-        }
-        Ok(())
-    }
-}
-
-/// A handler whose output depends on the clock or the random seed. If this has consequences, it is also reported as a [`Finding`].
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Entropy {
-    /// The handler.
-    pub handler: String,
-    /// True if a different time changes the output.
-    pub is_of_clock: bool,
-    /// True if a different seed changes the output.
-    pub is_of_seed: bool,
-    /// The path of the first difference in the output, such as `requests.resourceRequests[0].name`.
-    pub place: String,
-}
-
-impl fmt::Display for Entropy {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let on = match (self.is_of_clock, self.is_of_seed) {
-            (true, false) => "the clock",
-            (false, true) => "chance",
-            _ => "the clock and chance",
-        };
-        write!(
-            f,
-            "handler {} depends on {on}: {}",
-            self.handler, self.place
-        )
-    }
-}
-
-/// The number of explored worlds out of the total.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Coverage {
-    /// The number of worlds that ran to completion.
-    pub worlds: usize,
-    /// The total number of worlds.
-    pub of: usize,
-}
-
-/// The result of an exploration.
-#[derive(Debug, Clone, Default, PartialEq)]
-pub struct ExplorationReport {
-    /// All findings, without duplicates.
-    pub findings: Vec<Finding>,
-    /// Handlers that depend on the clock or the random seed.
-    pub entropy: Vec<Entropy>,
-    /// Worlds with one fault.
-    pub singles: Coverage,
-    /// Worlds with two faults.
-    pub pairs: Coverage,
-    /// The number of handler calls, including repeated calls.
-    pub calls: usize,
-    /// The distinct reasons why worlds could not be run.
-    pub unplayable: BTreeSet<String>,
 }
 
 pub(super) fn explore(
@@ -259,7 +146,7 @@ impl Explorer<'_> {
         let mut waiting: VecDeque<InjectedFault> = self.faults_of(&requests, &mut known).into();
         let (mut singles, mut unplayable) = (Vec::new(), 0);
         while let Some(fault) = waiting.pop_front() {
-            match self.try_out(&base, std::slice::from_ref(&fault)) {
+            match self.run_world(&base, std::slice::from_ref(&fault)) {
                 World::Played(requests) => {
                     // Requests that a handler makes in response to a fault can fail as well.
                     waiting.extend(self.faults_of(&requests, &mut known));
@@ -282,17 +169,17 @@ impl Explorer<'_> {
 
     fn pairs(&mut self, base: &Base, singles: &[InjectedFault]) {
         let all = singles.len() * singles.len().saturating_sub(1) / 2;
-        let (mut tried, mut worlds) = (BTreeSet::new(), 0);
-        while tried.len() < all {
+        let (mut chosen, mut worlds) = (BTreeSet::new(), 0);
+        while chosen.len() < all {
             let (one, other) = (self.below(singles.len()), self.below(singles.len()));
             let pair = (one.min(other), one.max(other));
-            if one == other || !tried.insert(pair) {
+            if one == other || !chosen.insert(pair) {
                 continue;
             }
             let (Some(one), Some(other)) = (singles.get(pair.0), singles.get(pair.1)) else {
                 continue;
             };
-            match self.try_out(base, &[one.clone(), other.clone()]) {
+            match self.run_world(base, &[one.clone(), other.clone()]) {
                 World::Played(_) => worlds += 1,
                 World::Unplayable => {}
                 World::Cut => break,
@@ -334,12 +221,12 @@ impl Explorer<'_> {
         points.sort_by_key(|(same, _, after)| (*same, *after));
         points
             .into_iter()
-            .flat_map(|(_, request, after)| faults(request, after))
+            .flat_map(|(_, request, after)| injection::faults(request, after))
             .collect()
     }
 
     /// Runs the scenario with these faults and checks the result.
-    fn try_out(&mut self, base: &Base, faults: &[InjectedFault]) -> World {
+    fn run_world(&mut self, base: &Base, faults: &[InjectedFault]) -> World {
         let played = match self.play(faults, base.max_calls) {
             Ok(Some((played, _))) => played,
             Ok(None) => return World::Cut,
@@ -380,8 +267,8 @@ impl Explorer<'_> {
             return;
         };
         // A machine may legitimately end in a different phase.
-        let is_given_up = end.outcome.failures != base.end.outcome.failures;
-        if base.is_machine || (is_given_up && base.deletes) {
+        let has_failed_permanently = end.outcome.failures != base.end.outcome.failures;
+        if base.is_machine || (has_failed_permanently && base.deletes) {
             return;
         }
         if found.failures != wanted.failures {
@@ -530,61 +417,6 @@ impl Explorer<'_> {
     }
 }
 
-/// Returns every fault that can be injected into a request after it has occurred `after` times.
-fn faults(request: &SeenRequest, after: u32) -> Vec<InjectedFault> {
-    let fault = InjectedFault {
-        request: request.request.clone(),
-        object: request.object.clone(),
-        attempts: Vec::new(),
-        after,
-        times: Some(1),
-        kind: None,
-        answer: None,
-        message: default_message(),
-        status: None,
-        retry_after: None,
-    };
-    let fits = |kind: &FaultKind| kind.sink().is_none_or(|sink| sink == request.sink);
-    let kinds = FaultKind::ALL
-        .into_iter()
-        .filter(fits)
-        .map(|kind| InjectedFault {
-            kind: Some(kind),
-            status: status(kind, request.sink),
-            ..fault.clone()
-        });
-    let answers = [
-        (request.is_list, InjectedAnswer::Empty),
-        (request.is_contended, InjectedAnswer::Conflicting),
-    ];
-    let answers = answers
-        .into_iter()
-        .filter_map(|(is_possible, answer)| is_possible.then_some(answer))
-        .map(|answer| InjectedFault {
-            answer: Some(answer),
-            ..fault.clone()
-        });
-    kinds.chain(answers).collect()
-}
-
-/// Returns the status code that an HTTP server would report for this fault.
-fn status(kind: FaultKind, sink: SinkName) -> Option<u16> {
-    if sink == SinkName::Configstore {
-        return None;
-    }
-    match kind {
-        FaultKind::ResourceNotFound => Some(404),
-        FaultKind::ResourceConflict => Some(409),
-        FaultKind::ResourceMutation => Some(422),
-        FaultKind::ResourcePermission => Some(403),
-        FaultKind::ApiServerUnavailable
-        | FaultKind::SecretstoreUnavailable
-        | FaultKind::HttpUnavailable
-        | FaultKind::ExtensionUnavailable => Some(503),
-        _ => None,
-    }
-}
-
 fn deletes(steps: &[Step]) -> bool {
     steps.iter().any(|step| match step {
         Step::Delete(_) => true,
@@ -595,33 +427,6 @@ fn deletes(steps: &[Step]) -> bool {
     })
 }
 
-/// Returns the final state, without the annotation that a simulated concurrent writer leaves.
-fn state(outcome: &Outcome) -> Value {
-    let mut objects = serde_json::Map::new();
-    for object in &outcome.objects {
-        let mut object = object.clone();
-        if let Some(metadata) = object.get_mut("metadata").and_then(Value::as_object_mut)
-            && let Some(annotations) = metadata
-                .get_mut("annotations")
-                .and_then(Value::as_object_mut)
-        {
-            annotations.remove(TOUCHED);
-            if annotations.is_empty() {
-                metadata.remove("annotations");
-            }
-        }
-        let part = |pointer: &str| configurator_host::objects::text(&object, pointer);
-        let name = format!(
-            "{} {}/{}",
-            part("/kind"),
-            part("/metadata/namespace"),
-            part("/metadata/name")
-        );
-        objects.insert(name, object);
-    }
-    serde_json::json!({"objects": objects, "config": outcome.config, "secrets": outcome.secrets})
-}
-
 /// Returns a digest of the call that ignores the values that differ in each run.
 fn fingerprint(handler: &str, input: &HandlerInput) -> Digest {
     let mut input = input.clone();
@@ -630,136 +435,4 @@ fn fingerprint(handler: &str, input: &HandlerInput) -> Digest {
     input.context.run_id = String::new();
     let text = serde_json::to_vec(&(handler, input)).unwrap_or_default();
     Digest::of(&text)
-}
-
-/// Returns the path of the first difference between two values. Omits the values, because they may be secret.
-fn difference(one: &Value, other: &Value) -> Option<String> {
-    let place = |own: &str, rest: String| match rest.as_str() {
-        "" => own.to_owned(),
-        rest if rest.starts_with('[') => format!("{own}{rest}"),
-        rest => format!("{own}.{rest}"),
-    };
-    match (one, other) {
-        (Value::Object(one), Value::Object(other)) => {
-            let names: BTreeSet<&String> = one.keys().chain(other.keys()).collect();
-            names.into_iter().find_map(|name| {
-                let rest = match (one.get(name), other.get(name)) {
-                    (Some(one), Some(other)) => difference(one, other)?,
-                    _ => String::new(),
-                };
-                Some(place(name, rest))
-            })
-        }
-        (Value::Array(one), Value::Array(other)) if one.len() == other.len() => {
-            let mut items = one.iter().zip(other).enumerate();
-            items.find_map(|(index, (one, other))| {
-                Some(place(&format!("[{index}]"), difference(one, other)?))
-            })
-        }
-        (one, other) => (one != other).then(String::new),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use expect_test::{Expect, expect};
-
-    use super::*;
-
-    #[expect(clippy::needless_pass_by_value, reason = "as expect! gives it")]
-    fn check(sink: SinkName, is_list: bool, is_contended: bool, expected: Expect) {
-        let request = SeenRequest {
-            request: "one".into(),
-            object: "default/web".into(),
-            sink,
-            is_list,
-            is_contended,
-            times: 1,
-            has_changed: false,
-        };
-        let met = faults(&request, 1).into_iter().map(|fault| {
-            assert_eq!((fault.after, fault.times), (1, Some(1)));
-            let kind = fault.kind.map(|kind| kind.name().to_owned());
-            let answer = fault.answer.map(|answer| format!("{answer:?}"));
-            let status = fault.status.map(|status| format!(" {status}"));
-            kind.or(answer).unwrap_or_default() + &status.unwrap_or_default() + "\n"
-        });
-        expected.assert_eq(&met.collect::<String>());
-    }
-
-    #[test]
-    fn a_request_meets_every_kind_of_fault_that_its_sink_has() {
-        check(
-            SinkName::Kubernetes,
-            true,
-            false,
-            expect![[r#"
-            RetryExceedLimit
-            ResourceGeneric
-            ResourceNotFound 404
-            ResourceConflict 409
-            ResourceMutation 422
-            ResourcePermission 403
-            UnsupportedResourceOperation
-            ApiServerUnavailable 503
-            OutcomeUnknown
-            NotSent
-            Empty
-        "#]],
-        );
-        check(
-            SinkName::Configstore,
-            false,
-            true,
-            expect![[r#"
-            RetryExceedLimit
-            ResourceGeneric
-            ResourceNotFound
-            ResourceConflict
-            ResourceMutation
-            ResourcePermission
-            UnsupportedResourceOperation
-            ConfigstoreUnavailable
-            OutcomeUnknown
-            NotSent
-            Conflicting
-        "#]],
-        );
-        check(
-            SinkName::Secretstore,
-            false,
-            false,
-            expect![[r#"
-            RetryExceedLimit
-            ResourceGeneric
-            ResourceNotFound 404
-            ResourceConflict 409
-            ResourceMutation 422
-            ResourcePermission 403
-            UnsupportedResourceOperation
-            SecretstoreUnavailable 503
-            OutcomeUnknown
-            NotSent
-        "#]],
-        );
-        check(
-            SinkName::Http,
-            true,
-            true,
-            expect![[r#"
-            RetryExceedLimit
-            ResourceGeneric
-            ResourceNotFound 404
-            ResourceConflict 409
-            ResourceMutation 422
-            ResourcePermission 403
-            UnsupportedResourceOperation
-            HttpUnavailable 503
-            OutcomeUnknown
-            NotSent
-            Empty
-            Conflicting
-        "#]],
-        );
-    }
 }

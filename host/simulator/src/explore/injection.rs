@@ -1,0 +1,166 @@
+//! The faults that the explorer can inject into a request.
+
+use configurator_core::fault::FaultKind;
+use configurator_core::request::SinkName;
+
+use crate::faults::SeenRequest;
+use crate::scenario::{InjectedAnswer, InjectedFault, default_message};
+
+/// Returns every fault that can be injected into a request after it has occurred `after` times.
+pub(super) fn faults(request: &SeenRequest, after: u32) -> Vec<InjectedFault> {
+    let fault = InjectedFault {
+        request: request.request.clone(),
+        object: request.object.clone(),
+        attempts: Vec::new(),
+        after,
+        times: Some(1),
+        kind: None,
+        answer: None,
+        message: default_message(),
+        status: None,
+        retry_after: None,
+    };
+    let fits = |kind: &FaultKind| kind.sink().is_none_or(|sink| sink == request.sink);
+    let kinds = FaultKind::ALL
+        .into_iter()
+        .filter(fits)
+        .map(|kind| InjectedFault {
+            kind: Some(kind),
+            status: status(kind, request.sink),
+            ..fault.clone()
+        });
+    let answers = [
+        (request.is_list, InjectedAnswer::Empty),
+        (request.is_contended, InjectedAnswer::Conflicting),
+    ];
+    let answers = answers
+        .into_iter()
+        .filter_map(|(is_possible, answer)| is_possible.then_some(answer))
+        .map(|answer| InjectedFault {
+            answer: Some(answer),
+            ..fault.clone()
+        });
+    kinds.chain(answers).collect()
+}
+
+/// Returns the status code that an HTTP server would report for this fault.
+fn status(kind: FaultKind, sink: SinkName) -> Option<u16> {
+    if sink == SinkName::Configstore {
+        return None;
+    }
+    match kind {
+        FaultKind::ResourceNotFound => Some(404),
+        FaultKind::ResourceConflict => Some(409),
+        FaultKind::ResourceMutation => Some(422),
+        FaultKind::ResourcePermission => Some(403),
+        FaultKind::ApiServerUnavailable
+        | FaultKind::SecretstoreUnavailable
+        | FaultKind::HttpUnavailable
+        | FaultKind::ExtensionUnavailable => Some(503),
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use expect_test::{Expect, expect};
+
+    use super::*;
+
+    #[expect(clippy::needless_pass_by_value, reason = "as expect! gives it")]
+    fn check(sink: SinkName, is_list: bool, is_contended: bool, expected: Expect) {
+        let request = SeenRequest {
+            request: "one".into(),
+            object: "default/web".into(),
+            sink,
+            is_list,
+            is_contended,
+            times: 1,
+            has_changed: false,
+        };
+        let met = faults(&request, 1).into_iter().map(|fault| {
+            assert_eq!((fault.after, fault.times), (1, Some(1)));
+            let kind = fault.kind.map(|kind| kind.name().to_owned());
+            let answer = fault.answer.map(|answer| format!("{answer:?}"));
+            let status = fault.status.map(|status| format!(" {status}"));
+            kind.or(answer).unwrap_or_default() + &status.unwrap_or_default() + "\n"
+        });
+        expected.assert_eq(&met.collect::<String>());
+    }
+
+    #[test]
+    fn every_fault_kind_of_a_sink_is_injected() {
+        check(
+            SinkName::Kubernetes,
+            true,
+            false,
+            expect![[r#"
+            RetryExceedLimit
+            ResourceGeneric
+            ResourceNotFound 404
+            ResourceConflict 409
+            ResourceMutation 422
+            ResourcePermission 403
+            UnsupportedResourceOperation
+            ApiServerUnavailable 503
+            OutcomeUnknown
+            NotSent
+            Empty
+        "#]],
+        );
+        check(
+            SinkName::Configstore,
+            false,
+            true,
+            expect![[r#"
+            RetryExceedLimit
+            ResourceGeneric
+            ResourceNotFound
+            ResourceConflict
+            ResourceMutation
+            ResourcePermission
+            UnsupportedResourceOperation
+            ConfigstoreUnavailable
+            OutcomeUnknown
+            NotSent
+            Conflicting
+        "#]],
+        );
+        check(
+            SinkName::Secretstore,
+            false,
+            false,
+            expect![[r#"
+            RetryExceedLimit
+            ResourceGeneric
+            ResourceNotFound 404
+            ResourceConflict 409
+            ResourceMutation 422
+            ResourcePermission 403
+            UnsupportedResourceOperation
+            SecretstoreUnavailable 503
+            OutcomeUnknown
+            NotSent
+        "#]],
+        );
+        check(
+            SinkName::Http,
+            true,
+            true,
+            expect![[r#"
+            RetryExceedLimit
+            ResourceGeneric
+            ResourceNotFound 404
+            ResourceConflict 409
+            ResourceMutation 422
+            ResourcePermission 403
+            UnsupportedResourceOperation
+            HttpUnavailable 503
+            OutcomeUnknown
+            NotSent
+            Empty
+            Conflicting
+        "#]],
+        );
+    }
+}

@@ -1,0 +1,120 @@
+//! The result of an exploration: findings, entropy and coverage.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use crate::scenario::InjectedFault;
+
+/// A kind of module misbehavior.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum FindingKind {
+    /// A handler traps or returns invalid output.
+    Traps,
+    /// A handler does not terminate, or is called endlessly.
+    Loops,
+    /// After a transient fault, the final state differs from the state without the fault.
+    NeverConverges,
+    /// All work is done, but restarting the host still changes something.
+    WritesAgain,
+    /// A handler returns different output for the same input.
+    Differs,
+}
+
+impl FindingKind {
+    /// Returns a short name.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Traps => "traps",
+            Self::Loops => "loops",
+            Self::NeverConverges => "never converges",
+            Self::WritesAgain => "writes again",
+            Self::Differs => "differs",
+        }
+    }
+}
+
+/// A problem, described for the first world in which it occurred.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Finding {
+    /// The kind of problem.
+    pub kind: FindingKind,
+    /// A description of the problem and the handler, request or object involved.
+    pub what: String,
+    /// The faults to add to the scenario to reproduce the problem.
+    pub faults: Vec<InjectedFault>,
+    /// The number of worlds in which the problem occurred.
+    pub worlds: usize,
+}
+
+impl fmt::Display for Finding {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}: {}", self.kind.name(), self.what)?;
+        if self.worlds > 1 {
+            write!(f, " (in {} worlds)", self.worlds)?;
+        }
+        if !self.faults.is_empty() {
+            let faults = BTreeMap::from([("faults", &self.faults)]);
+            let text = serde_saphyr::to_string(&faults).map_err(|_| fmt::Error)?;
+            write!(f, "\nto see it, add to the scenario:")?;
+            for line in text.trim_end().lines() {
+                write!(f, "\n  {line}")?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// A handler whose output depends on the clock or the random seed. If this has consequences, it is also reported as a [`Finding`].
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Entropy {
+    /// The handler.
+    pub handler: String,
+    /// True if a different time changes the output.
+    pub is_of_clock: bool,
+    /// True if a different seed changes the output.
+    pub is_of_seed: bool,
+    /// The path of the first difference in the output, such as `requests.resourceRequests[0].name`.
+    pub place: String,
+}
+
+impl fmt::Display for Entropy {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let on = match (self.is_of_clock, self.is_of_seed) {
+            (true, false) => "the clock",
+            (false, true) => "chance",
+            _ => "the clock and chance",
+        };
+        write!(
+            f,
+            "handler {} depends on {on}: {}",
+            self.handler, self.place
+        )
+    }
+}
+
+/// The number of explored worlds out of the total.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Coverage {
+    /// The number of worlds that ran to completion.
+    pub worlds: usize,
+    /// The total number of worlds.
+    pub of: usize,
+}
+
+/// The result of an exploration.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct ExplorationReport {
+    /// All findings, without duplicates.
+    pub findings: Vec<Finding>,
+    /// Handlers that depend on the clock or the random seed.
+    pub entropy: Vec<Entropy>,
+    /// Worlds with one fault.
+    pub singles: Coverage,
+    /// Worlds with two faults.
+    pub pairs: Coverage,
+    /// The number of handler calls, including repeated calls.
+    pub calls: usize,
+    /// The distinct reasons why worlds could not be run.
+    pub unplayable: BTreeSet<String>,
+}

@@ -1,0 +1,219 @@
+//! Reads the final state of a scenario from the API and the stores.
+
+use configurator_core::desired::marks;
+use configurator_core::partition::NAMESPACES;
+use configurator_core::request::api_version;
+use configurator_host::objects::{self, text};
+use configurator_host::resource;
+use configurator_host::resource::object_set::{MemberSpec, ObjectSet, StoreSpec};
+use configurator_host::sinks::configstore::{ConfigStore as _, is_host_key};
+use configurator_host::sinks::secretstore::is_host_secret;
+use k8s_openapi::api::events::v1::Event;
+use kube::api::{Api, ApiResource, ListParams};
+use kube::discovery;
+use serde_json::Value;
+
+use super::{Failed, World};
+use crate::outcome::Outcome;
+use crate::scenario::ObjectName;
+
+impl World<'_> {
+    /// Collects the final state.
+    pub(super) async fn outcome(&self) -> Result<Outcome, Failed> {
+        let seen = self.recorder.seen();
+        let mut objects = Vec::new();
+        for (key, kind) in &seen.objects {
+            let resource = ApiResource {
+                group: key.group.clone(),
+                version: key.version.clone(),
+                api_version: api_version(&key.group, &key.version),
+                kind: kind.clone(),
+                plural: key.plural.clone(),
+            };
+            let api = objects::of(self.client.clone(), &resource, &key.namespace);
+            if let Some(object) = api.get_opt(&key.name).await? {
+                objects.push(plain(serde_json::to_value(object)?));
+            }
+        }
+        objects.extend(self.machines().await?);
+        let sets: Api<ObjectSet> = Api::all(self.client.clone());
+        let sets = sets.list(&ListParams::default()).await?.items;
+        for member in sets.iter().flat_map(|set| &set.spec.members) {
+            objects.extend(self.member(member).await?);
+        }
+        let statuses = sets.into_iter().filter_map(|set| set.status);
+        let sets = statuses.map(|status| {
+            let mut status = serde_json::to_value(status)?;
+            if let Some(fields) = status.as_object_mut() {
+                fields.remove("conditions");
+            }
+            Ok(status)
+        });
+        let sets = sets.collect::<Result<_, Failed>>()?;
+        let mut keys = self.config.scan("").await?;
+        keys.retain(|(key, _)| !is_host_key(key));
+        let mut present = Vec::new();
+        for object in &self.scenario.expect.objects {
+            present.push(self.find(object).await?);
+        }
+        let mut absent = Vec::new();
+        for name in &self.scenario.expect.absent {
+            absent.push(self.api(name).await?.get_opt(&name.name).await?.is_none());
+        }
+        let events: Api<Event> = Api::all(self.client.clone());
+        let mut events: Vec<String> = events
+            .list(&ListParams::default())
+            .await?
+            .items
+            .into_iter()
+            .filter(|event| event.reporting_controller.as_deref() == Some("configurator"))
+            .map(|event| {
+                format!(
+                    "{}: {}",
+                    event.reason.unwrap_or_default(),
+                    event.note.unwrap_or_default()
+                )
+            })
+            .collect();
+        events.sort();
+        events.dedup();
+        let configurator = resource::get(&self.client, &self.key).await?;
+        let failures = configurator
+            .and_then(|configurator| configurator.status)
+            .map(|status| status.failures)
+            .unwrap_or_default();
+        Ok(Outcome {
+            runs: seen
+                .runs
+                .into_iter()
+                .map(|run| Value::Object(run.view))
+                .collect(),
+            objects,
+            sets,
+            config: keys
+                .into_iter()
+                .map(|(key, value)| (without_uid(key), value))
+                .collect(),
+            secrets: self
+                .secrets
+                .names()
+                .await?
+                .into_iter()
+                .filter(|name| !is_host_secret(name))
+                .map(without_uid)
+                .collect(),
+            events,
+            failures: failures
+                .into_iter()
+                .map(|failure| {
+                    let namespace = if failure.namespace.is_empty() {
+                        String::new()
+                    } else {
+                        format!("{}/", failure.namespace)
+                    };
+                    (
+                        format!("{namespace}{}", failure.name),
+                        format!("{}: {}", failure.kind, failure.message),
+                    )
+                })
+                .collect(),
+            notices: seen.notices,
+            expected_objects: present,
+            expected_absences: absent,
+        })
+    }
+
+    /// For a machine, returns the watched objects in their current state, without the memento that only the host reads.
+    async fn machines(&self) -> Result<Vec<Value>, Failed> {
+        let declared = &self.configurator;
+        if !self.is_machine() {
+            return Ok(Vec::new());
+        }
+        let api = objects::api(
+            &self.client,
+            text(declared, "/spec/watch/apiVersion"),
+            text(declared, "/spec/watch/kind"),
+            "",
+        )
+        .await?;
+        // Members of sets are shown with their sets.
+        let others = ListParams::default().labels(&format!("!{}", marks::PART_OF));
+        let found = api.list(&others).await?;
+        let memento = match text(declared, "/spec/machine/state/mementoPath") {
+            "" => "/status/memento".to_owned(),
+            path => path.replace('.', "/"),
+        };
+        let (above, last) = memento.rsplit_once('/').unwrap_or_default();
+        let shown = found.items.into_iter().map(|object| {
+            let mut object = plain(serde_json::to_value(object)?);
+            if let Some(Value::Object(fields)) = object.pointer_mut(above) {
+                fields.remove(last);
+            }
+            Ok(object)
+        });
+        shown.collect()
+    }
+
+    /// Returns a member of a set without the host's marks, or `None` if it does not exist.
+    async fn member(&self, member: &MemberSpec) -> Result<Option<Value>, Failed> {
+        // Keys and secrets are listed separately in the outcome.
+        if member.store != StoreSpec::Kubernetes {
+            return Ok(None);
+        }
+        let group = discovery::group(&self.client, &member.group).await?;
+        let Some((resource, _)) = group.recommended_kind(&member.kind) else {
+            return Ok(None);
+        };
+        let api = objects::of(self.client.clone(), &resource, &member.namespace);
+        let Some(found) = api.get_opt(&member.name).await? else {
+            return Ok(None);
+        };
+        let mut object = plain(serde_json::to_value(found)?);
+        marks::remove(&mut object);
+        Ok(Some(object))
+    }
+
+    async fn find(&self, object: &Value) -> Result<Option<Value>, Failed> {
+        let name = ObjectName {
+            api_version: text(object, "/apiVersion").to_owned(),
+            kind: text(object, "/kind").to_owned(),
+            namespace: text(object, "/metadata/namespace").to_owned(),
+            name: text(object, "/metadata/name").to_owned(),
+        };
+        let found = self.api(&name).await?.get_opt(&name.name).await?;
+        Ok(found.map(serde_json::to_value).transpose()?)
+    }
+}
+
+/// Returns the object without the metadata that the server manages.
+fn plain(mut object: Value) -> Value {
+    if let Some(metadata) = object.get_mut("metadata").and_then(Value::as_object_mut) {
+        for volatile in [
+            "uid",
+            "resourceVersion",
+            "creationTimestamp",
+            "generation",
+            "managedFields",
+        ] {
+            metadata.remove(volatile);
+        }
+        if let Some(Value::Array(owners)) = metadata.get_mut("ownerReferences") {
+            for owner in owners.iter_mut().filter_map(Value::as_object_mut) {
+                owner.remove("uid");
+            }
+        }
+    }
+    object
+}
+
+/// Replaces the namespace uid in a partition's key or name with the `uid-of(…)` placeholder that scenarios use.
+fn without_uid(key: String) -> String {
+    let in_partition = key.strip_prefix(NAMESPACES).and_then(|rest| {
+        let (namespace, rest) = rest.split_once('/')?;
+        let (_, rest) = rest.split_once('/')?;
+        Some(format!(
+            "{NAMESPACES}{namespace}/uid-of(Namespace {namespace})/{rest}"
+        ))
+    });
+    in_partition.unwrap_or(key)
+}

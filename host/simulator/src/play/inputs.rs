@@ -1,0 +1,232 @@
+//! Applies the initial state and the steps of a scenario to the API and the stores.
+
+use std::collections::BTreeMap;
+
+use configurator_core::document::Document;
+use configurator_core::layers::Write;
+use configurator_host::objects::{self, ObjectError, text};
+use configurator_host::resource::definitions;
+use configurator_host::resource::flow::resource_of;
+use configurator_host::sinks::configstore::ConfigStore as _;
+use configurator_host::sinks::secretstore::SecretStore as _;
+use configurator_host::workloads;
+use kube::ResourceExt as _;
+use kube::api::{Api, DeleteParams, DynamicObject, Patch, PatchParams, ValidationDirective};
+use serde_json::{Value, json};
+
+use super::{Failed, World};
+use crate::scenario::{ObjectName, Step};
+
+/// The field manager for the objects that a scenario applies.
+const MANAGER: &str = "scenario";
+
+impl World<'_> {
+    /// Creates the initial state.
+    pub(super) async fn fill(&self) -> Result<(), Failed> {
+        for definition in definitions() {
+            self.apply(&definition).await?;
+        }
+        if self.scenario.workloads {
+            workloads::install(&self.client).await?;
+        }
+        for file in &self.scenario.manifests {
+            let file = self.scenario.beside(file);
+            let located = |error: &dyn std::fmt::Display| format!("{}: {error}", file.display());
+            let text = std::fs::read_to_string(&file).map_err(|error| located(&error))?;
+            let objects: Vec<Value> =
+                serde_saphyr::from_multiple(&text).map_err(|error| located(&error))?;
+            for object in objects.into_iter().filter(|object| !object.is_null()) {
+                self.apply(&resource_of(object)).await?;
+            }
+        }
+        for object in &self.scenario.objects {
+            self.apply(object).await?;
+        }
+        let keys = self.scenario.config.iter();
+        let keys = keys.map(|(key, value)| (key.clone(), Some(value.clone())));
+        self.write_keys(&keys.collect()).await?;
+        for (name, value) in &self.scenario.secrets {
+            self.write_secret(name, value).await?;
+        }
+        Ok(())
+    }
+
+    pub(super) async fn execute_step(&self, step: &Step) -> Result<(), Failed> {
+        match step {
+            Step::Apply(object) => self.apply(object).await,
+            Step::Status(object) => self.apply_status(object).await,
+            Step::Delete(name) => self.delete(name).await,
+            Step::Config(keys) => self.write_keys(keys).await,
+            Step::Secrets(secrets) => {
+                for (name, value) in secrets {
+                    self.write_secret(name, value).await?;
+                }
+                Ok(())
+            }
+            Step::Wait(span) => {
+                tokio::time::sleep((*span).into()).await;
+                Ok(())
+            }
+            Step::Restart { .. } => Err("there is no host that could be restarted".into()),
+        }
+    }
+
+    async fn write_keys(&self, keys: &BTreeMap<String, Option<String>>) -> Result<(), Failed> {
+        let mut writes = Vec::new();
+        for (key, value) in keys {
+            let key = self.placed(key).await?;
+            writes.push(match value {
+                Some(value) => Write::Put(key, value.clone()),
+                None => Write::Delete(key),
+            });
+        }
+        self.config.write(writes, &[]).await?;
+        Ok(())
+    }
+
+    async fn write_secret(&self, name: &str, value: &Value) -> Result<(), Failed> {
+        let name = self.placed(name).await?;
+        if value.is_null() {
+            self.secrets.delete(&name).await?;
+            return Ok(());
+        }
+        let stored = self.secrets.get(&name).await?;
+        let version = stored.map_or(0, |secret| secret.version);
+        let value = Document::of(value)?;
+        self.secrets.update(&name, version, value).await?;
+        Ok(())
+    }
+
+    /// Substitutes the namespace uid into a key or name in a partition, such as `namespaces/NAME/uid-of(Namespace NAME)/…`.
+    async fn placed(&self, key: &str) -> Result<String, Failed> {
+        let Some((before, named)) = key.split_once("uid-of(") else {
+            return Ok(key.to_owned());
+        };
+        let (named, after) = named
+            .split_once(')')
+            .ok_or_else(|| format!("{key}: `uid-of(` is not closed"))?;
+        Ok(format!("{before}{}{after}", self.uid_of(named).await?))
+    }
+
+    pub(super) async fn apply(&self, object: &Value) -> Result<(), Failed> {
+        let mut object = object.clone();
+        self.resolve(&mut object).await?;
+        let named = format!(
+            "{} {:?}",
+            text(&object, "/kind"),
+            text(&object, "/metadata/name")
+        );
+        self.apply_resolved(&object)
+            .await
+            .map_err(|error| format!("cannot apply {named}: {error}").into())
+    }
+
+    async fn apply_resolved(&self, object: &Value) -> Result<(), Failed> {
+        // A misspelled field fails the scenario.
+        let params = PatchParams {
+            field_validation: Some(ValidationDirective::Strict),
+            ..PatchParams::apply(MANAGER).force()
+        };
+        objects::apply(&self.client, object, &params).await?;
+        if object.get("status").is_some() {
+            let api = self.api(&ObjectName::of(object)).await?;
+            let name = text(object, "/metadata/name");
+            api.patch_status(name, &params, &Patch::Apply(object))
+                .await?;
+        }
+        Ok(())
+    }
+
+    /// Changes the status of an existing object, as its controller would.
+    async fn apply_status(&self, object: &Value) -> Result<(), Failed> {
+        let name = ObjectName::of(object);
+        let api = self.api(&name).await?;
+        let patch = Patch::Merge(json!({"status": object.get("status")}));
+        match api
+            .patch_status(&name.name, &PatchParams::default(), &patch)
+            .await
+        {
+            // After an injected fault, the host may not have created the object.
+            Err(kube::Error::Api(status)) if status.code == 404 && self.has_injected_faults => {
+                Ok(())
+            }
+            changed => {
+                changed?;
+                Ok(())
+            }
+        }
+    }
+
+    async fn delete(&self, name: &ObjectName) -> Result<(), Failed> {
+        let api = self.api(name).await?;
+        match api.delete(&name.name, &DeleteParams::background()).await {
+            // After an injected fault, the handler may not have created the object.
+            Err(kube::Error::Api(status)) if status.code == 404 && self.has_injected_faults => {
+                Ok(())
+            }
+            deleted => {
+                deleted?;
+                Ok(())
+            }
+        }
+    }
+
+    pub(super) async fn api(&self, name: &ObjectName) -> Result<Api<DynamicObject>, ObjectError> {
+        objects::api(&self.client, &name.api_version, &name.kind, &name.namespace).await
+    }
+
+    /// Replaces each `uid-of(Kind namespace/name)` with the uid of that object.
+    async fn resolve(&self, value: &mut Value) -> Result<(), Failed> {
+        match value {
+            Value::String(text) => {
+                if let Some(named) = text
+                    .strip_prefix("uid-of(")
+                    .and_then(|rest| rest.strip_suffix(')'))
+                {
+                    *text = self.uid_of(named).await?;
+                }
+            }
+            Value::Array(items) => {
+                for item in items {
+                    Box::pin(self.resolve(item)).await?;
+                }
+            }
+            Value::Object(fields) => {
+                for field in fields.values_mut() {
+                    Box::pin(self.resolve(field)).await?;
+                }
+            }
+            Value::Null | Value::Bool(_) | Value::Number(_) => {}
+        }
+        Ok(())
+    }
+
+    async fn uid_of(&self, named: &str) -> Result<String, Failed> {
+        let wrong = || format!("uid-of({named}) is not of the form uid-of(Kind namespace/name)");
+        let (kind, path) = named.split_once(' ').ok_or_else(wrong)?;
+        let (namespace, name) = path.split_once('/').unwrap_or(("", path));
+        let known = self.scenario.objects.iter().find(|object| {
+            text(object, "/kind") == kind
+                && text(object, "/metadata/name") == name
+                && text(object, "/metadata/namespace") == namespace
+        });
+        let name = match known {
+            Some(known) => ObjectName::of(known),
+            // Some namespaces exist without the scenario creating them.
+            None if kind == "Namespace" && namespace.is_empty() => ObjectName {
+                api_version: "v1".to_owned(),
+                kind: kind.to_owned(),
+                namespace: String::new(),
+                name: name.to_owned(),
+            },
+            None => return Err(format!("uid-of({named}): the scenario has no such object").into()),
+        };
+        Ok(self
+            .api(&name)
+            .await?
+            .get(&name.name)
+            .await?
+            .uid()
+            .unwrap_or_default())
+    }
+}
