@@ -1,6 +1,9 @@
 //! Removes the partitions of deleted namespaces from the config store and the secret store.
+//!
+//! If the host sees the deletion of a namespace, it removes the partition immediately. A partition that the host only finds without its
+//! namespace is an *orphan*. A restore that changes uids turns all partitions into orphans, so the host keeps them for a grace period.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -24,6 +27,8 @@ use crate::sinks::configstore::segments_below;
 const AGAIN: Duration = Duration::from_secs(15);
 /// The maximum number of doublings, which caps the delay at about an hour.
 const MAX_DOUBLINGS: u32 = 8;
+/// The prefix of the markers in the config store. `orphans/<name>/<uid>` holds the time at which a host first found the orphan.
+const ORPHANS: &str = "orphans/";
 
 /// A namespace by its name and uid.
 type Named = (String, String);
@@ -36,6 +41,12 @@ pub(crate) async fn run(shared: Arc<Shared>) {
     namespaces.mark_changed();
     let mut changes = shared.shards.as_ref().map(|shards| shards.changes());
     let mut before: Option<Arc<NamespaceSet>> = None;
+    let mut cleaner = Cleaner {
+        shared: &shared,
+        deleted: BTreeMap::new(),
+        orphans: BTreeSet::new(),
+        expiry: None,
+    };
     let mut again: Option<Timestamp> = None;
     let mut failures = 0_u32;
     loop {
@@ -44,16 +55,17 @@ pub(crate) async fn run(shared: Arc<Shared>) {
                 let now = namespaces.borrow_and_update().clone();
                 let Some(now) = now else { continue };
                 match before.replace(now.clone()) {
-                    None => remove_left(&shared).await,
-                    Some(before) => remove_gone(&shared, &before, &now).await,
+                    Some(before) if is_same_cluster(&before, &now) => cleaner.observe(&before, &now).await,
+                    _ => cleaner.scan().await,
                 }
             }
             // Another host was responsible for the new shards before.
-            () = changed(changes.as_mut()), if before.is_some() => remove_left(&shared).await,
+            () = changed(changes.as_mut()), if before.is_some() => cleaner.scan().await,
             () = until(clock.clone(), again), if again.is_some() => {
                 again = None;
-                remove_left(&shared).await
+                cleaner.scan().await
             }
+            () = until(clock.clone(), cleaner.expiry), if cleaner.expiry.is_some() => cleaner.scan().await,
         };
         match removed {
             Ok(has_removed) => {
@@ -72,19 +84,129 @@ pub(crate) async fn run(shared: Arc<Shared>) {
     }
 }
 
-/// Removes the partitions of namespaces that exist in `before`, but not now. Returns whether there were any.
-async fn remove_gone(
-    shared: &Shared,
-    before: &NamespaceSet,
-    now: &NamespaceSet,
-) -> Result<bool, Fault> {
-    let mut has_removed = false;
-    for (name, known) in before {
-        if now.get(name).is_none_or(|now| now.uid != known.uid) {
-            has_removed |= remove(shared, &(name.clone(), known.uid.clone())).await?;
+/// The state that the removal of partitions keeps between scans.
+struct Cleaner<'a> {
+    shared: &'a Shared,
+    /// The namespaces whose deletion this host saw, with the time of the deletion or of the last removal. Their partitions get no grace
+    /// period. An entry stays until a scan finds no partition, at least [`AGAIN`] after that time.
+    deleted: BTreeMap<Named, Timestamp>,
+    /// The partitions that the last scan found without their namespaces.
+    orphans: BTreeSet<Named>,
+    /// The earliest end of a grace period.
+    expiry: Option<Timestamp>,
+}
+
+impl Cleaner<'_> {
+    /// Removes the partitions of namespaces that exist in `before`, but not in `after`. Returns whether it removed any.
+    async fn observe(
+        &mut self,
+        before: &NamespaceSet,
+        after: &NamespaceSet,
+    ) -> Result<bool, Fault> {
+        let shared = self.shared;
+        let now = shared.clock.now();
+        let exists = |(name, uid): &Named| after.get(name).is_some_and(|known| known.uid == *uid);
+        let named = before
+            .iter()
+            .map(|(name, known)| (name.clone(), known.uid.clone()));
+        let gone: Vec<Named> = named.filter(|named| !exists(named)).collect();
+        // Deletions in other shards are kept in case this host takes over. A standby host rarely scans, so they must also expire.
+        self.deleted.retain(|(_, uid), at| {
+            now < at.after(shared.partition_grace)
+                || Shards::permit(shared.shards.as_ref(), uid).is_ok()
+        });
+        // Record all deletions first, so that a scan retries them after a failure.
+        self.deleted
+            .extend(gone.iter().map(|named| (named.clone(), now)));
+        let mut has_removed = false;
+        for named in &gone {
+            has_removed |= remove(shared, named).await?;
         }
+        if self.orphans.iter().any(exists) {
+            has_removed |= self.scan().await?;
+        }
+        Ok(has_removed)
     }
-    Ok(has_removed)
+
+    /// Marks new orphans, and removes obsolete markers and the partitions that are due. Returns whether it removed a partition.
+    async fn scan(&mut self) -> Result<bool, Fault> {
+        let shared = self.shared;
+        let now = shared.clock.now();
+        self.expiry = None;
+        self.orphans = find_orphans(shared).await?;
+        let mut markers = read_markers(shared).await?;
+        self.deleted
+            .retain(|named, at| self.orphans.contains(named) || now < at.after(AGAIN));
+        let mut has_removed = false;
+        for named in &self.orphans {
+            let found = markers.remove(named).flatten();
+            if let Some(at) = self.deleted.get_mut(named) {
+                *at = now;
+            } else {
+                let due = found.unwrap_or(now).after(shared.partition_grace);
+                if found.is_none() {
+                    mark(shared, named, now, due).await?;
+                }
+                if now < due {
+                    self.expiry = Some(self.expiry.map_or(due, |expiry| expiry.min(due)));
+                    continue;
+                }
+            }
+            // The marker goes last, so that a failure does not restart the grace period.
+            if remove(shared, named).await? {
+                has_removed = true;
+                write(shared, named, Write::Delete(marker_key(named))).await?;
+            }
+        }
+        for named in markers.keys() {
+            write(shared, named, Write::Delete(marker_key(named))).await?;
+        }
+        Ok(has_removed)
+    }
+}
+
+/// Returns whether both sets are from one cluster. If the cluster was replaced, its missing namespaces do not count as deleted.
+fn is_same_cluster(before: &NamespaceSet, after: &NamespaceSet) -> bool {
+    let [before, after] = [before, after].map(|set| set.get("kube-system").map(|known| &known.uid));
+    before == after
+}
+
+fn marker_key((name, uid): &Named) -> String {
+    format!("{ORPHANS}{name}/{uid}")
+}
+
+/// Returns the time in each marker, or `None` for a marker that is unreadable.
+async fn read_markers(shared: &Shared) -> Result<BTreeMap<Named, Option<Timestamp>>, Fault> {
+    let stored = shared.config_store.scan(ORPHANS).await?;
+    let markers = stored.iter().filter_map(|(key, value)| {
+        let (name, uid) = key.strip_prefix(ORPHANS)?.split_once('/')?;
+        Some(((name.to_owned(), uid.to_owned()), value.parse().ok()))
+    });
+    Ok(markers.collect())
+}
+
+/// Starts the grace period of an orphan and logs a warning, unless another host is responsible for it.
+async fn mark(shared: &Shared, named: &Named, now: Timestamp, due: Timestamp) -> Result<(), Fault> {
+    let marker = Write::Put(marker_key(named), now.to_string());
+    if write(shared, named, marker).await? {
+        let (namespace, uid) = named;
+        tracing::warn!(
+            %namespace,
+            %uid,
+            "the stores hold a partition whose Namespace is missing or has a new uid; the host deletes its keys and secrets at {due}; to keep them longer, raise the setting partition_grace_seconds"
+        );
+    }
+    Ok(())
+}
+
+/// Writes to the config store unless another host is responsible for the namespace. Returns whether this host was responsible.
+async fn write(shared: &Shared, (_, uid): &Named, write: Write) -> Result<bool, Fault> {
+    let Ok(permit) = Shards::permit(shared.shards.as_ref(), uid) else {
+        return Ok(false);
+    };
+    let fences = Permit::fences_of(permit.as_ref());
+    shared.config_store.write(vec![write], fences).await?;
+    Ok(true)
 }
 
 /// Removes a partition unless another host is responsible for it. Returns whether this host was responsible.
@@ -100,34 +222,30 @@ async fn remove(shared: &Shared, (name, uid): &Named) -> Result<bool, Fault> {
     Ok(true)
 }
 
-/// Removes the partitions of all namespaces that do not exist. Returns whether there were any.
-async fn remove_left(shared: &Shared) -> Result<bool, Fault> {
-    let mut kept = BTreeSet::new();
+/// Returns the partitions of both stores whose namespaces do not exist.
+async fn find_orphans(shared: &Shared) -> Result<BTreeSet<Named>, Fault> {
+    let mut found = BTreeSet::new();
     let config = shared.config_store.as_ref();
     for name in segments_below(config, NAMESPACES).await? {
         let uids = segments_below(config, &format!("{NAMESPACES}{name}/")).await?;
-        kept.extend(uids.into_iter().map(|uid| (name.clone(), uid)));
+        found.extend(uids.into_iter().map(|uid| (name.clone(), uid)));
     }
     for name in shared.secret_store.folders(NAMESPACES).await? {
         let uids = shared
             .secret_store
             .folders(&format!("{NAMESPACES}{name}/"))
             .await?;
-        kept.extend(uids.into_iter().map(|uid| (name.clone(), uid)));
+        found.extend(uids.into_iter().map(|uid| (name.clone(), uid)));
     }
-    if kept.is_empty() {
-        return Ok(false);
+    if found.is_empty() {
+        return Ok(found);
     }
     // List the namespaces after the partitions, because a namespace may have been created meanwhile.
     let namespaces: Api<Namespace> = Api::all(shared.client.clone());
     let listed = namespaces.list_metadata(&ListParams::default()).await;
     let listed = listed.map_err(|error| fault_of("the Namespaces", false, &error))?;
     for namespace in listed {
-        kept.remove(&(namespace.name_any(), namespace.uid().unwrap_or_default()));
+        found.remove(&(namespace.name_any(), namespace.uid().unwrap_or_default()));
     }
-    let mut has_removed = false;
-    for named in &kept {
-        has_removed |= remove(shared, named).await?;
-    }
-    Ok(has_removed)
+    Ok(found)
 }

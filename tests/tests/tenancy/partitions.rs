@@ -1,13 +1,19 @@
 //! Teams use the same names in the stores without colliding.
 
+use std::time::Duration;
+
 use anyhow::{Context as _, Result};
+use configurator_core::document::Document;
 use configurator_core::layers::Write;
 use configurator_core::request::ObjectRef;
+use configurator_core::time::Timestamp;
+use configurator_host::clock::{Clock as _, SystemClock};
 use configurator_host::resource::get;
 use configurator_tests::configurator;
 use configurator_tests::controlplane::ControlPlane;
-use configurator_tests::world::{Place, Servers, World};
+use configurator_tests::world::{Place, Servers, World, apply, until};
 use expect_test::{Expect, expect};
+use k8s_openapi::api::core::v1::Namespace;
 use kube::ResourceExt as _;
 use kube::api::{Api, DeleteParams, DynamicObject};
 use serde_json::{Value, json};
@@ -146,20 +152,74 @@ async fn each_has_its_part(servers: Servers) -> Result<()> {
         })
         .await?;
 
-    // The data of a namespace that is deleted while no host runs is removed when a host starts.
+    // Without a grace period, a starting host removes the data of a namespace that was deleted while no host ran.
     world.stop().await?;
     let api: Api<DynamicObject> = Api::all_with(
         servers.cluster.client.clone(),
-        &kube::api::ApiResource::erase::<k8s_openapi::api::core::v1::Namespace>(&()),
+        &kube::api::ApiResource::erase::<Namespace>(&()),
     );
     api.delete("team-b", &DeleteParams::default()).await?;
-    let world = World::start_on(servers, |builder| builder).await?;
+    let world = World::start_on(servers, |builder| builder.partition_grace(Duration::ZERO)).await?;
     world
         .until("what team-b has stored is gone", || async {
             Ok(!world.has_secret(&secrets[2]).await? && world.keys().await?.len() == 1)
         })
         .await?;
     check(&world, &uids, expect!["basic/shared: cluster"]).await?;
+    world.stop().await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_partition_without_its_namespace_is_kept_for_the_grace_period() -> Result<()> {
+    let servers = Place::default().open().await?;
+    let (client, config) = (&servers.cluster.client, &servers.config);
+    let put =
+        |key: &str, value: &str| config.write(vec![Write::Put(key.into(), value.into())], &[]);
+    let namespaces: Api<Namespace> = Api::all(client.clone());
+    let create = async || {
+        let shop = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "shop"}});
+        apply(client, &shop).await?;
+        namespaces.get("shop").await?.uid().context("a uid")
+    };
+    let old = create().await?;
+    let key = format!("namespaces/shop/{old}/basic/kept");
+    let secret = format!("namespaces/shop/{old}/kept");
+    let marker = format!("orphans/shop/{old}");
+    put(&key, "1").await?;
+    let value = Document::of(&json!({"password": "1"}))?;
+    servers.secrets.create(&secret, value).await?;
+    let stored = async || {
+        let has_key = config.get(&key).await?.is_some();
+        anyhow::Ok((has_key, servers.secrets.get(&secret).await?.is_some()))
+    };
+    namespaces.delete("shop", &DeleteParams::default()).await?;
+    let is_deleted = || async { Ok(namespaces.get_opt("shop").await?.is_none()) };
+    until("the namespace is gone", is_deleted).await?;
+    let new = create().await?;
+
+    // Runs a host for one scan. A scan ends with the removal of obsolete markers, such as the marker of a namespace that exists.
+    let scan = async || {
+        let obsolete = format!("orphans/shop/{new}");
+        put(&obsolete, &Timestamp::default().to_string()).await?;
+        let world = World::start_on(servers.clone(), |builder| builder).await?;
+        let is_removed = || async { Ok(config.get(&obsolete).await?.is_none()) };
+        until("the obsolete marker is gone", is_removed).await?;
+        world.stop().await?;
+        assert_eq!(stored().await?, (true, true));
+        let found = config.get(&marker).await?.context("the marker")?;
+        anyhow::Ok(found.parse::<Timestamp>()?)
+    };
+    let found = scan().await?;
+    assert_eq!(scan().await?, found, "a restart keeps the marker");
+    put(&marker, "unreadable").await?;
+    let found = scan().await?;
+
+    // The period ends shortly after the next start.
+    let grace = SystemClock.now().since(found) + Duration::from_secs(1);
+    let world = World::start_on(servers.clone(), |builder| builder.partition_grace(grace)).await?;
+    let is_removed = || async { Ok(config.get(&marker).await?.is_none()) };
+    until("the marker is gone", is_removed).await?;
+    assert_eq!(stored().await?, (false, false));
     world.stop().await
 }
 

@@ -228,6 +228,7 @@ mod tests {
             max_pending_commands
             command_ttl_seconds
             state_retention_seconds
+            partition_grace_seconds
             log_format
             log
             otlp_endpoint

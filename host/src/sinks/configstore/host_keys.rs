@@ -3,11 +3,12 @@
 use configurator_core::partition;
 
 /// The prefixes of these keys, within a partition.
-const PREFIXES: [&str; 9] = [
+const PREFIXES: [&str; 10] = [
     "effects/",
     "fences/",
     "ledger/",
     "members/",
+    "orphans/",
     "retired/",
     "revisions/",
     "sets/",

@@ -1,0 +1,537 @@
+//! The builder of a host, and the defaults of its settings.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use configurator_background::work::Background;
+use configurator_core::backoff::DEFAULT_MAX_RETRY_AFTER;
+use configurator_core::capability::Capabilities;
+use configurator_core::ceiling::Ceiling;
+use configurator_core::handler::DEFAULT_MAX_STATUS_SIZE;
+use configurator_core::request::ObjectRef;
+#[cfg(not(feature = "http"))]
+use configurator_core::request::SinkName;
+use configurator_guest::memory::available_memory;
+use configurator_guest::options::GuestOptions;
+use configurator_guest::runtime::{GuestError, GuestRuntime};
+use tokio::sync::{Semaphore, watch};
+
+use super::{Host, Shared};
+use crate::answers::{ANSWER_MEMORY, AnswerBudget};
+use crate::clock::{Clock, SharedClock, SystemClock};
+use crate::cluster::{self, Cluster};
+use crate::controller::call_mode::CallMode;
+use crate::controller::namespace_changes::NamespaceChanges;
+use crate::controller::namespaces::Namespaces;
+use crate::controller::object_watches::ObjectWatches;
+use crate::controller::parking::{Availability, Prober};
+use crate::controller::pending::CommandLimits;
+use crate::controller::policies::{Policies, Unselected};
+use crate::controller::quota_usage::QuotaUsage;
+use crate::controller::report::HostReport;
+use crate::controller::requesters::Requesters;
+use crate::controller::rights::MAX_REVIEWS;
+use crate::controller::run_rates::RunRates;
+use crate::declarative::DeclarativeRequests;
+use crate::events::Publisher;
+use crate::executor::Executor;
+use crate::metrics::Metrics;
+use crate::module_source::{Guarded, ModuleDirectory, ModuleSource, Permitted};
+use crate::observer::{NoObserver, RunObserver, SharedObserver};
+use crate::recording::Recorder;
+use crate::scope::HostScope;
+use crate::seal::{HostKey, StateKey};
+use crate::shards::{ClaimClient, Sharding, ShardingError, Shards};
+#[cfg(not(feature = "http"))]
+use crate::sinks::AbsentSink;
+use crate::sinks::configstore::{ClaimedStore, ConfigStore, ConfigstoreSink, EmbeddedConfigStore};
+use crate::sinks::extensions::Extensions;
+#[cfg(feature = "http")]
+use crate::sinks::http::{HttpOptions, HttpSink};
+use crate::sinks::kubernetes::KubernetesSink;
+use crate::sinks::partitions::{KubernetesPartitions, Partitions};
+use crate::sinks::secretstore::{
+    EmbeddedSecretStore, RandomSecrets, SealingKey, SecretGenerator, SecretStore, SecretstoreSink,
+};
+use crate::sinks::{Sink, Sinks};
+use crate::tasks::Tasks;
+
+/// Why a host could not be built.
+#[derive(Debug, thiserror::Error)]
+pub enum BuildError {
+    /// No client was given.
+    #[error("a host needs a Kubernetes client: call `client`")]
+    NoClient,
+    /// The engine for modules could not be started.
+    #[error(transparent)]
+    Guest(#[from] GuestError),
+    /// The key for the in-memory secret store could not be created.
+    #[error(transparent)]
+    Secrets(#[from] crate::sinks::secretstore::KeyError),
+    /// The sharding settings are invalid.
+    #[error(transparent)]
+    Sharding(#[from] ShardingError),
+    /// The scope is limited, but the host does not claim its Configurators.
+    #[error(
+        "a host whose scope is limited must claim its Configurators by Leases: call `sharding`, with a name for the hosts that have this scope"
+    )]
+    Scope,
+}
+
+/// The default time for which the states of machines outlive their Configurator.
+pub const DEFAULT_STATE_RETENTION: Duration = Duration::from_secs(30 * 24 * 3600);
+
+/// The default time for which the host keeps a partition that it finds without its Namespace.
+pub const DEFAULT_PARTITION_GRACE: Duration = Duration::from_secs(7 * 24 * 3600);
+
+/// Builds a [`Host`]. Only [`client`](Self::client) is required. Stores that you omit are kept in memory.
+#[derive(Default)]
+pub struct HostBuilder {
+    cluster: Option<Cluster>,
+    config_store: Option<Arc<dyn ConfigStore>>,
+    secret_store: Option<Arc<dyn SecretStore>>,
+    secret_generator: Option<Arc<dyn SecretGenerator>>,
+    sink_decorator: Option<Box<dyn FnOnce(Sinks) -> Sinks + Send>>,
+    #[cfg(feature = "http")]
+    http: HttpOptions,
+    http_sink: Option<Arc<dyn Sink>>,
+    extensions: Extensions,
+    modules: Option<Arc<dyn ModuleSource>>,
+    clock: Option<SharedClock>,
+    policy: Option<Capabilities>,
+    unselected: Option<Unselected>,
+    guest: Option<GuestRuntime>,
+    guest_options: Option<GuestOptions>,
+    answer_memory: Option<u64>,
+    background: Background,
+    call_mode: CallMode,
+    observer: Option<SharedObserver>,
+    recorder: Option<Recorder>,
+    identifies_requests: bool,
+    unreviewed: Option<ObjectRef>,
+    event_delay: Duration,
+    grace: Option<Duration>,
+    max_retry_after: Option<Duration>,
+    max_status_size: Option<u64>,
+    command_limits: CommandLimits,
+    state_retention: Option<Duration>,
+    partition_grace: Option<Duration>,
+    seed: Option<u64>,
+    sharding: Option<Sharding>,
+    scope: HostScope,
+    state_key: Option<StateKey>,
+}
+
+impl HostBuilder {
+    /// Sets the Kubernetes API: a cluster from [`cluster::connect`], or the client of another API, such as an embedded one. Neither retries
+    /// on its own, and a custom client should not either.
+    #[must_use]
+    pub fn client(mut self, cluster: impl Into<Cluster>) -> Self {
+        self.cluster = Some(cluster.into());
+        self
+    }
+
+    /// Sets the config store. Default: in memory.
+    #[must_use]
+    pub fn config_store(mut self, store: impl ConfigStore) -> Self {
+        self.config_store = Some(Arc::new(store));
+        self
+    }
+
+    /// Sets the secret store. Default: in memory, sealed with a random key.
+    #[must_use]
+    pub fn secret_store(mut self, store: impl SecretStore) -> Self {
+        self.secret_store = Some(Arc::new(store));
+        self
+    }
+
+    /// Sets the generator for secret values that a request asks the host to create. Default: random values.
+    #[must_use]
+    pub fn secret_generator(mut self, generator: impl SecretGenerator) -> Self {
+        self.secret_generator = Some(Arc::new(generator));
+        self
+    }
+
+    /// Sets which non-public addresses HTTP requests may reach. Default: none.
+    #[cfg(feature = "http")]
+    #[must_use]
+    pub fn http(mut self, options: HttpOptions) -> Self {
+        self.http = options;
+        self
+    }
+
+    /// Sets a custom sink for HTTP requests.
+    #[must_use]
+    pub fn http_sink(mut self, sink: impl Sink) -> Self {
+        self.http_sink = Some(Arc::new(sink));
+        self
+    }
+
+    /// Adds a sink for requests to the extension of this name. It gets operations that the Configurator's capabilities and the policy
+    /// of the host allow, and reads them from [`Operation::Extension`](configurator_core::request::Operation::Extension). Default: none.
+    #[must_use]
+    pub fn extension(mut self, name: impl Into<String>, sink: impl Sink) -> Self {
+        self.extensions.add(name, Arc::new(sink));
+        self
+    }
+
+    /// Skips the permission review of one Configurator, which takes up to 256 requests. Its status then lacks that condition.
+    #[must_use]
+    pub fn skip_rights_review(mut self, configurator: ObjectRef) -> Self {
+        self.unreviewed = Some(configurator);
+        self
+    }
+
+    /// Delays Events for up to this time, or until 64 are queued, so that current runs take priority. A host that stops publishes them
+    /// immediately, but a crash loses them. Default: no delay.
+    #[must_use]
+    pub const fn event_delay(mut self, delay: Duration) -> Self {
+        self.event_delay = delay;
+        self
+    }
+
+    /// Wraps the sinks, to observe or change requests and responses.
+    #[must_use]
+    pub fn decorate_sinks(
+        mut self,
+        decorate: impl FnOnce(Sinks) -> Sinks + Send + 'static,
+    ) -> Self {
+        self.sink_decorator = Some(Box::new(decorate));
+        self
+    }
+
+    /// Adds the Configurator's name to each of its Kubernetes requests, in the header `x-configurator`. Configurators then share no watch.
+    /// Default: off.
+    #[must_use]
+    pub fn identify_requests(mut self) -> Self {
+        self.identifies_requests = true;
+        self
+    }
+
+    /// Sets the source of modules. Default: files under the current directory.
+    #[must_use]
+    pub fn modules(mut self, source: impl ModuleSource) -> Self {
+        self.modules = Some(Arc::new(source));
+        self
+    }
+
+    /// Sets the clock. Default: the system clock.
+    #[must_use]
+    pub fn clock(mut self, clock: impl Clock) -> Self {
+        self.clock = Some(Arc::new(clock));
+        self
+    }
+
+    /// Sets the upper bound on capabilities. A Configurator cannot grant anything outside it. Default: everything is allowed, so a
+    /// Configurator's own capabilities decide.
+    #[must_use]
+    pub fn policy(mut self, policy: Capabilities) -> Self {
+        self.policy = Some(policy);
+        self
+    }
+
+    /// Sets the rule for namespaces that no [`ConfiguratorPolicy`](crate::resource::policy::ConfiguratorPolicy) selects. Default:
+    /// [`Unselected::Denied`]. Consider [`Unselected::Allowed`] for an API without RBAC, such as the embedded one.
+    #[must_use]
+    pub fn unselected(mut self, unselected: Unselected) -> Self {
+        self.unselected = Some(unselected);
+        self
+    }
+
+    /// Sets the module runtime, so that several hosts can share it.
+    #[must_use]
+    pub fn guest(mut self, guest: GuestRuntime) -> Self {
+        self.guest = Some(guest);
+        self
+    }
+
+    /// Sets the options of the module runtime. Ignored if a shared runtime is set.
+    #[must_use]
+    pub fn guest_options(mut self, options: GuestOptions) -> Self {
+        self.guest_options = Some(options);
+        self
+    }
+
+    /// Sets the memory budget for responses to runs in progress, in bytes. The minimum is
+    /// [`LEAST_ANSWER_MEMORY`](crate::answers::LEAST_ANSWER_MEMORY). A request waits until memory is available for its response. Default: an
+    /// eighth of the process's memory limit.
+    #[must_use]
+    pub fn answer_memory(mut self, bytes: u64) -> Self {
+        self.answer_memory = Some(bytes);
+        self
+    }
+
+    /// Sets where large responses are processed. Ignored if handlers are called in virtual time. Default: [`Background::default`], which an
+    /// embedded API shares.
+    #[must_use]
+    pub fn background(mut self, background: Background) -> Self {
+        self.background = background;
+        self
+    }
+
+    /// Sets how handlers are called. Default: in parallel.
+    #[must_use]
+    pub fn call_mode(mut self, mode: CallMode) -> Self {
+        self.call_mode = mode;
+        self
+    }
+
+    /// Records runs, so that their calls can be replayed. Default: no recording.
+    #[must_use]
+    pub fn recorder(mut self, recorder: Recorder) -> Self {
+        self.recorder = Some(recorder);
+        self
+    }
+
+    /// Sets an observer of runs. Default: none.
+    #[must_use]
+    pub fn observer(mut self, observer: impl RunObserver) -> Self {
+        self.observer = Some(Arc::new(observer));
+        self
+    }
+
+    /// Sets how long runs may take to finish when the host stops. Default: 30 s.
+    #[must_use]
+    pub fn grace(mut self, grace: Duration) -> Self {
+        self.grace = Some(grace);
+        self
+    }
+
+    /// Sets the longest `Retry-After` that the host honors. Longer values are capped at this. Default: 1 h.
+    #[must_use]
+    pub fn max_retry_after(mut self, max_retry_after: Duration) -> Self {
+        self.max_retry_after = Some(max_retry_after);
+        self
+    }
+
+    /// Sets the largest status, in bytes, that handlers may give an object. Every client that watches the object receives it. Default:
+    /// [`DEFAULT_MAX_STATUS_SIZE`].
+    #[must_use]
+    pub fn max_status_size(mut self, bytes: u64) -> Self {
+        self.max_status_size = Some(bytes);
+        self
+    }
+
+    /// Sets how long machine states stay valid after their Configurator is deleted, in case it is recreated with the same name. Zero
+    /// invalidates them immediately. Default: 30 days.
+    #[must_use]
+    pub fn state_retention(mut self, retention: Duration) -> Self {
+        self.state_retention = Some(retention);
+        self
+    }
+
+    /// Sets how long the host keeps a partition of the stores that it finds without its Namespace, for example after a restore that
+    /// changed uids. If the host sees the deletion of a Namespace, it removes the partition immediately. Default: 7 days.
+    #[must_use]
+    pub fn partition_grace(mut self, grace: Duration) -> Self {
+        self.partition_grace = Some(grace);
+        self
+    }
+
+    /// Sets the Command limits for each Configurator with a machine. Default: 1,000 pending Commands, and finished Commands are deleted
+    /// after seven days.
+    #[must_use]
+    pub fn command_limits(mut self, limits: CommandLimits) -> Self {
+        self.command_limits = limits;
+        self
+    }
+
+    /// Sets the seed for all jitter. Default: random.
+    #[must_use]
+    pub fn seed(mut self, seed: u64) -> Self {
+        self.seed = Some(seed);
+        self
+    }
+
+    /// Shares the objects with other hosts of the same cluster. The hosts must also share the config store and the secret store. Default:
+    /// this host handles every object.
+    #[must_use]
+    pub fn sharding(mut self, sharding: Sharding) -> Self {
+        self.sharding = Some(sharding);
+        self
+    }
+
+    /// Limits the Configurators that this host runs. Default: all.
+    ///
+    /// A limited scope requires [`sharding`](Self::sharding). Hosts with the same [`Sharding::name`] form a group and must have the same
+    /// scope. Scopes of different groups may overlap, because one group claims each Configurator with a Lease. If a Configurator moves to
+    /// another scope, the first group lets its runs finish before the other group starts.
+    #[must_use]
+    pub fn scope(mut self, scope: HostScope) -> Self {
+        self.scope = scope;
+        self
+    }
+
+    /// Sets the key that seals machine states. Default: the key in the secret store under `configurator.dev/state-key`, which is created if
+    /// missing.
+    #[must_use]
+    pub fn state_key(mut self, key: StateKey) -> Self {
+        self.state_key = Some(key);
+        self
+    }
+
+    /// Builds the host without starting it or contacting any server.
+    ///
+    /// # Errors
+    /// Fails if no client is set, the module engine cannot start, or for another reason in `BuildError`, such as a limited scope without
+    /// sharding.
+    pub fn build(self) -> Result<Host, BuildError> {
+        let cluster = self.cluster.ok_or(BuildError::NoClient)?;
+        let clock = self.clock.unwrap_or_else(|| Arc::new(SystemClock));
+        let config_store = self
+            .config_store
+            .unwrap_or_else(|| Arc::new(EmbeddedConfigStore::memory()));
+        let own_client = cluster::with_retries(&cluster.client);
+        let config_store = if config_store.is_shared() {
+            Arc::new(ClaimedStore::new(config_store, own_client.clone()))
+        } else {
+            config_store
+        };
+        let secret_store = match self.secret_store {
+            Some(store) => store,
+            None => Arc::new(EmbeddedSecretStore::memory(&SealingKey::random()?)),
+        };
+        let state_key = Arc::new(HostKey::new(secret_store.clone(), self.state_key));
+        let max_retry_after = self.max_retry_after.unwrap_or(DEFAULT_MAX_RETRY_AFTER);
+        let generator = self
+            .secret_generator
+            .unwrap_or_else(|| Arc::new(RandomSecrets));
+        #[cfg(feature = "http")]
+        let default_http: Arc<dyn Sink> = Arc::new(HttpSink::new(self.http));
+        #[cfg(not(feature = "http"))]
+        let default_http: Arc<dyn Sink> = Arc::new(AbsentSink(SinkName::Http));
+        let guest = match self.guest {
+            Some(guest) => guest,
+            None => GuestRuntime::new(self.guest_options.unwrap_or_default())?,
+        };
+        // Virtual time must not advance while an answer is read.
+        let background = match &self.call_mode {
+            CallMode::Parallel => self.background,
+            CallMode::Inline | CallMode::Charged(_) => Background::inline(),
+        };
+        let kubernetes = KubernetesSink::new(&cluster)
+            .max_retry_after(max_retry_after)
+            .identify_requests(self.identifies_requests)
+            .background(background.clone());
+        let partitions: Arc<dyn Partitions> =
+            Arc::new(KubernetesPartitions::new(cluster.client.clone()));
+        let configstore = ConfigstoreSink::new(config_store.clone()).partitions(partitions.clone());
+        let secretstore = SecretstoreSink::new(secret_store.clone(), generator.clone())
+            .partitions(partitions.clone());
+        let sinks = Sinks {
+            kubernetes: Arc::new(kubernetes),
+            configstore: Arc::new(configstore),
+            secretstore: Arc::new(secretstore),
+            http: self.http_sink.unwrap_or(default_http),
+            extension: Arc::new(self.extensions),
+        };
+        let sinks = match self.sink_decorator {
+            Some(decorate) => decorate(sinks),
+            None => sinks,
+        };
+        let answer_memory = self.answer_memory;
+        let answer_memory = answer_memory.unwrap_or_else(|| ANSWER_MEMORY.of(available_memory()));
+        let answers = AnswerBudget::new(answer_memory);
+        let metrics = Arc::new(Metrics::new(guest.clone(), answers.clone(), background));
+        let seed = self
+            .seed
+            .unwrap_or_else(|| getrandom::u64().unwrap_or_default());
+        let availability = Availability::new(seed, max_retry_after, clock.clone(), metrics.clone());
+        let sinks = availability.observe(sinks);
+        let policy = Arc::new(self.policy.unwrap_or_else(Capabilities::everything));
+        let unselected = self.unselected.unwrap_or(Unselected::Denied);
+        let policies = Policies::new(Ceiling::of_host(policy.clone()), unselected);
+        let sinks = policies.govern(sinks);
+        let tasks = Tasks::default();
+        let (publisher, events) = Publisher::new(metrics.clone());
+        let declarative = DeclarativeRequests::new(
+            sinks.clone(),
+            clock.clone(),
+            tasks.clone(),
+            publisher.clone(),
+            metrics.clone(),
+            answers.clone(),
+        );
+        let executor = Executor::new(
+            sinks.clone(),
+            clock.clone(),
+            declarative.clone(),
+            metrics.clone(),
+        );
+        let prober = Prober {
+            sinks,
+            availability: availability.clone(),
+        };
+        let random = || getrandom::u64().unwrap_or_default();
+        let shards = self
+            .sharding
+            .map(|sharding| Shards::new(sharding, clock.clone(), random()))
+            .transpose()?;
+        if self.scope.is_limited() && shards.is_none() {
+            return Err(BuildError::Scope);
+        }
+        let claims = shards.as_ref().map(|shards| {
+            let claims = ClaimClient::new(shards.clone(), own_client.clone(), config_store.clone());
+            Arc::new(claims)
+        });
+        let requesters = Arc::new(Requesters::new(own_client.clone(), clock.clone()));
+        let run_rates = RunRates::new(shards.clone());
+        let shared = Arc::new(Shared {
+            shards,
+            claims,
+            scope: self.scope,
+            state_key,
+            flows: watch::Sender::new(None),
+            client: own_client,
+            config_store,
+            secret_store,
+            secret_generator: generator,
+            partitions,
+            guest,
+            call_mode: self.call_mode,
+            modules: Arc::new(Permitted {
+                source: Arc::new(Guarded(
+                    self.modules
+                        .unwrap_or_else(|| Arc::new(ModuleDirectory::new("."))),
+                )),
+                policy,
+            }),
+            executor,
+            answers,
+            declarative,
+            clock,
+            policies,
+            publisher,
+            observer: self.observer.unwrap_or_else(|| Arc::new(NoObserver)),
+            recorder: (self.recorder)
+                .map(|recorder| Arc::new(recorder.counting(metrics.recordings_dropped()))),
+            identifies_requests: self.identifies_requests,
+            metrics,
+            availability,
+            max_retry_after,
+            max_status_size: self.max_status_size.unwrap_or(DEFAULT_MAX_STATUS_SIZE),
+            command_limits: self.command_limits,
+            requesters,
+            rbac_changes: NamespaceChanges::default(),
+            reviews: Arc::new(Semaphore::new(MAX_REVIEWS)),
+            unreviewed: self.unreviewed,
+            run_rates,
+            quota_usage: QuotaUsage::default(),
+            namespaces: Namespaces::default(),
+            object_watches: ObjectWatches::default(),
+            state_retention: self.state_retention.unwrap_or(DEFAULT_STATE_RETENTION),
+            partition_grace: self.partition_grace.unwrap_or(DEFAULT_PARTITION_GRACE),
+            seed,
+        });
+        let (reports, _) = watch::channel(HostReport::default());
+        Ok(Host {
+            shared,
+            tasks,
+            reports,
+            prober,
+            events,
+            event_delay: self.event_delay,
+            grace: self.grace.unwrap_or(Duration::from_secs(30)),
+        })
+    }
+}
