@@ -94,7 +94,7 @@ pub(crate) struct PendingCommand {
     /// The action to execute.
     pub(crate) order: Order,
     /// True if the Command's status already reports that it is pending.
-    pub(crate) is_told: bool,
+    pub(crate) is_reported_pending: bool,
 }
 
 /// Returns the Configurator that a Command names.
@@ -181,7 +181,7 @@ pub(crate) fn read(
         own,
         target,
         target_uid: target_uid.to_owned(),
-        is_told: status.is_some_and(|status| status.phase.is_some()),
+        is_reported_pending: status.is_some_and(|status| status.phase.is_some()),
     })
 }
 

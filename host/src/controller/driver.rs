@@ -1,160 +1,37 @@
 //! Takes one run through its phases.
 
-use std::collections::BTreeMap;
+mod calls;
+mod context;
+mod publishing;
+
 use std::sync::Arc;
 
-use configurator_core::configurator::{Configurator, DeletionBy};
-use configurator_core::document::Document;
+use configurator_core::configurator::DeletionBy;
 use configurator_core::fault::{Fault, FaultKind, Reaction};
-use configurator_core::field_manager;
-use configurator_core::handler::{
-    CallFault, CallLimits, EventType, HandlerError, HandlerOutput, Outcome,
-};
 use configurator_core::plan::{Failure, Plan, PlannedAction, PlannedStep};
 use configurator_core::request::{ObjectRef, SinkName};
 use configurator_core::result::RequestResult;
 use configurator_core::retry::Tries;
 use configurator_core::run::{
-    Call, Chain, Finish, Member, Pause, Run, RunEnd, RunOutcome, SetOutcome, SetRequest, Step,
-    UnreadyPlan, host_failure,
+    Chain, Pause, Run, RunEnd, RunOutcome, SetOutcome, SetRequest, Step, UnreadyPlan, host_failure,
 };
-use configurator_guest::log::{LogLevel, LogLine, LogSink};
 use configurator_guest::module::Module;
-use configurator_guest::report::CallReport;
-use configurator_guest::runtime::GuestRuntime;
-use kube::Client;
-use kube::api::{ApiResource, PatchParams};
-use serde_json::{Value, json};
 use tokio::sync::{mpsc, oneshot};
 use tracing::Instrument as _;
 
+pub use self::context::RunContext;
 use super::awaited::Sought;
 use super::call_mode::CallMode;
-use super::finalizer::Finalizer;
 use super::handler_status::HandlerStatus;
-use super::machine_run::{Checkpoint, MachineContext, MachineMemory, SetClaim};
+use super::machine_run::{Checkpoint, MachineMemory, SetClaim};
 use super::places::PlaceUser;
-use super::rollout::Rollout;
-use crate::answers::{AnswerBudget, PausedAnswers, RunAnswers};
-use crate::clock::SharedClock;
-use crate::events::{CONFIGURE, HostEvent, Publisher, Subject};
-use crate::executor::{Executor, GraphPlan, ReadyConditions, Sending};
-use crate::idempotency::{Effects, KeyedPlan, RunEffects};
-use crate::kubernetes_faults::{fault_of, is_uid_mismatch};
-use crate::ledger::Ledger;
-use crate::metrics::Metrics;
-use crate::objects;
-use crate::observer::SharedObserver;
-use crate::recording::{Recorder, RecordingInProgress};
+use crate::answers::{PausedAnswers, RunAnswers};
+use crate::executor::{GraphPlan, ReadyConditions, Sending};
+use crate::idempotency::{KeyedPlan, RunEffects};
+use crate::recording::RecordingInProgress;
 use crate::redaction::Redactor;
-use crate::sets::{SetRun, Sets};
+use crate::sets::SetRun;
 use crate::shards::Permit;
-use crate::suspect_requests::SuspectRequests;
-
-/// The state that all runs of one Configurator share.
-pub struct RunContext {
-    /// Calls handlers.
-    pub guest: GuestRuntime,
-    /// How handlers are called.
-    pub call_mode: CallMode,
-    /// Selects the module for each new run.
-    pub rollout: Arc<Rollout>,
-    /// Executes plans.
-    pub executor: Executor,
-    /// The memory budget for responses.
-    pub answers: AnswerBudget,
-    /// Limits the requests of suspects.
-    pub suspects: SuspectRequests,
-    /// The clock.
-    pub clock: SharedClock,
-    /// Reads objects and writes their statuses, as the Configurator's ServiceAccount.
-    pub client: Client,
-    /// Writes the statuses of Commands, with the host's identity.
-    pub host_client: Client,
-    /// The watched kind.
-    pub resource: ApiResource,
-    /// Records the handled objects. Set with `deletion.by: Ledger` if a deletion requires any work.
-    pub ledger: Option<Ledger>,
-    /// Makes each HTTP request take effect once.
-    pub(crate) effects: Effects,
-    /// Delays the deletion of handled objects. Set with `deletion.by: Finalizer`.
-    pub finalizer: Option<Box<Finalizer>>,
-    /// The desired sets of the objects. Set with `spec.sets`.
-    pub(crate) sets: Option<Arc<Sets>>,
-    /// The state that the machines of all objects share.
-    pub(crate) machine: Option<Arc<MachineContext>>,
-    /// Publishes Events.
-    pub publisher: Publisher,
-    /// Records runs, if recording is enabled.
-    pub recorder: Option<Arc<Recorder>>,
-    /// Observes all activity.
-    pub observer: SharedObserver,
-    /// The metrics.
-    pub metrics: Arc<Metrics>,
-}
-
-impl RunContext {
-    /// Returns the context in which a run reconciles its object's set, or `None` if the Configurator has no sets.
-    pub(crate) fn set_run<'a>(
-        &'a self,
-        run: &'a Run,
-        answers: &'a RunAnswers,
-        permit: Option<&'a Permit>,
-        redactor: &'a Arc<Redactor>,
-    ) -> Option<SetRun<'a>> {
-        Some(SetRun {
-            run,
-            sets: self.sets.as_deref()?,
-            executor: &self.executor,
-            answers,
-            permit,
-            metrics: &self.metrics,
-            clock: &self.clock,
-            publisher: &self.publisher,
-            redactor,
-            yields: matches!(self.call_mode, CallMode::Parallel),
-            client: &self.client,
-            resource: &self.resource,
-            is_canary: self.rollout.is_canary(run.module()),
-            is_new: false,
-            journal: None,
-        })
-    }
-
-    /// Applies the status fields of a Configurator's handlers. Returns the object, or `None` if it is deleted.
-    pub(crate) async fn write_status(
-        &self,
-        configurator: &Configurator,
-        Member { key, uid, .. }: &Member,
-        status: Value,
-    ) -> Result<Option<Value>, Fault> {
-        let limit = configurator.limits.status_size;
-        let size = status.to_string().len() as u64;
-        if size > limit {
-            return Err(Fault::new(
-                FaultKind::ResourceGeneric,
-                format!(
-                    "the status of {key} has {size} bytes; the host's setting max_status_size allows {limit}"
-                ),
-            ));
-        }
-        let api = objects::of(self.client.clone(), &self.resource, &key.namespace);
-        let body = json!({
-            "apiVersion": self.resource.api_version,
-            "kind": self.resource.kind,
-            "metadata": {"name": key.name, "uid": uid},
-            "status": status,
-        });
-        let params = PatchParams::apply(&field_manager::of_status(&configurator.key));
-        match objects::apply_status(&api, &key.name, &params, &body).await {
-            Ok(object) => Ok(Some(object)),
-            Err(kube::Error::Api(status)) if status.code == 404 || is_uid_mismatch(&status) => {
-                Ok(None)
-            }
-            Err(error) => Err(fault_of(&format!("the status of {key}"), true, &error)),
-        }
-    }
-}
 
 /// The state needed to resume a paused run or machine.
 #[derive(Debug)]
@@ -170,7 +47,7 @@ pub(crate) struct RunReport {
     /// The outcome.
     pub(crate) outcome: RunOutcome<PausedWork>,
     /// For a turn: the state to pass to the next turn, if it is still cached then.
-    pub(crate) standing: Option<Box<MachineMemory>>,
+    pub(crate) memory: Option<Box<MachineMemory>>,
     /// For a turn: the objects that the machine waits for.
     pub(crate) awaited: Vec<Sought>,
 }
@@ -293,64 +170,6 @@ impl Drive {
         }
     }
 
-    async fn call(&mut self, call: &Call) -> Step {
-        let context = self.context.clone();
-        if !context.observer.may_call(&self.run) {
-            std::future::pending::<()>().await;
-        }
-        let uids = self.run.members().iter().map(|member| member.uid.as_str());
-        let limits = CallLimits {
-            yields: self.place.is_suspect(),
-            ..self.run.configurator().limits.called_for(uids)
-        };
-        let span = tracing::info_span!(
-            "call",
-            phase = call.input.context.phase,
-            handler = call.handler,
-            outcome = tracing::field::Empty,
-        );
-        let log = self.log_sink(call, span.clone());
-        let module = context.rollout.chosen(self.run.called_module());
-        context.observer.calling(&self.run, call, &module);
-        let calling = async {
-            if let CallMode::Charged(calls) = &context.call_mode {
-                calls.pass(call, &limits, &context.clock).await;
-            }
-            let (guest, handler) = (&context.guest, &call.handler);
-            match &context.call_mode {
-                CallMode::Parallel => {
-                    let called = guest.call(&module, handler, call.input.clone(), limits, log);
-                    called.instrument(span.clone()).await
-                }
-                CallMode::Inline | CallMode::Charged(_) => span
-                    .in_scope(|| guest.call_blocking(&module, handler, &call.input, &limits, log)),
-            }
-        };
-        let has_reserve = || self.answers.has_reserve();
-        let called = self.place.call(calling, &context.clock, has_reserve);
-        let CallReport { mut result, cost } = called.await;
-        if self.taking.take_if(|taking| taking.is_full()).is_some() {
-            tracing::warn!(
-                "a run is not recorded: it has too many calls; use fewer steps or rounds of reads"
-            );
-        }
-        if let Some(taking) = &mut self.taking {
-            let digest = self.run.step_module().map(|module| module.digest());
-            taking.call(&call.handler, &module, digest, &call.input, &result);
-        }
-        if let Ok(output) = &mut result {
-            context.observer.alter(&self.run, call, output);
-        }
-        let result = self.redact(result);
-        span.record("outcome", outcome_of(&result));
-        let key = &self.run.configurator().key;
-        context
-            .metrics
-            .call(key, outcome_of(&result), cost.cpu_time, cost.log_dropped);
-        context.observer.called(&self.run, call, &result);
-        self.run.on_call(result, context.clock.now())
-    }
-
     async fn execute(&mut self, plan: &Plan) -> Step {
         let context = self.context.clone();
         let ready_when = match ReadyConditions::of(plan) {
@@ -464,14 +283,14 @@ impl Drive {
         }
         if !sent.is_empty() {
             let steps = sent.iter().filter_map(|index| plan.steps.get(*index));
-            let told = Plan {
+            let sent_plan = Plan {
                 is_serial: false,
                 order: None,
                 steps: steps.cloned().collect(),
             };
             let phase = self.run.phase().to_owned();
             let observer = &self.context.observer;
-            observer.executed(&self.run, &phase, &told, results);
+            observer.executed(&self.run, &phase, &sent_plan, results);
         }
         self.run.on_unready(unready)
     }
@@ -595,93 +414,6 @@ impl Drive {
         }
     }
 
-    /// Publishes the handlers' Events and statuses. If a status cannot be written, an otherwise successful run restarts.
-    async fn settle(&mut self, finish: Finish) -> Finish {
-        self.publish_events();
-        match (self.publish_statuses().await, finish) {
-            (Some(failure), Finish::Succeeded) => self.run.begin_again(failure),
-            (_, finish) => finish,
-        }
-    }
-
-    fn publish_events(&mut self) {
-        for event in self.run.take_events() {
-            let Some(subject) = self.subject(event.of.as_ref()) else {
-                continue;
-            };
-            let message = self.redactor.redact(&event.message);
-            self.context.publisher.publish(HostEvent {
-                subject,
-                is_warning: event.event_type == EventType::Warning,
-                reason: self.redactor.redact(&event.reason),
-                // An Event series keeps only its first message, so a different message must start a new series.
-                action: format!("{CONFIGURE}: {message}"),
-                message,
-            });
-        }
-    }
-
-    /// Publishes the statuses of the run in one apply per object, because each apply must contain all fields.
-    async fn publish_statuses(&mut self) -> Option<Failure> {
-        let mut statuses: BTreeMap<ObjectRef, Value> = BTreeMap::new();
-        for update in self.run.take_statuses() {
-            let Some(subject) = self.subject(update.of.as_ref()) else {
-                continue;
-            };
-            let fields = self.redactor.redact_value(update.status.to_value());
-            overlay(
-                statuses.entry(subject.key).or_insert_with(|| json!({})),
-                fields,
-            );
-        }
-        let mut failure = None;
-        for member in self.run.members() {
-            let status = statuses.remove(&member.key);
-            if let Err(fault) = self.publish_status(member, status).await {
-                failure = Some(Failure::of_request("status", fault));
-            }
-        }
-        failure
-    }
-
-    async fn publish_status(&self, member: &Member, status: Option<Value>) -> Result<(), Fault> {
-        let write = |status| async move {
-            self.ready().await;
-            let configurator = self.run.configurator();
-            self.context
-                .write_status(configurator, member, status)
-                .await
-        };
-        match (&self.machine, status) {
-            (None, None) => {}
-            (None, Some(status)) => drop(write(status).await?),
-            (Some(machine), status)
-                if self.run.continues_at_once()
-                    && !machine.checkpoint.is_due(self.context.clock.now()) =>
-            {
-                if let Some(status) = status {
-                    machine.status.defer(&status).await;
-                }
-            }
-            (Some(machine), status) => machine.status.apply(status.as_ref(), write).await?,
-        }
-        Ok(())
-    }
-
-    /// Returns the subject of a status or an Event, or `None` if that object has left the batch.
-    fn subject(&self, of: Option<&ObjectRef>) -> Option<Subject> {
-        let mut members = self.run.members().iter();
-        let member = match of {
-            Some(of) => members.find(|member| member.key == *of),
-            None => members.next(),
-        }?;
-        Some(Subject::watched(
-            self.run.configurator(),
-            &member.key,
-            &member.uid,
-        ))
-    }
-
     async fn end(mut self, end: RunEnd) -> RunOutcome<Run> {
         let departed = self.run.take_departed();
         if let RunEnd::Finished(finish) = &end {
@@ -713,145 +445,9 @@ impl Drive {
             run: self.run,
         }
     }
-
-    fn log_sink(&self, call: &Call, span: tracing::Span) -> LogSink {
-        let redactor = self.redactor.clone();
-        let configurator = self.run.configurator().key.to_string();
-        let (phase, run) = (call.input.context.phase.clone(), self.run.id().to_owned());
-        Arc::new(move |line: LogLine| {
-            let _inside = span.enter();
-            let fields: Vec<String> = line
-                .fields
-                .iter()
-                .map(|(name, value)| format!("{name}={value}"))
-                .collect();
-            let message = redactor.redact(&line.message);
-            let fields = redactor.redact(&fields.join(" "));
-            match line.level {
-                LogLevel::Error => {
-                    tracing::error!(target: "configurator::guest", configurator, phase, run, fields, "{message}")
-                }
-                LogLevel::Warn => {
-                    tracing::warn!(target: "configurator::guest", configurator, phase, run, fields, "{message}")
-                }
-                LogLevel::Info => {
-                    tracing::info!(target: "configurator::guest", configurator, phase, run, fields, "{message}")
-                }
-                LogLevel::Debug => {
-                    tracing::debug!(target: "configurator::guest", configurator, phase, run, fields, "{message}")
-                }
-                LogLevel::Trace => {
-                    tracing::trace!(target: "configurator::guest", configurator, phase, run, fields, "{message}")
-                }
-            }
-        })
-    }
-
-    /// Redacts the parts of a leaf's output that are persisted, because people can read them there.
-    fn clean_kept(&self, output: &mut HandlerOutput) {
-        let clean = |document: &mut Document| {
-            let value = document.to_value();
-            let clean = self.redactor.redact_value(value.clone());
-            if clean != value {
-                *document = Document::of(&clean).unwrap_or_else(|_| Document::null());
-            }
-        };
-        let kept = [&mut output.data, &mut output.output, &mut output.details];
-        let args = output.pass_through_args.iter_mut().map(|(_, arg)| arg);
-        kept.into_iter().flatten().chain(args).for_each(clean);
-        if let Some(progress) = &mut output.progress {
-            progress.message = self.redactor.redact(&progress.message);
-        }
-    }
-
-    /// Removes the secrets that the handler received from its failure messages, which people see.
-    fn redact(&self, result: Result<HandlerOutput, CallFault>) -> Result<HandlerOutput, CallFault> {
-        if self.redactor.is_empty() {
-            return result;
-        }
-        let clean = |message: String| self.redactor.redact(&message);
-        let clean_error = |error: HandlerError| HandlerError {
-            message: clean(error.message),
-            ..error
-        };
-        match result {
-            Ok(mut output) => {
-                if let Outcome::Failed(error) = output.outcome {
-                    output.outcome = Outcome::Failed(clean_error(error));
-                }
-                if self.run.token().is_some() {
-                    self.clean_kept(&mut output);
-                }
-                Ok(output)
-            }
-            Err(fault) => Err(match fault {
-                CallFault::Handler(error) => CallFault::Handler(clean_error(error)),
-                CallFault::Trap { message } => CallFault::Trap {
-                    message: clean(message),
-                },
-                CallFault::Deadline { deadline, message } => CallFault::Deadline {
-                    deadline,
-                    message: clean(message),
-                },
-                CallFault::Memory { limit, message } => CallFault::Memory {
-                    limit,
-                    message: clean(message),
-                },
-                CallFault::Stack { message } => CallFault::Stack {
-                    message: clean(message),
-                },
-                CallFault::InvalidOutput { message } => CallFault::InvalidOutput {
-                    message: clean(message),
-                },
-                CallFault::InputTooLarge { .. }
-                | CallFault::OutputTooLarge { .. }
-                | CallFault::StatusTooLarge { .. }
-                | CallFault::UnknownHandler { .. }
-                | CallFault::Host { .. } => fault,
-            }),
-        }
-    }
 }
 
 fn no_sets() -> Failure {
     let fault = Fault::new(FaultKind::ResourceGeneric, "the Configurator has no sets");
     host_failure(fault, Reaction::Fail)
-}
-
-fn outcome_of(result: &Result<HandlerOutput, CallFault>) -> &'static str {
-    match result {
-        Ok(HandlerOutput {
-            outcome: Outcome::Failed(_),
-            ..
-        })
-        | Err(CallFault::Handler(_)) => "error",
-        Ok(_) => "ok",
-        Err(CallFault::Trap { .. }) => "trap",
-        Err(CallFault::Deadline { .. }) => "deadline",
-        Err(CallFault::Memory { .. }) => "memory",
-        Err(CallFault::Stack { .. }) => "stack",
-        Err(CallFault::InputTooLarge { .. }) => "input_too_large",
-        Err(CallFault::OutputTooLarge { .. }) => "output_too_large",
-        Err(CallFault::StatusTooLarge { .. }) => "status_too_large",
-        Err(CallFault::InvalidOutput { .. }) => "invalid_output",
-        Err(CallFault::UnknownHandler { .. }) => "unknown_handler",
-        Err(CallFault::Host { .. }) => "host",
-    }
-}
-
-/// Merges `over` into `base`. Objects are merged, and all other values are replaced.
-fn overlay(base: &mut Value, over: Value) {
-    match (base, over) {
-        (Value::Object(base), Value::Object(over)) => {
-            for (name, field) in over {
-                match base.get_mut(&name) {
-                    Some(known) => overlay(known, field),
-                    None => {
-                        base.insert(name, field);
-                    }
-                }
-            }
-        }
-        (base, over) => *base = over,
-    }
 }

@@ -1,7 +1,10 @@
 //! Executes the actions of one object's machine until it has nothing left to do for now.
 
+mod actions;
 mod checkpoint;
 mod entries;
+mod events;
+mod failures;
 mod memory;
 mod set_claims;
 mod storing;
@@ -12,9 +15,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_core::document::Document;
-use configurator_core::fault::{Fault, FaultKind, Reaction};
+use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::handler::WatchEvent;
-use configurator_core::machine::action::{Action, Notice};
+use configurator_core::machine::action::Action;
 use configurator_core::machine::apply::{apply, awaited, deadline};
 use configurator_core::machine::command::Verb;
 use configurator_core::machine::event::Event;
@@ -23,10 +26,7 @@ use configurator_core::machine::state::{Seen, State};
 use configurator_core::plan::Failure;
 use configurator_core::request::ObjectRef;
 use configurator_core::result::ResultEntry;
-use configurator_core::retry::{self, Decision, Tries, Verdict};
-use configurator_core::run::{
-    Finish, Member, Pause, Run, RunEnd, RunOutcome, RunStart, host_failure,
-};
+use configurator_core::run::{Finish, Member, Pause, Run, RunEnd, RunOutcome, RunStart};
 use configurator_core::time::Timestamp;
 use configurator_schema::cel::{Condition, ConditionError};
 use futures::StreamExt as _;
@@ -37,19 +37,17 @@ use tokio_util::sync::CancellationToken;
 
 pub(crate) use self::checkpoint::Checkpoint;
 pub(crate) use self::entries::missing_handler;
+use self::failures::{end_by, untrusted};
 pub(crate) use self::memory::MachineMemory;
 use self::memory::{Parked, Rest};
 pub(crate) use self::set_claims::SetClaim;
 use self::upkeep::UPKEEP;
 use super::awaited::Sought;
-use super::commands::{self, Answer};
 use super::driver::{PausedWork, RunContext, RunReport, SendingGate};
 use super::inbox::{Inbox, Wake};
-use super::notices;
 use super::pinned_modules::PinnedModules;
 use super::places::Place;
 use super::state_store::{Found, StateHandle, StateStore};
-use crate::clock::until;
 use crate::objects;
 use crate::shards::Permit;
 use crate::watched::is_marked_cancelled;
@@ -124,7 +122,7 @@ pub(crate) struct TurnParts {
     pub(crate) start: RunStart,
     pub(crate) inbox: Arc<Inbox>,
     /// The in-memory state from the previous turn.
-    pub(crate) standing: Option<Box<MachineMemory>>,
+    pub(crate) memory: Option<Box<MachineMemory>>,
     pub(crate) permit: Option<Arc<Permit>>,
     /// Shared by the runs of its entries.
     pub(crate) place: Arc<Place>,
@@ -143,7 +141,7 @@ struct MachineRun {
     permit: Option<Arc<Permit>>,
     place: Arc<Place>,
     stop: CancellationToken,
-    standing: Box<MachineMemory>,
+    memory: Box<MachineMemory>,
     events: VecDeque<Event>,
     leaves: FuturesUnordered<BoxFuture<'static, Option<LeafEnd>>>,
     aborts: HashMap<u64, AbortHandle>,
@@ -154,7 +152,7 @@ struct MachineRun {
     /// The object as handlers see it, cached until the object changes.
     shown: Option<Document>,
     /// True if the object is being deleted.
-    is_going: bool,
+    is_being_deleted: bool,
     /// True if the phase's upkeep has started since the last event on the object.
     is_kept_up: bool,
     book_due: Timestamp,
@@ -179,12 +177,12 @@ struct Written {
 pub(crate) async fn take_turn(parts: TurnParts) -> RunReport {
     let start = parts.start.clone();
     let own = parts.own.clone();
-    let (end, standing, written) = match MachineRun::begin(parts).await {
+    let (end, memory, written) = match MachineRun::begin(parts).await {
         Ok(run) => run.go().await,
-        Err((end, standing)) => (end, standing, Written::default()),
+        Err((end, memory)) => (end, memory, Written::default()),
     };
-    let awaited = standing.as_ref().map(|standing| {
-        let objects = awaited(&own.store.machine(), &standing.state);
+    let awaited = memory.as_ref().map(|memory| {
+        let objects = awaited(&own.store.machine(), &memory.state);
         let sought = objects.into_iter().map(|(object, seen)| Sought {
             object: object.clone(),
             seen: seen.map(str::to_owned),
@@ -210,7 +208,7 @@ pub(crate) async fn take_turn(parts: TurnParts) -> RunReport {
             has_written: written.has_written,
             ..RunOutcome::new(end, PausedWork::Turn(tries), start.members)
         },
-        standing: standing.filter(|standing| standing.is_worth_keeping()),
+        memory: memory.filter(|memory| memory.is_worth_keeping()),
         awaited: awaited.unwrap_or_default(),
     }
 }
@@ -231,53 +229,6 @@ async fn await_while_polling_leaves<T>(
     }
 }
 
-/// Returns how a turn ends after a fault in one of the host's own operations.
-fn end_by(start: &RunStart, fault: Fault) -> RunEnd {
-    let reaction = fault.kind.reaction();
-    end_by_failure(start, host_failure(fault, reaction))
-}
-
-fn end_by_failure(start: &RunStart, failure: Failure) -> RunEnd {
-    let policy = &start.configurator.retry;
-    let Verdict {
-        decision,
-        failure,
-        tries,
-    } = retry::decide(failure, start.tries, policy, start.jitter());
-    match decision {
-        Decision::Park { after } => RunEnd::Paused(Pause::Park {
-            after,
-            failure,
-            tries,
-        }),
-        Decision::Fail => RunEnd::Finished(Finish::Failed {
-            failure,
-            failures: tries.failures,
-        }),
-        Decision::Resend { after } | Decision::Restart { after } => {
-            RunEnd::Finished(Finish::Restart {
-                after,
-                failure,
-                tries,
-            })
-        }
-    }
-}
-
-/// Returns the failure for an untrusted state. The machine does not run until a user restarts it.
-fn untrusted(start: &RunStart, why: &str) -> Finish {
-    let message = format!(
-        "the stored state is not trusted, so nothing is done: {why}. A Command with verb Restart starts again at the initial phase"
-    );
-    Finish::Failed {
-        failure: host_failure(
-            Fault::new(FaultKind::ResourceGeneric, message),
-            Reaction::Fail,
-        ),
-        failures: start.tries.failures.saturating_add(1),
-    }
-}
-
 impl MachineRun {
     async fn begin(parts: TurnParts) -> Result<Self, (TurnEnd, Option<Box<MachineMemory>>)> {
         let TurnParts {
@@ -285,7 +236,7 @@ impl MachineRun {
             own,
             start,
             inbox,
-            standing,
+            memory,
             permit,
             place,
             stop,
@@ -295,19 +246,19 @@ impl MachineRun {
         };
         let found = match own.store.load(&member.key, &member.uid).await {
             Ok(found) => found,
-            Err(fault) => return Err((TurnEnd::Ended(end_by(&start, fault)), standing)),
+            Err(fault) => return Err((TurnEnd::Ended(end_by(&start, fault)), memory)),
         };
         let mut events = VecDeque::new();
         let mut begin = |held: Box<StateHandle>, state: Box<State>| {
             events.push_back(Event::Recovered);
             MachineMemory::new(*held, *state)
         };
-        let mut standing = match found {
+        let mut memory = match found {
             Found::Gone => return Err((Finish::Succeeded.into(), None)),
-            Found::State(held, state) => match standing {
-                Some(mut standing) if standing.held.goes_on_as(&held) => {
-                    standing.held = *held;
-                    standing
+            Found::State(held, state) => match memory {
+                Some(mut memory) if memory.held.is_valid_for(&held) => {
+                    memory.held = *held;
+                    memory
                 }
                 _ => begin(held, state),
             },
@@ -317,27 +268,27 @@ impl MachineRun {
                 let Some(Wake::Command(resource, command)) = order else {
                     return Err((untrusted(&start, &why).into(), None));
                 };
-                let mut standing = MachineMemory::new(*held, State::default());
-                standing.commands.insert(command.uid.clone(), resource);
+                let mut memory = MachineMemory::new(*held, State::default());
+                memory.commands.insert(command.uid.clone(), resource);
                 events.push_back(Event::Command(command));
-                standing
+                memory
             }
         };
-        let is_going =
-            !objects::text(&standing.held.object, "/metadata/deletionTimestamp").is_empty();
-        if is_going {
+        let is_being_deleted =
+            !objects::text(&memory.held.object, "/metadata/deletionTimestamp").is_empty();
+        if is_being_deleted {
             events.push_back(Event::Deleted);
         } else {
-            let is_cancelled = is_marked_cancelled(standing.held.object.get("metadata"));
+            let is_cancelled = is_marked_cancelled(memory.held.object.get("metadata"));
             events.push_back(Event::Observed {
                 // An object that is seen for the first time does not count as changed.
                 is_changed: member.event == WatchEvent::Modified,
                 is_cancelled,
             });
         }
-        if !is_going && member.event == WatchEvent::Modified {
-            standing.stale_below = standing.state.token;
-            standing
+        if !is_being_deleted && member.event == WatchEvent::Modified {
+            memory.stale_below = memory.state.token;
+            memory
                 .parked
                 .retain(|parked| parked.run.token() != Some(UPKEEP));
         }
@@ -356,7 +307,7 @@ impl MachineRun {
             permit,
             place,
             stop,
-            standing,
+            memory,
             events,
             leaves: FuturesUnordered::new(),
             aborts: HashMap::new(),
@@ -364,12 +315,12 @@ impl MachineRun {
             sending,
             is_fresh: true,
             shown: None,
-            is_going,
+            is_being_deleted,
             is_kept_up: false,
             changed: Vec::new(),
             written: Written::default(),
         };
-        if is_going {
+        if is_being_deleted {
             run.end_upkeep();
         }
         run.renew_stale();
@@ -380,10 +331,10 @@ impl MachineRun {
     /// Resumes the entries that are due, and the entries that wait for members, because a member may have changed.
     fn resume_parked(&mut self) {
         let now = self.context.clock.now();
-        let goes_on = |parked: &mut Parked| {
+        let should_resume = |parked: &mut Parked| {
             matches!(parked.why, Rest::Members) || parked.due.is_some_and(|due| due <= now)
         };
-        let parked = self.standing.parked.extract_if(.., goes_on);
+        let parked = self.memory.parked.extract_if(.., should_resume);
         for Parked { run: mut entry, .. } in parked.collect::<Vec<_>>() {
             let step = entry.resume();
             match entry.token() {
@@ -403,38 +354,37 @@ impl MachineRun {
                 Err(end) => break end,
             }
         };
-        if self.checkpoint.deadline().is_some() && !self.standing.pending.contains(&Action::Persist)
-        {
-            self.standing.pending.push_front(Action::Persist);
+        if self.checkpoint.deadline().is_some() && !self.memory.pending.contains(&Action::Persist) {
+            self.memory.pending.push_front(Action::Persist);
         }
         // At-most-once requests that still wait for permission are not sent.
         self.sending.close();
         while self.sending.try_recv().is_ok() {}
         // Keep the outcomes of the work in progress. The next turn processes them first.
         while let Some(end) = self.leaves.next().await {
-            self.standing.ended.extend(end);
+            self.memory.ended.extend(end);
         }
         // The next turn reads the object itself.
-        self.standing.status.take_applied();
+        self.memory.status.take_applied();
         let is_kept = !matches!(end, TurnEnd::Foreign);
-        (end, is_kept.then_some(self.standing), self.written)
+        (end, is_kept.then_some(self.memory), self.written)
     }
 
     /// Executes the next step of the turn.
     async fn step(&mut self) -> Result<(), TurnEnd> {
-        if let Some(action) = self.standing.pending.pop_front() {
+        if let Some(action) = self.memory.pending.pop_front() {
             return self.carry_out(action).await;
         }
         let now = self.context.clock.now();
         if let Some(event) = self.next_event(now)? {
             let may_defer = self.checkpoint.allows_deferral(&event, now);
-            let state = std::mem::take(&mut self.standing.state);
+            let state = std::mem::take(&mut self.memory.state);
             let (state, mut actions) = apply(&self.machine, state, event, now);
             if may_defer {
                 self.checkpoint.defer(&mut actions);
             }
-            self.standing.state = state;
-            self.standing.pending.extend(actions);
+            self.memory.state = state;
+            self.memory.pending.extend(actions);
             return Ok(());
         }
         let is_deferred = self.checkpoint.deadline().is_some();
@@ -447,101 +397,13 @@ impl MachineRun {
         self.wait(now).await
     }
 
-    /// Returns the next event that the machine has not received yet.
-    fn next_event(&mut self, now: Timestamp) -> Result<Option<Event>, TurnEnd> {
-        if let Some(event) = self.events.pop_front() {
-            return Ok(Some(event));
-        }
-        while let Some(end) = self.standing.ended.pop_front() {
-            let event = match end {
-                LeafEnd::Entry(outcome) => self.ended(*outcome),
-                LeafEnd::Check(token, outcome) => Some(self.checked(token, *outcome)?),
-                LeafEnd::Upkeep(outcome) => {
-                    self.kept_up(*outcome)?;
-                    None
-                }
-                LeafEnd::Inspected(failure) => {
-                    if let (Some(_), Some(failure)) = (self.aborts.remove(&UPKEEP), failure) {
-                        return Err(self.not_kept_up(*failure));
-                    }
-                    None
-                }
-            };
-            if event.is_some() {
-                return Ok(event);
-            }
-        }
-        // An entry that was just parked may be stale, which queues an event.
-        if let Some(event) = self.events.pop_front() {
-            return Ok(Some(event));
-        }
-        while let Some(wake) = self.inbox.take() {
-            return Ok(Some(match wake {
-                Wake::Observed { is_cancelled } => {
-                    self.is_fresh = false;
-                    self.end_upkeep();
-                    self.standing.stale_below = self.standing.state.token;
-                    self.renew_stale();
-                    Event::Observed {
-                        is_changed: true,
-                        is_cancelled,
-                    }
-                }
-                Wake::Deleted => {
-                    self.is_going = true;
-                    self.end_upkeep();
-                    Event::Deleted
-                }
-                Wake::Changed(seen) => {
-                    if !self.leaves.is_empty() {
-                        seen.clone().replace_in(&mut self.changed);
-                    }
-                    Event::Changed(seen)
-                }
-                Wake::Command(resource, command) => {
-                    let uid = command.uid.clone();
-                    self.standing.commands.insert(uid.clone(), resource);
-                    if self.standing.state.commands.contains(&uid) {
-                        let notice = Notice::CommandDone { uid };
-                        self.standing.pending.push_back(Action::Notify(notice));
-                        continue;
-                    }
-                    Event::Command(command)
-                }
-            }));
-        }
-        if !self.standing.pending.is_empty() {
-            return Ok(None);
-        }
-        let due = deadline(&self.machine, &self.standing.state);
-        Ok(due.filter(|due| *due <= now).map(|_| Event::Tick))
-    }
-
-    /// Waits until something happens.
-    async fn wait(&mut self, now: Timestamp) -> Result<(), TurnEnd> {
-        let due = deadline(&self.machine, &self.standing.state);
-        let due = due.filter(|due| *due > now).into_iter();
-        let tick = until(
-            self.context.clock.clone(),
-            due.chain(self.checkpoint.deadline()).min(),
-        );
-        tokio::select! {
-            biased;
-            Some((token, go)) = self.sending.recv() => self.announce(token, go).await?,
-            Some(end) = self.leaves.next() => self.standing.ended.extend(end),
-            () = self.inbox.filled() => {}
-            () = tick => {}
-        }
-        Ok(())
-    }
-
     /// Handles an idle machine: runs any remaining housekeeping, or else ends the turn.
     async fn rest(&mut self, now: Timestamp) -> Result<(), TurnEnd> {
-        if !self.standing.pending.is_empty() {
+        if !self.memory.pending.is_empty() {
             return Ok(());
         }
         while let Some(seen) = self.changed.pop() {
-            let mut awaited = awaited(&self.machine, &self.standing.state).into_iter();
+            let mut awaited = awaited(&self.machine, &self.memory.state).into_iter();
             if awaited.any(|(key, _)| *key == seen.object) {
                 self.events.push_back(Event::Changed(seen));
                 return Ok(());
@@ -551,8 +413,8 @@ impl MachineRun {
         if self.keep_up()? {
             return Ok(());
         }
-        let due = deadline(&self.machine, &self.standing.state);
-        let parked = &self.standing.parked;
+        let due = deadline(&self.machine, &self.memory.state);
+        let parked = &self.memory.parked;
         let next = parked.iter().filter_map(|parked| parked.due).chain(due);
         let next = next.min().map(|next| next.since(now));
         let awaits_members = parked
@@ -572,88 +434,10 @@ impl MachineRun {
             };
             return Err(TurnEnd::Ended(RunEnd::Paused(pause)));
         }
-        if self.is_going {
+        if self.is_being_deleted {
             return Err(Finish::Succeeded.into());
         }
         let after = due.map(|due| due.since(now));
         Err(Finish::Rest { after }.into())
-    }
-
-    async fn carry_out(&mut self, action: Action) -> Result<(), TurnEnd> {
-        match action {
-            Action::Abandon { token } => self.abandon(token),
-            Action::Persist => {
-                if let Err(end) = self.persist().await {
-                    // The next turn retries storing the state.
-                    self.standing.pending.push_front(Action::Persist);
-                    return Err(end);
-                }
-            }
-            Action::Notify(notice) => self.publish_notice(&notice).await,
-            // The next turn treats these actions as interrupted and starts with them. Concurrent work in progress is finished first.
-            Action::Enter(_) | Action::Check { .. } if self.stop.is_cancelled() => {}
-            Action::Enter(entry) => {
-                self.end_upkeep();
-                if let Err(end) = self.refresh().await {
-                    self.standing.pending.push_front(Action::Enter(entry));
-                    return Err(end);
-                }
-                match self.module_of_entry().await {
-                    Ok(module) => self.enter(*entry, module)?,
-                    Err(why) => self.not_entered(&entry, why, false),
-                }
-            }
-            Action::Check { token, index } => {
-                if let Err(end) = self.refresh().await {
-                    self.standing
-                        .pending
-                        .push_front(Action::Check { token, index });
-                    return Err(end);
-                }
-                self.check(token, index)?;
-            }
-        }
-        Ok(())
-    }
-
-    /// Returns how the turn ends after a fault in one of the host's own operations.
-    fn end_by(&self, fault: Fault) -> TurnEnd {
-        TurnEnd::Ended(end_by(&self.start, fault))
-    }
-
-    /// Ends the turn until a temporarily refused entry can be retried.
-    fn end_by_refusal(&self, entry: &Run, failure: &Failure, after: Duration) -> TurnEnd {
-        let tries = Tries {
-            refusals: entry.tries().refusals,
-            ..self.start.tries
-        };
-        TurnEnd::Ended(RunEnd::Paused(Pause::Park {
-            after,
-            failure: failure.clone(),
-            tries,
-        }))
-    }
-
-    async fn publish_notice(&mut self, notice: &Notice) {
-        if let Notice::PhaseEntered { from, .. } = notice {
-            self.leave(from);
-        }
-        let configurator = &self.start.configurator.key;
-        self.context.metrics.count_notice(configurator, notice);
-        self.context
-            .observer
-            .machine_noticed(configurator, &self.member.key, notice);
-        if let Some(event) = notices::event_of(&self.start.configurator, &self.member, notice) {
-            self.context.publisher.publish(event);
-        }
-        let (uid, answer) = match notice {
-            Notice::CommandDone { uid } => (uid, Answer::Done),
-            Notice::CommandRefused { uid, why } => (uid, Answer::Refused(why)),
-            _ => return,
-        };
-        if let Some(resource) = self.standing.commands.remove(uid) {
-            let now = self.context.clock.now();
-            commands::answer(&self.context.host_client, &resource, answer, now).await;
-        }
     }
 }

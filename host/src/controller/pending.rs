@@ -83,7 +83,7 @@ impl PendingCommands {
     pub(crate) fn keep(&mut self, command: PendingCommand, now: Timestamp) -> Kept {
         let uid = command.own.uid.clone();
         if let Some((known, _)) = self.commands.get_mut(&uid) {
-            known.is_told |= command.is_told;
+            known.is_reported_pending |= command.is_reported_pending;
             return Kept::Known;
         }
         if self.commands.len() >= self.limits.max_pending {
@@ -246,7 +246,7 @@ mod tests {
                 },
                 verb: Verb::Cancel,
             },
-            is_told: false,
+            is_reported_pending: false,
         }
     }
 

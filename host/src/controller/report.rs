@@ -114,7 +114,7 @@ mod tests {
     };
 
     #[test]
-    fn a_reconciler_that_ends_says_nothing_of_the_next_one() {
+    fn a_retired_reporter_does_not_affect_its_successor() {
         let (reports, report) = watch::channel(HostReport::default());
         let first = Reporter::new(reports.clone(), "a");
         let clone = first.clone();

@@ -140,12 +140,12 @@ mod tests {
             state: names("state"),
             memento: names("memento"),
         };
-        let told = check(&definition, "v1", &place);
-        expected.assert_eq(&told.map_or_else(|why| why, |()| "it keeps them".to_owned()));
+        let result = check(&definition, "v1", &place);
+        expected.assert_eq(&result.map_or_else(|why| why, |()| "it keeps them".to_owned()));
     }
 
     #[test]
-    fn a_schema_keeps_the_state_or_says_what_is_missing() {
+    fn the_schema_check_reports_missing_state_fields() {
         let open = || json!({"type": "object", "x-kubernetes-preserve-unknown-fields": true});
         let text = || json!({"type": "string"});
         verify(open(), expect!["it keeps them"]);

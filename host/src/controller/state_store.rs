@@ -18,35 +18,36 @@
 //! A flow continues with the tree that it started with, even if the declaration changes. Before the host stores the first state, it stores
 //! the trees that contain flows under `trees/<name of the Configurator>/<digest>`. They are kept as long as the other records.
 
+mod location;
+mod memento;
+
 use std::sync::{Arc, Mutex, PoisonError};
 
 use configurator_core::configurator::{Configurator, StatePlace};
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
-use configurator_core::field_manager;
 use configurator_core::machine::memento::Memento;
 use configurator_core::machine::phase::Machine;
 use configurator_core::machine::state::State;
 use configurator_core::machine::tree::Node;
 use configurator_core::request::ObjectRef;
 use kube::Client;
-use kube::api::{Api, ApiResource, DynamicObject, PatchParams};
-use serde_json::{Map, Value, json};
+use kube::api::ApiResource;
+use serde_json::{Value, json};
 use tokio::sync::OnceCell;
 
-use super::commands::namespace_beside;
+pub use self::location::config_map_name;
+use self::location::{at, at_mut};
+pub use self::memento::read_unverified;
+use self::memento::{FORM, follows, parts, sealed};
 use super::state_records::{Entry, StateRecords};
-use crate::kubernetes_faults::{fault_of, is_uid_mismatch};
+use crate::kubernetes_faults::fault_of;
 use crate::objects;
 use crate::seal::HostKey;
 use crate::sinks::configstore::{ConfigStore, Fence};
 
 /// The maximum size of a state in an object or ConfigMap, in bytes.
 const MAX_IN_OBJECT: usize = 256 * 1024;
-/// The format version of the memento text.
-const FORM: &str = "2";
-/// The retry limit for a write that conflicts with another write to the object.
-const CONFLICTS: usize = 10;
 
 /// Stores the states of one Configurator's objects.
 pub(crate) struct StateStore {
@@ -81,7 +82,7 @@ pub(crate) struct StateHandle {
     /// The entry in the config store.
     booked: Option<Entry>,
     /// True if the stored state is untrusted, so that no new state may use it as its base.
-    begins_anew: bool,
+    needs_new_base: bool,
 }
 
 impl StateHandle {
@@ -92,7 +93,7 @@ impl StateHandle {
 
     /// Returns whether this value is still valid, given the stored state `found`. That is the case if `found` is the state that this value
     /// last stored or tried to store.
-    pub(crate) fn goes_on_as(&self, found: &Self) -> bool {
+    pub(crate) fn is_valid_for(&self, found: &Self) -> bool {
         self.uid == found.uid
             && (self.stored == found.stored
                 || self.attempted.is_some() && self.attempted == found.stored)
@@ -118,15 +119,6 @@ pub(crate) enum Saved {
     Gone,
     /// Another writer has stored a state meanwhile.
     Foreign,
-}
-
-/// The parts of a stored state.
-#[derive(Default)]
-struct StoredParts {
-    version: String,
-    phase: Option<String>,
-    nodes: Option<Value>,
-    memento: Option<String>,
 }
 
 impl StateStore {
@@ -171,10 +163,10 @@ impl StateStore {
             seal: String::new(),
             attempted: None,
             booked,
-            begins_anew: false,
+            needs_new_base: false,
         });
         let untrusted = |mut held: Box<StateHandle>, why: &str| {
-            held.begins_anew = true;
+            held.needs_new_base = true;
             Ok(Found::Untrusted(held, why.to_owned()))
         };
         let Some(text) = carried.memento else {
@@ -295,7 +287,7 @@ impl StateStore {
             .await?;
         let (memento, bare) = Memento::of(&self.machine(), state).map_err(deep)?;
         let base = match &held.booked {
-            Some(booked) if !held.begins_anew => booked.clone(),
+            Some(booked) if !held.needs_new_base => booked.clone(),
             _ => self.begin(held, fences).await?,
         };
         let number = revision.to_string();
@@ -377,7 +369,7 @@ impl StateStore {
     async fn begin(&self, held: &mut StateHandle, fences: &[Fence]) -> Result<Entry, Fault> {
         let entry = Entry::begin(&held.key, held.revision)?;
         self.replace(held, entry.clone(), fences).await?;
-        held.begins_anew = false;
+        held.needs_new_base = false;
         Ok(entry)
     }
 
@@ -507,244 +499,6 @@ impl StateStore {
             Fault::new(FaultKind::ResourceGeneric, message)
         })
     }
-
-    async fn carried(
-        &self,
-        key: &ObjectRef,
-        uid: &str,
-        object: &Value,
-    ) -> Result<StoredParts, Fault> {
-        match &self.place {
-            StatePlace::Status { .. } => Ok(carried_by(&self.place, object)),
-            StatePlace::ConfigMap => {
-                let name = config_map_name(&self.configurator, uid);
-                let what = format!(
-                    "the ConfigMap {}/{name}, which has the state",
-                    namespace_beside(&key.namespace)
-                );
-                let map = objects::get_json::<Value>(&self.config_maps(key), &name).await;
-                let map = map.map_err(|error| fault_of(&what, false, &error))?;
-                Ok(map
-                    .map(|map| carried_by(&self.place, &map))
-                    .unwrap_or_default())
-            }
-            StatePlace::ConfigStore => {
-                let Some(stored) = self.books.pointer(uid).await? else {
-                    return Ok(StoredParts::default());
-                };
-                Ok(StoredParts {
-                    phase: text_of(stored.get("phase")),
-                    memento: text_of(stored.get("memento")),
-                    ..StoredParts::default()
-                })
-            }
-        }
-    }
-
-    async fn write(
-        &self,
-        held: &mut StateHandle,
-        phase: &str,
-        nodes: Value,
-        text: &str,
-    ) -> Result<Saved, Fault> {
-        let what = format!("the state of {}", held.key);
-        for _ in 0..CONFLICTS {
-            held.attempted = Some(text.to_owned());
-            match self.send(held, phase, &nodes, text).await {
-                Ok(carrier) => {
-                    held.version = objects::text(&carrier, "/metadata/resourceVersion").to_owned();
-                    if let StatePlace::Status { .. } = self.place {
-                        held.object = carrier;
-                    }
-                    return Ok(Saved::Stored);
-                }
-                Err(kube::Error::Api(status)) if status.code == 404 || is_uid_mismatch(&status) => {
-                    return Ok(Saved::Gone);
-                }
-                Err(kube::Error::Api(status)) if status.code == 409 => {
-                    let Some(object) = self.object(&held.key, &held.uid).await? else {
-                        return Ok(Saved::Gone);
-                    };
-                    let carried = self.carried(&held.key, &held.uid, &object).await?;
-                    held.object = object;
-                    held.version = carried.version;
-                    if carried.memento.as_deref() == Some(text) {
-                        return Ok(Saved::Stored);
-                    }
-                    let is_own =
-                        carried.memento == held.stored || carried.memento == held.attempted;
-                    if !is_own {
-                        return Ok(Saved::Foreign);
-                    }
-                }
-                Err(error) => return Err(fault_of(&what, true, &error)),
-            }
-        }
-        let message = format!("{what}: another writer keeps changing the object");
-        Err(Fault::new(FaultKind::ResourceConflict, message))
-    }
-
-    async fn send(
-        &self,
-        held: &StateHandle,
-        phase: &str,
-        nodes: &Value,
-        text: &str,
-    ) -> Result<Value, kube::Error> {
-        let params = PatchParams::apply(&field_manager::of_states(&self.configurator)).force();
-        let mut metadata = Map::new();
-        if !held.version.is_empty() {
-            metadata.insert("resourceVersion".into(), held.version.clone().into());
-        }
-        match &self.place {
-            StatePlace::Status {
-                phase: phase_path,
-                state,
-                memento,
-            } => {
-                metadata.insert("name".into(), held.key.name.clone().into());
-                metadata.insert("uid".into(), held.uid.clone().into());
-                let mut body = json!({
-                    "apiVersion": self.resource.api_version,
-                    "kind": self.resource.kind,
-                    "metadata": metadata,
-                });
-                put(&mut body, phase_path, phase.into());
-                put(&mut body, state, nodes.clone());
-                put(&mut body, memento, text.into());
-                let api = objects::of(self.client.clone(), &self.resource, &held.key.namespace);
-                objects::apply_status(&api, &held.key.name, &params, &body).await
-            }
-            StatePlace::ConfigMap | StatePlace::ConfigStore => {
-                let name = config_map_name(&self.configurator, &held.uid);
-                metadata.insert("name".into(), name.clone().into());
-                let owner = json!({
-                    "apiVersion": self.resource.api_version,
-                    "kind": self.resource.kind,
-                    "name": held.key.name,
-                    "uid": held.uid,
-                });
-                metadata.insert("ownerReferences".into(), json!([owner]));
-                let body = json!({
-                    "apiVersion": "v1",
-                    "kind": "ConfigMap",
-                    "metadata": metadata,
-                    "data": {"phase": phase, "state": nodes.to_string(), "memento": text},
-                });
-                objects::apply_json(&self.config_maps(&held.key), &name, &params, &body).await
-            }
-        }
-    }
-
-    fn config_maps(&self, key: &ObjectRef) -> Api<DynamicObject> {
-        let kind = ApiResource::erase::<k8s_openapi::api::core::v1::ConfigMap>(&());
-        Api::namespaced_with(self.client.clone(), namespace_beside(&key.namespace), &kind)
-    }
-}
-
-/// Returns the name of the ConfigMap that holds an object's state, in the object's namespace. The name identifies the Configurator and its
-/// kind, because other Configurators may keep a state for the same object.
-pub fn config_map_name(configurator: &ObjectRef, uid: &str) -> String {
-    let kind = match configurator.namespace.as_str() {
-        "" => "ccfgr",
-        _ => "cfgr",
-    };
-    format!("{kind}-{}-{uid}", configurator.name)
-}
-
-/// Returns the state in an object or its ConfigMap without verifying who wrote it. Use this only for inspection.
-///
-/// # Errors
-/// Fails if the content is not a valid state, or if the state is kept in the config store.
-pub fn read_unverified(place: &StatePlace, carrier: &Value) -> Result<State, String> {
-    let carried = carried_by(place, carrier);
-    let Some(text) = carried.memento else {
-        return Ok(State::default());
-    };
-    let (_, _, _, engine) =
-        parts(&text).ok_or("its memento was not written by a host of this version")?;
-    if engine.is_empty() {
-        return Err("it is so large that it is kept in the config store".to_owned());
-    }
-    let document = |text: String| Document::parse(text).map_err(|error| error.to_string());
-    let memento = Memento {
-        phase: carried.phase.unwrap_or_default(),
-        nodes: carried.nodes.unwrap_or_else(|| json!({})),
-        engine: document(engine.to_owned())?,
-    };
-    memento.into_state().map_err(|error| error.to_string())
-}
-
-fn carried_by(place: &StatePlace, carrier: &Value) -> StoredParts {
-    let version = objects::text(carrier, "/metadata/resourceVersion").to_owned();
-    match place {
-        StatePlace::Status {
-            phase,
-            state,
-            memento,
-        } => StoredParts {
-            version,
-            phase: text_of(at(carrier, phase)),
-            nodes: at(carrier, state).cloned(),
-            memento: text_of(at(carrier, memento)),
-        },
-        StatePlace::ConfigMap => {
-            let field = |name: &str| text_of(carrier.get("data").and_then(|data| data.get(name)));
-            StoredParts {
-                version,
-                phase: field("phase"),
-                nodes: field("state").and_then(|text| serde_json::from_str(&text).ok()),
-                memento: field("memento"),
-            }
-        }
-        StatePlace::ConfigStore => StoredParts::default(),
-    }
-}
-
-fn text_of(value: Option<&Value>) -> Option<String> {
-    value.and_then(Value::as_str).map(str::to_owned)
-}
-
-/// Returns the fields that a seal covers.
-fn sealed<'a>(
-    base: &'a str,
-    uid: &'a str,
-    revision: &'a str,
-    phase: &'a str,
-    nodes: &'a Document,
-    engine: &'a str,
-) -> [&'a [u8]; 7] {
-    [FORM, base, uid, revision, phase, nodes.as_str(), engine].map(str::as_bytes)
-}
-
-/// Splits a memento text into revision, base, seal and engine part.
-fn parts(text: &str) -> Option<(u64, &str, &str, &str)> {
-    let mut parts = text.splitn(5, '.');
-    let form = parts.next()?;
-    let revision = parts.next()?.parse().ok()?;
-    let (base, seal, engine) = (parts.next()?, parts.next()?, parts.next()?);
-    (form == FORM).then_some((revision, base, seal, engine))
-}
-
-/// Checks that a sealed state is the booked state or a successor of it. Otherwise returns the reason for rejecting it.
-fn follows(booked: Option<&Entry>, revision: u64, base: &str, seal: &str) -> Result<(), String> {
-    let Some(booked) = booked else {
-        return Err("the config store has no record of it: it is a state of another Configurator, or the record was removed".to_owned());
-    };
-    let newest = booked.revision();
-    if (revision == newest && seal == booked.seal()) || (revision > newest && base == booked.seal())
-    {
-        return Ok(());
-    }
-    Err(match revision < newest {
-        true => {
-            format!("an older state was put back: revision {revision}, after {newest} was stored")
-        }
-        false => format!(
-            "it does not follow revision {newest}, the newest on record: it is a state of another Configurator, or one that was replaced"
-        ),
-    })
 }
 
 /// Returns the serialized size of the nodes, in bytes.
@@ -757,70 +511,5 @@ fn has_nodes(nodes: Option<&Value>) -> bool {
         None | Some(Value::Null) => false,
         Some(Value::Object(nodes)) => !nodes.is_empty(),
         Some(_) => true,
-    }
-}
-
-fn at<'v>(object: &'v Value, path: &[String]) -> Option<&'v Value> {
-    path.iter().try_fold(object, |value, name| value.get(name))
-}
-
-fn at_mut<'v>(object: &'v mut Value, path: &[String]) -> Option<&'v mut Value> {
-    path.iter()
-        .try_fold(object, |value, name| value.get_mut(name))
-}
-
-fn put(object: &mut Value, path: &[String], value: Value) {
-    let mut place = object;
-    for name in path {
-        if !place.is_object() {
-            *place = json!({});
-        }
-        place = &mut place[name.as_str()];
-    }
-    *place = value;
-}
-
-#[cfg(test)]
-mod tests {
-    use configurator_core::request::ObjectRef;
-    use expect_test::expect;
-
-    use super::*;
-
-    #[test]
-    fn a_state_is_accepted_only_where_it_follows_the_booked_one() {
-        let object = ObjectRef {
-            namespace: "shop".into(),
-            name: "web".into(),
-        };
-        let begun = Entry::begin(&object, 0).unwrap();
-        let booked = begun.follow(7, "seal-7");
-        let states = [
-            ("booked", 7, "seal-4", "seal-7"),
-            ("later", 8, "seal-7", "seal-8"),
-            ("much later", 11, "seal-7", "seal-11"),
-            ("older", 3, "seal-2", "seal-3"),
-            ("of another branch", 7, "seal-4", "other"),
-            ("later, of another branch", 9, "seal-4", "seal-9"),
-        ];
-        let told = states.map(|(what, revision, base, seal)| {
-            let follows = follows(Some(&booked), revision, base, seal);
-            format!(
-                "{what}: {}\n",
-                follows.err().as_deref().unwrap_or("accepted")
-            )
-        });
-        expect![[r#"
-            booked: accepted
-            later: accepted
-            much later: accepted
-            older: an older state was put back: revision 3, after 7 was stored
-            of another branch: it does not follow revision 7, the newest on record: it is a state of another Configurator, or one that was replaced
-            later, of another branch: it does not follow revision 7, the newest on record: it is a state of another Configurator, or one that was replaced
-        "#]]
-        .assert_eq(&told.concat());
-        assert!(follows(Some(&begun), 1, begun.seal(), "seal-1").is_ok());
-        assert!(follows(Some(&begun), 1, "", "seal-1").is_err());
-        assert!(follows(None, 1, "", "seal-1").is_err());
     }
 }

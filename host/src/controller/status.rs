@@ -159,7 +159,7 @@ pub fn status_of(
     now: Timestamp,
 ) -> ConfiguratorStatus {
     let conditions = [
-        (conditions::READY, told_ready(ready(known, others))),
+        (conditions::READY, ready_condition(ready(known, others))),
         (
             conditions::RECONCILING,
             boolean_condition(reconciling(known, others)),
@@ -327,8 +327,8 @@ fn ready(known: &ObservedState, others: &[HostStatus]) -> (bool, &'static str, S
     }
 }
 
-/// Converts the `Ready` condition like [`told`], but returns `Unknown` while the module is loading or the objects are being listed.
-fn told_ready(
+/// Converts the `Ready` condition like [`boolean_condition`], but returns `Unknown` while the module is loading or the objects are being listed.
+fn ready_condition(
     (is_ready, reason, message): (bool, &'static str, String),
 ) -> (&'static str, &'static str, String) {
     match reason {

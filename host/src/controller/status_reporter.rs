@@ -29,7 +29,7 @@ pub(super) struct StatusReporter {
     claim: Option<ConfiguratorClaim>,
     key: ObjectRef,
     uid: String,
-    said: HostStatuses,
+    host_statuses: HostStatuses,
     /// The last published combined status.
     written: Option<Published>,
     /// The last published entry of this host.
@@ -41,7 +41,7 @@ impl StatusReporter {
     pub(super) fn new(
         shared: &Shared,
         configurator: &Configurator,
-        said: HostStatuses,
+        host_statuses: HostStatuses,
         claim: Option<ConfiguratorClaim>,
     ) -> Self {
         Self {
@@ -51,7 +51,7 @@ impl StatusReporter {
             claim,
             key: configurator.key(),
             uid: configurator.uid().unwrap_or_default(),
-            said,
+            host_statuses,
             written: configurator.status.as_ref().map(Published::new),
             own: None,
             due: None,
@@ -69,8 +69,8 @@ impl StatusReporter {
     }
 
     /// Waits until the status entry of any host changes.
-    pub(super) async fn hear(&mut self) {
-        if self.said.changed().await.is_err() {
+    pub(super) async fn host_statuses_changed(&mut self) {
+        if self.host_statuses.changed().await.is_err() {
             std::future::pending().await
         }
     }
@@ -87,15 +87,16 @@ impl StatusReporter {
         let Some(shards) = &self.shards else {
             return Vec::new();
         };
-        let (_, others) = self.heard(shards);
+        let (_, others) = self.departed_and_live(shards);
         others
     }
 
     /// Returns the status entries of the other hosts in two lists: departed hosts and live hosts.
-    fn heard(&self, shards: &Shards) -> (Vec<HostStatus>, Vec<HostStatus>) {
+    fn departed_and_live(&self, shards: &Shards) -> (Vec<HostStatus>, Vec<HostStatus>) {
         let members = shards.members();
-        let said = self.said.borrow();
-        said.iter()
+        let host_statuses = self.host_statuses.borrow();
+        host_statuses
+            .iter()
             .filter(|host| host.name != shards.identity())
             .cloned()
             .partition(|host| !members.contains(&host.name))
@@ -150,7 +151,7 @@ impl StatusReporter {
         if !self.is_status_writer() {
             return;
         }
-        let (gone, _) = self.heard(shards);
+        let (gone, _) = self.departed_and_live(shards);
         for host in gone {
             if let Err(error) = status::write_host(&self.client, &self.key, &host.name, None).await
             {

@@ -365,14 +365,14 @@ impl Supervisor {
                 self.shared.quota_usage.add(&key, &resource.metadata);
                 let before = self.ending.remove(&key);
                 let (desired, receiver) = watch::channel(resource);
-                let (hosts, said) = watch::channel(hosts);
+                let (hosts, host_statuses) = watch::channel(hosts);
                 let reporter = Reporter::new(self.reports.clone(), &key.to_string());
                 let leaving = CancellationToken::new();
                 let life = reconciler::start(
                     &self.shared,
                     &self.tasks,
                     receiver,
-                    said,
+                    host_statuses,
                     reporter.clone(),
                     leaving.clone(),
                     before,

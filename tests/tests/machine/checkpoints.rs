@@ -71,6 +71,46 @@ async fn entries_within_the_interval_share_their_writes() -> Result<()> {
     check_writes("1h", expect!["2 times 200"]).await
 }
 
+/// Returns how often the host reads the object for a step of four entries. The second entry sends these requests.
+async fn count_reads(requests: Value) -> Result<u64> {
+    let servers = Place::default().open().await?;
+    let client = servers.cluster.client.clone();
+    let support = TestSupport::new(client, Arc::new(SystemClock), FaultMode::Forbidden);
+    let world =
+        World::start_on(servers, |builder| support.configure(builder, |sinks| sinks)).await?;
+    let again = json!({"again": true});
+    let entries = json!([again, {"again": true, "requests": requests}, again, {}]);
+    let mut configurator = machine(json!({"checkpointInterval": "1h", "phases": [
+        {"name": "Work", "onDone": "Done", "serial": [steps("count", entries)]},
+        {"name": "Done", "terminal": true},
+    ]}));
+    configurator["spec"]["capabilities"]["kubernetes"] = json!([
+        {"apiGroups": ["example.org"], "resources": ["things"], "namespaces": ["*"], "verbs": ["get", "patch"]},
+    ]);
+    world.apply(&definition("Thing")).await?;
+    world.apply(&configurator).await?;
+    world.apply(&thing("one", json!({"size": 1}))).await?;
+    let things = Things { world };
+    things.until_phase("Done").await?;
+    things.world.stop().await?;
+    let requests = support.requests("things").into_iter();
+    let reads = requests.filter(|(class, _)| class.resource == "things" && class.verb == "get");
+    Ok(reads.map(|(_, count)| count).sum())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn entries_within_the_interval_read_the_object_again_only_after_writing_it() -> Result<()> {
+    let patch = json!([{"name": "patch", "ask": {
+        "verb": "patch", "group": "example.org", "plural": "things", "kind": "Thing",
+        "namespace": "default", "name": "one", "body": {"spec": {"patched": true}},
+    }}]);
+    let unchanged = count_reads(json!([])).await?;
+    let patched = count_reads(patch).await?;
+    expect![[""]].assert_eq(&format!("unchanged: {unchanged}, patched: {patched}"));
+    assert!(patched > unchanged);
+    Ok(())
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn deferred_writes_are_made_at_the_deadline_while_an_entry_runs() -> Result<()> {
     let (things, gate) = held(&Place::default(), "500ms").await?;

@@ -26,7 +26,7 @@ impl MachineRun {
     pub(super) fn pin(&mut self) {
         let mode = self.start.configurator.machine.as_ref();
         let is_pinned = mode.is_some_and(|mode| mode.pins_modules);
-        let State { phase, nodes, .. } = &mut self.standing.state;
+        let State { phase, nodes, .. } = &mut self.memory.state;
         if let Some(root) = nodes.get_mut(phase)
             && is_pinned
             && root
@@ -45,11 +45,11 @@ impl MachineRun {
         self.pin();
         let Self {
             own,
-            standing,
+            memory,
             leaves,
             ..
         } = self;
-        let MachineMemory { state, ended, .. } = &mut **standing;
+        let MachineMemory { state, ended, .. } = &mut **memory;
         let mode = self.start.configurator.machine.as_ref();
         let root = state
             .root()
@@ -83,8 +83,8 @@ impl MachineRun {
             self.not_entered(&entry, message, true);
             return Ok(());
         }
-        let standing = &self.standing;
-        let own_results = standing
+        let memory = &self.memory;
+        let own_results = memory
             .results
             .get(&self.results_key(&entry.path, &entry.handler));
         let is_after = matches!(entry.cause, Cause::Again | Cause::Retry);
@@ -95,15 +95,15 @@ impl MachineRun {
         if let Some((last, results)) = entry.last.as_mut().zip(own_results) {
             last.request_results.clone_from(results);
         }
-        let phase = standing.state.phase.clone();
+        let phase = memory.state.phase.clone();
         let tree = self.tree(&phase);
         let before = tree.and_then(|tree| tree.before(&entry.path, Vec::new()));
         let results = match before {
             Some(before) if !before.is_empty() => {
-                let results = before.iter().filter_map(|path| standing.results.get(path));
+                let results = before.iter().filter_map(|path| memory.results.get(path));
                 results.flatten().cloned().collect()
             }
-            _ => standing.from_before.clone(),
+            _ => memory.from_before.clone(),
         };
         let now = self.context.clock.now();
         let (run, step) = Run::enter_leaf(start, &phase, entry, results, now);
@@ -113,7 +113,7 @@ impl MachineRun {
 
     pub(super) fn check(&mut self, token: u64, index: usize) -> Result<(), TurnEnd> {
         let machine = self.machine.clone();
-        let Some(phase) = machine.phase(&self.standing.state.phase) else {
+        let Some(phase) = machine.phase(&self.memory.state.phase) else {
             return Ok(());
         };
         let PhaseKind::Stable(checks) = &phase.kind else {
@@ -123,7 +123,7 @@ impl MachineRun {
             None => {}
             Some(When::Expression(text)) => {
                 let holds = match self.own.conditions.get(text) {
-                    Some(Ok(condition)) => condition.holds(&self.standing.held.object),
+                    Some(Ok(condition)) => condition.holds(&self.memory.held.object),
                     Some(Err(error)) => Err(error.clone()),
                     None => Ok(false),
                 };
@@ -135,7 +135,7 @@ impl MachineRun {
                 self.events.push_back(Event::Checked { token, is_so });
             }
             Some(When::Handler(handler)) => {
-                let visit = self.standing.state.visit;
+                let visit = self.memory.state.visit;
                 let entry =
                     Entry::of_phase(Role::Check, token, phase, visit, handler.as_str().into());
                 let start = self.leaf_start(self.context.rollout.choose(&self.start.members))?;
@@ -153,11 +153,11 @@ impl MachineRun {
         step: Step,
         end: impl FnOnce(Box<RunOutcome<Run>>) -> LeafEnd + Send + 'static,
     ) {
-        run.know_secrets(&self.standing.secrets);
+        run.know_secrets(&self.memory.secrets);
         let token = run.token();
         let machine = Some(LeafContext {
             gate: self.gate.clone(),
-            status: self.standing.status.clone(),
+            status: self.memory.status.clone(),
             checkpoint: self.checkpoint,
             set: self.set_claim(&run),
         });
@@ -181,11 +181,11 @@ impl MachineRun {
     /// sets.
     fn set_claim(&self, run: &Run) -> Option<SetClaim> {
         let has_sets = self.context.sets.is_some();
-        let tree = self.tree(&self.standing.state.phase).filter(|_| has_sets)?;
+        let tree = self.tree(&self.memory.state.phase).filter(|_| has_sets)?;
         let path = run.phase();
         tree.at(path)?;
         Some(SetClaim {
-            claims: self.standing.claims.clone(),
+            claims: self.memory.claims.clone(),
             path: path.to_owned(),
             beside: tree.beside(path),
         })
@@ -203,18 +203,18 @@ impl MachineRun {
         }
         let (end, results) = run.take_end()?;
         let key = self.results_key(run.phase(), run.handler()?);
-        self.standing.results.insert(key, results);
+        self.memory.results.insert(key, results);
         Some(Event::Ended { token, end })
     }
 
     /// Keeps a paused entry until it resumes.
     pub(super) fn park(&mut self, run: Run, why: Rest, after: Option<Duration>) {
         // Store the first phase now. Otherwise it is stored only when its first entry ends, which may take long.
-        if !self.standing.held.is_stored() {
-            self.standing.pending.push_back(Action::Persist);
+        if !self.memory.held.is_stored() {
+            self.memory.pending.push_back(Action::Persist);
         }
         let due = after.map(|after| self.context.clock.now().after(after));
-        self.standing.parked.push(Parked { run, why, due });
+        self.memory.parked.push(Parked { run, why, due });
     }
 
     /// Re-enters the handlers of entries that wait for objects and started before the object or the module changed. The awaited objects may
@@ -223,14 +223,14 @@ impl MachineRun {
         let mode = self.start.configurator.machine.as_ref();
         let is_pinned = mode.is_some_and(|mode| mode.pins_modules);
         let module = self.context.rollout.choose(&self.start.members);
-        let stale_below = self.standing.stale_below;
+        let stale_below = self.memory.stale_below;
         let is_stale = |parked: &mut Parked| {
             let waits = matches!(parked.why, Rest::Members | Rest::Unready(_));
             let is_old = parked.run.token().is_some_and(|token| token < stale_below);
             let is_of_other = !is_pinned && parked.run.module().digest() != module.digest();
             waits && !parked.run.has_sent_once() && (is_old || is_of_other)
         };
-        for parked in self.standing.parked.extract_if(.., is_stale) {
+        for parked in self.memory.parked.extract_if(.., is_stale) {
             match parked.run.token() {
                 // The upkeep runs again at the end of the turn.
                 Some(UPKEEP) | None => {}
@@ -245,7 +245,7 @@ impl MachineRun {
             abort.abort();
         }
         let is_it = |run: &Run| run.token() == Some(token);
-        self.standing.parked.retain(|parked| !is_it(&parked.run));
+        self.memory.parked.retain(|parked| !is_it(&parked.run));
     }
 
     pub(super) fn checked(
@@ -286,8 +286,8 @@ impl MachineRun {
         self.written.has_written |= has_written;
         self.written.own_writes.extend(own_writes);
         for secret in run.secrets() {
-            if !self.standing.secrets.contains(secret) {
-                self.standing.secrets.push(secret.clone());
+            if !self.memory.secrets.contains(secret) {
+                self.memory.secrets.push(secret.clone());
             }
         }
         let pause = match end {
@@ -307,12 +307,12 @@ impl MachineRun {
 
     /// Returns the tree of a phase. For a flow, this is the tree that the phase started with.
     pub(super) fn tree(&self, phase: &str) -> Option<&Node> {
-        let root = self.standing.state.nodes.get(phase);
+        let root = self.memory.state.nodes.get(phase);
         self.machine.tree_of(phase, root)
     }
 
     pub(super) fn handler_of(&self, path: &str) -> Option<&HandlerRef> {
-        let tree = self.tree(&self.standing.state.phase);
+        let tree = self.tree(&self.memory.state.phase);
         match tree.and_then(|tree| tree.at(path)).map(|node| &node.kind) {
             Some(NodeKind::Leaf { handler, .. }) => Some(handler),
             _ => None,
@@ -327,7 +327,7 @@ impl MachineRun {
                 let shown = self
                     .own
                     .store
-                    .shown(&self.standing.held, &self.start.configurator);
+                    .shown(&self.memory.held, &self.start.configurator);
                 let shown = shown.map_err(|fault| self.end_by(fault))?;
                 self.shown = Some(shown.clone());
                 shown
@@ -347,14 +347,14 @@ impl MachineRun {
     /// Leaves a phase. The request results of its last leaves are passed to the first leaves of the next phase.
     pub(super) fn leave(&mut self, phase: &str) {
         self.end_upkeep();
-        self.standing.claims.clear();
+        self.memory.claims.clear();
         let Some(last) = self.tree(phase).map(Node::last) else {
             return;
         };
-        let standing = &mut self.standing;
-        let results = last.iter().filter_map(|path| standing.results.get(path));
-        standing.from_before = results.flatten().cloned().collect();
-        standing.results.clear();
+        let memory = &mut self.memory;
+        let results = last.iter().filter_map(|path| memory.results.get(path));
+        memory.from_before = results.flatten().cloned().collect();
+        memory.results.clear();
     }
 }
 

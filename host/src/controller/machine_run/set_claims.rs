@@ -61,7 +61,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nodes_side_by_side_do_not_both_return_a_set() {
+    fn parallel_nodes_cannot_both_return_a_set() {
         let claims = Arc::<SetClaims>::default();
         let claim = |path: &str, beside: &[&str]| {
             let claim = SetClaim {

@@ -40,7 +40,7 @@ impl MachineRun {
             own,
             start,
             member,
-            standing,
+            memory,
             leaves,
             permit,
             ..
@@ -51,7 +51,7 @@ impl MachineRun {
             ended,
             status,
             ..
-        } = &mut **standing;
+        } = &mut **memory;
         let saving = async {
             let fences = match permit {
                 Some(permit) => {
@@ -81,7 +81,7 @@ impl MachineRun {
     /// Records the newest state revision in the config store.
     pub(super) async fn book(&mut self) -> Result<(), Fault> {
         let fences = Permit::fences_of(self.permit.as_deref());
-        self.own.store.book(&mut self.standing.held, fences).await
+        self.own.store.book(&mut self.memory.held, fences).await
     }
 
     /// Records the newest state revision, and logs a failure. Until the revision is recorded, the host cannot detect that an older state was
@@ -98,14 +98,14 @@ impl MachineRun {
         token: u64,
         go: oneshot::Sender<()>,
     ) -> Result<(), TurnEnd> {
-        let before = self.standing.state.clone();
+        let before = self.memory.state.clone();
         let now = self.context.clock.now();
         let event = Event::Sending { token };
         let (state, actions) = apply(&self.machine, before.clone(), event, now);
         if !actions.contains(&Action::Persist) {
             return Ok(());
         }
-        self.standing.state = state;
+        self.memory.state = state;
         let announced = match self.persist().await {
             // Once a request was sent, an earlier state must never be accepted.
             Ok(()) => self.book().await.map_err(|fault| self.end_by(fault)),
@@ -118,7 +118,7 @@ impl MachineRun {
                 Ok(())
             }
             Err(end) => {
-                self.standing.state = before;
+                self.memory.state = before;
                 Err(end)
             }
         }
@@ -129,9 +129,9 @@ impl MachineRun {
         if self.is_fresh {
             return Ok(());
         }
-        match self.own.store.refresh(&mut self.standing.held).await {
+        match self.own.store.refresh(&mut self.memory.held).await {
             Ok(true) => {
-                self.standing.status.take_applied();
+                self.memory.status.take_applied();
                 self.is_fresh = true;
                 self.shown = None;
                 Ok(())

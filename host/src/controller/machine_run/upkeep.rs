@@ -9,8 +9,9 @@ use configurator_core::run::{Finish, Run, RunEnd, RunOutcome, RunStart};
 use futures::FutureExt as _;
 use futures::future::abortable;
 
+use super::failures::end_by_failure;
 use super::memory::{Parked, Rest};
-use super::{LeafEnd, MachineRun, TurnEnd, end_by_failure};
+use super::{LeafEnd, MachineRun, TurnEnd};
 use crate::answers::PausedAnswers;
 
 /// The token of the upkeep. No machine entry uses it.
@@ -20,7 +21,7 @@ impl MachineRun {
     /// Starts the upkeep of the phase. Without an upkeep, inspects the set as far as the host has it in memory. Either happens once per
     /// turn, and again after an event on the object. Returns whether anything started.
     pub(super) fn keep_up(&mut self) -> Result<bool, TurnEnd> {
-        let is_left = self.is_kept_up || self.is_going || self.stop.is_cancelled();
+        let is_left = self.is_kept_up || self.is_being_deleted || self.stop.is_cancelled();
         let context = self.context.clone();
         let Some(sets) = context.sets.as_deref().filter(|_| !is_left) else {
             return Ok(false);
@@ -30,17 +31,17 @@ impl MachineRun {
             parked.run.token() == Some(UPKEEP) || matches!(parked.why, Rest::Members)
         };
         let machine = self.machine.clone();
-        let Some(phase) = machine.phase(&self.standing.state.phase) else {
+        let Some(phase) = machine.phase(&self.memory.state.phase) else {
             return Ok(false);
         };
         let is_nothing = phase.upkeep.is_none() && !sets.is_at_rest(&self.member.uid);
-        if is_nothing || self.standing.parked.iter().any(has_set) {
+        if is_nothing || self.memory.parked.iter().any(has_set) {
             return Ok(false);
         }
         let start = self.leaf_start(context.rollout.choose(&self.start.members))?;
         match &phase.upkeep {
             Some(handler) => {
-                let visit = self.standing.state.visit;
+                let visit = self.memory.state.visit;
                 let entry = Entry::of_phase(Role::Upkeep, UPKEEP, phase, visit, handler.clone());
                 let now = context.clock.now();
                 let (run, step) = Run::enter_leaf(start, &phase.name, entry, Vec::new(), now);

@@ -192,11 +192,11 @@ async fn a_slow_subscriber_falls_back_to_its_own_watch() {
         assert_eq!(next(&mut quick).await, format!("applied n{number}"));
     }
     assert_eq!(place.opened.load(Ordering::Relaxed), 2);
-    let mut told = 0;
+    let mut received = 0;
     while next(&mut slow).await != "init" {
-        told += 1;
+        received += 1;
     }
-    assert!(told < CHANGES, "{told}");
+    assert!(received < CHANGES, "{received}");
     let rest = listing(&mut slow).await;
     assert_eq!(rest.len(), CHANGES + 1);
     assert_eq!(place.opened.load(Ordering::Relaxed), 3);

@@ -54,11 +54,11 @@ fn check_capabilities(
     handler: &HandlerDescription,
     place: &str,
 ) -> Result<(), Refusal> {
-    let Some(said) = &handler.capabilities else {
+    let Some(declared) = &handler.capabilities else {
         return Ok(());
     };
     let name = &handler.name;
-    let wanted = serde_json::from_value(said.to_value())
+    let wanted = serde_json::from_value(declared.to_value())
         .map_err(|error| error.to_string())
         .and_then(|spec| declaration::capabilities(&spec).map_err(|error| error.to_string()));
     let mut wanted = wanted.map_err(|error| {

@@ -92,7 +92,7 @@ impl Reconciler {
     fn report_remaining_sets(&mut self, resource: &resource::Configurator, set: &ObjectSet) {
         let policy = resource.spec.deletion.sets;
         if !self.status_reporter.is_status_writer()
-            || self.told_of_sets.replace(policy) == Some(policy)
+            || self.reported_sets_policy.replace(policy) == Some(policy)
         {
             return;
         }

@@ -62,13 +62,13 @@ fn check(known: ObservedState, expected: Expect) {
             format!("{type_} {status} {reason}: {message}")
         })
         .collect();
-    let said = format!(
+    let actual = format!(
         "{}, {}\n{}\n",
         kstatus(&status.conditions),
         argo_cd(&status.conditions, is_suspended),
         lines.join("\n")
     );
-    expected.assert_eq(&said);
+    expected.assert_eq(&actual);
 }
 
 fn running() -> ObservedState {

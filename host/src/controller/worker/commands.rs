@@ -159,7 +159,7 @@ impl Worker {
             return;
         }
         if let Some(pending) = self.pending.get_mut(command)
-            && !std::mem::replace(&mut pending.is_told, true)
+            && !std::mem::replace(&mut pending.is_reported_pending, true)
         {
             let why = format!(
                 "the Configurator does not select the {} {}; the Command waits until it does",

@@ -97,7 +97,7 @@ impl Worker {
             .context
             .metrics
             .counts(&self.parts.configurator.key, report.counts);
-        self.has_said_settled = report.is_settled;
+        self.has_reported_settled = report.is_settled;
         self.parts.reporter.publish(ReconcilerReport {
             is_bootstrapped: report.is_bootstrapped,
             is_settled: report.is_settled,

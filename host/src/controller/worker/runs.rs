@@ -16,7 +16,7 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 use tokio::sync::mpsc;
 
-use super::{EndedRun, MAX_LISTED, MAX_MESSAGE, STANDINGS, Worker, WorkerParts};
+use super::{EndedRun, MAX_LISTED, MAX_MACHINE_MEMORIES, MAX_MESSAGE, Worker, WorkerParts};
 use crate::controller::cleanup::{Cleanup, Cleanups, Records};
 use crate::controller::driver::{PausedWork, RunReport, drive};
 use crate::controller::machine_run::{TurnParts, take_turn};
@@ -44,10 +44,10 @@ impl Worker {
                 // A turn of a machine.
                 if let Some((awaited, key)) = self.awaited.as_mut().zip(keys.first()) {
                     awaited.wait(key, report.awaited);
-                    if let Some(standing) = report.standing
-                        && self.standings.len() < STANDINGS
+                    if let Some(memory) = report.memory
+                        && self.machine_memories.len() < MAX_MACHINE_MEMORIES
                     {
-                        self.standings.insert(key.clone(), standing);
+                        self.machine_memories.insert(key.clone(), memory);
                     }
                 }
                 if let RunEnd::Finished(Finish::Restart { failure, .. })
@@ -254,7 +254,7 @@ impl Worker {
             let driving = drive(context, run, step, permit, None, place.enter());
             let report = driving.map(|outcome| RunReport {
                 outcome: outcome.map(|run| PausedWork::Run(Box::new(run))),
-                standing: None,
+                memory: None,
                 awaited: Vec::new(),
             });
             report.boxed()
@@ -268,7 +268,7 @@ impl Worker {
             return;
         };
         let inbox = self.inboxes.entry(member.key.clone()).or_default().clone();
-        let standing = self.standings.remove(&member.key);
+        let memory = self.machine_memories.remove(&member.key);
         let members = start.members.clone();
         let stop = self.stop.clone();
         let place = Place::new(ticket, is_suspect, self.lending.clone());
@@ -279,7 +279,7 @@ impl Worker {
                 own,
                 start,
                 inbox,
-                standing,
+                memory,
                 permit,
                 place,
             };
@@ -339,7 +339,7 @@ impl Worker {
         uid: String,
         permit: Option<&Arc<Permit>>,
     ) {
-        self.standings.remove(&key);
+        self.machine_memories.remove(&key);
         self.members_changed.remove(&key);
         if let Some(awaited) = &mut self.awaited {
             awaited.wait(&key, Vec::new());

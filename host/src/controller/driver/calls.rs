@@ -1,0 +1,192 @@
+//! Calls the handlers of a run, and redacts secrets from their logs and results.
+
+use std::sync::Arc;
+
+use configurator_core::document::Document;
+use configurator_core::handler::{CallFault, CallLimits, HandlerError, HandlerOutput, Outcome};
+use configurator_core::run::{Call, Step};
+use configurator_guest::log::{LogLevel, LogLine, LogSink};
+use configurator_guest::report::CallReport;
+use tracing::Instrument as _;
+
+use super::Drive;
+use crate::controller::call_mode::CallMode;
+
+impl Drive {
+    pub(super) async fn call(&mut self, call: &Call) -> Step {
+        let context = self.context.clone();
+        if !context.observer.may_call(&self.run) {
+            std::future::pending::<()>().await;
+        }
+        let uids = self.run.members().iter().map(|member| member.uid.as_str());
+        let limits = CallLimits {
+            yields: self.place.is_suspect(),
+            ..self.run.configurator().limits.called_for(uids)
+        };
+        let span = tracing::info_span!(
+            "call",
+            phase = call.input.context.phase,
+            handler = call.handler,
+            outcome = tracing::field::Empty,
+        );
+        let log = self.log_sink(call, span.clone());
+        let module = context.rollout.chosen(self.run.called_module());
+        context.observer.calling(&self.run, call, &module);
+        let calling = async {
+            if let CallMode::Charged(calls) = &context.call_mode {
+                calls.pass(call, &limits, &context.clock).await;
+            }
+            let (guest, handler) = (&context.guest, &call.handler);
+            match &context.call_mode {
+                CallMode::Parallel => {
+                    let called = guest.call(&module, handler, call.input.clone(), limits, log);
+                    called.instrument(span.clone()).await
+                }
+                CallMode::Inline | CallMode::Charged(_) => span
+                    .in_scope(|| guest.call_blocking(&module, handler, &call.input, &limits, log)),
+            }
+        };
+        let has_reserve = || self.answers.has_reserve();
+        let called = self.place.call(calling, &context.clock, has_reserve);
+        let CallReport { mut result, cost } = called.await;
+        if self.taking.take_if(|taking| taking.is_full()).is_some() {
+            tracing::warn!(
+                "a run is not recorded: it has too many calls; use fewer steps or rounds of reads"
+            );
+        }
+        if let Some(taking) = &mut self.taking {
+            let digest = self.run.step_module().map(|module| module.digest());
+            taking.call(&call.handler, &module, digest, &call.input, &result);
+        }
+        if let Ok(output) = &mut result {
+            context.observer.alter(&self.run, call, output);
+        }
+        let result = self.redact(result);
+        span.record("outcome", outcome_of(&result));
+        let key = &self.run.configurator().key;
+        context
+            .metrics
+            .call(key, outcome_of(&result), cost.cpu_time, cost.log_dropped);
+        context.observer.called(&self.run, call, &result);
+        self.run.on_call(result, context.clock.now())
+    }
+
+    fn log_sink(&self, call: &Call, span: tracing::Span) -> LogSink {
+        let redactor = self.redactor.clone();
+        let configurator = self.run.configurator().key.to_string();
+        let (phase, run) = (call.input.context.phase.clone(), self.run.id().to_owned());
+        Arc::new(move |line: LogLine| {
+            let _inside = span.enter();
+            let fields: Vec<String> = line
+                .fields
+                .iter()
+                .map(|(name, value)| format!("{name}={value}"))
+                .collect();
+            let message = redactor.redact(&line.message);
+            let fields = redactor.redact(&fields.join(" "));
+            match line.level {
+                LogLevel::Error => {
+                    tracing::error!(target: "configurator::guest", configurator, phase, run, fields, "{message}")
+                }
+                LogLevel::Warn => {
+                    tracing::warn!(target: "configurator::guest", configurator, phase, run, fields, "{message}")
+                }
+                LogLevel::Info => {
+                    tracing::info!(target: "configurator::guest", configurator, phase, run, fields, "{message}")
+                }
+                LogLevel::Debug => {
+                    tracing::debug!(target: "configurator::guest", configurator, phase, run, fields, "{message}")
+                }
+                LogLevel::Trace => {
+                    tracing::trace!(target: "configurator::guest", configurator, phase, run, fields, "{message}")
+                }
+            }
+        })
+    }
+
+    /// Redacts the parts of a leaf's output that are persisted, because people can read them there.
+    fn clean_kept(&self, output: &mut HandlerOutput) {
+        let clean = |document: &mut Document| {
+            let value = document.to_value();
+            let clean = self.redactor.redact_value(value.clone());
+            if clean != value {
+                *document = Document::of(&clean).unwrap_or_else(|_| Document::null());
+            }
+        };
+        let kept = [&mut output.data, &mut output.output, &mut output.details];
+        let args = output.pass_through_args.iter_mut().map(|(_, arg)| arg);
+        kept.into_iter().flatten().chain(args).for_each(clean);
+        if let Some(progress) = &mut output.progress {
+            progress.message = self.redactor.redact(&progress.message);
+        }
+    }
+
+    /// Removes the secrets that the handler received from its failure messages, which people see.
+    fn redact(&self, result: Result<HandlerOutput, CallFault>) -> Result<HandlerOutput, CallFault> {
+        if self.redactor.is_empty() {
+            return result;
+        }
+        let clean = |message: String| self.redactor.redact(&message);
+        let clean_error = |error: HandlerError| HandlerError {
+            message: clean(error.message),
+            ..error
+        };
+        match result {
+            Ok(mut output) => {
+                if let Outcome::Failed(error) = output.outcome {
+                    output.outcome = Outcome::Failed(clean_error(error));
+                }
+                if self.run.token().is_some() {
+                    self.clean_kept(&mut output);
+                }
+                Ok(output)
+            }
+            Err(fault) => Err(match fault {
+                CallFault::Handler(error) => CallFault::Handler(clean_error(error)),
+                CallFault::Trap { message } => CallFault::Trap {
+                    message: clean(message),
+                },
+                CallFault::Deadline { deadline, message } => CallFault::Deadline {
+                    deadline,
+                    message: clean(message),
+                },
+                CallFault::Memory { limit, message } => CallFault::Memory {
+                    limit,
+                    message: clean(message),
+                },
+                CallFault::Stack { message } => CallFault::Stack {
+                    message: clean(message),
+                },
+                CallFault::InvalidOutput { message } => CallFault::InvalidOutput {
+                    message: clean(message),
+                },
+                CallFault::InputTooLarge { .. }
+                | CallFault::OutputTooLarge { .. }
+                | CallFault::StatusTooLarge { .. }
+                | CallFault::UnknownHandler { .. }
+                | CallFault::Host { .. } => fault,
+            }),
+        }
+    }
+}
+
+fn outcome_of(result: &Result<HandlerOutput, CallFault>) -> &'static str {
+    match result {
+        Ok(HandlerOutput {
+            outcome: Outcome::Failed(_),
+            ..
+        })
+        | Err(CallFault::Handler(_)) => "error",
+        Ok(_) => "ok",
+        Err(CallFault::Trap { .. }) => "trap",
+        Err(CallFault::Deadline { .. }) => "deadline",
+        Err(CallFault::Memory { .. }) => "memory",
+        Err(CallFault::Stack { .. }) => "stack",
+        Err(CallFault::InputTooLarge { .. }) => "input_too_large",
+        Err(CallFault::OutputTooLarge { .. }) => "output_too_large",
+        Err(CallFault::StatusTooLarge { .. }) => "status_too_large",
+        Err(CallFault::InvalidOutput { .. }) => "invalid_output",
+        Err(CallFault::UnknownHandler { .. }) => "unknown_handler",
+        Err(CallFault::Host { .. }) => "host",
+    }
+}

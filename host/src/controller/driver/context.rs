@@ -1,0 +1,137 @@
+//! The state that all runs of one Configurator share.
+
+use std::sync::Arc;
+
+use configurator_core::configurator::Configurator;
+use configurator_core::fault::{Fault, FaultKind};
+use configurator_core::field_manager;
+use configurator_core::run::{Member, Run};
+use configurator_guest::runtime::GuestRuntime;
+use kube::Client;
+use kube::api::{ApiResource, PatchParams};
+use serde_json::{Value, json};
+
+use crate::answers::{AnswerBudget, RunAnswers};
+use crate::clock::SharedClock;
+use crate::controller::call_mode::CallMode;
+use crate::controller::finalizer::Finalizer;
+use crate::controller::machine_run::MachineContext;
+use crate::controller::rollout::Rollout;
+use crate::events::Publisher;
+use crate::executor::Executor;
+use crate::idempotency::Effects;
+use crate::kubernetes_faults::{fault_of, is_uid_mismatch};
+use crate::ledger::Ledger;
+use crate::metrics::Metrics;
+use crate::objects;
+use crate::observer::SharedObserver;
+use crate::recording::Recorder;
+use crate::redaction::Redactor;
+use crate::sets::{SetRun, Sets};
+use crate::shards::Permit;
+use crate::suspect_requests::SuspectRequests;
+
+/// The state that all runs of one Configurator share.
+pub struct RunContext {
+    /// Calls handlers.
+    pub guest: GuestRuntime,
+    /// How handlers are called.
+    pub call_mode: CallMode,
+    /// Selects the module for each new run.
+    pub rollout: Arc<Rollout>,
+    /// Executes plans.
+    pub executor: Executor,
+    /// The memory budget for responses.
+    pub answers: AnswerBudget,
+    /// Limits the requests of suspects.
+    pub suspects: SuspectRequests,
+    /// The clock.
+    pub clock: SharedClock,
+    /// Reads objects and writes their statuses, as the Configurator's ServiceAccount.
+    pub client: Client,
+    /// Writes the statuses of Commands, with the host's identity.
+    pub host_client: Client,
+    /// The watched kind.
+    pub resource: ApiResource,
+    /// Records the handled objects. Set with `deletion.by: Ledger` if a deletion requires any work.
+    pub ledger: Option<Ledger>,
+    /// Makes each HTTP request take effect once.
+    pub(crate) effects: Effects,
+    /// Delays the deletion of handled objects. Set with `deletion.by: Finalizer`.
+    pub finalizer: Option<Box<Finalizer>>,
+    /// The desired sets of the objects. Set with `spec.sets`.
+    pub(crate) sets: Option<Arc<Sets>>,
+    /// The state that the machines of all objects share.
+    pub(crate) machine: Option<Arc<MachineContext>>,
+    /// Publishes Events.
+    pub publisher: Publisher,
+    /// Records runs, if recording is enabled.
+    pub recorder: Option<Arc<Recorder>>,
+    /// Observes all activity.
+    pub observer: SharedObserver,
+    /// The metrics.
+    pub metrics: Arc<Metrics>,
+}
+
+impl RunContext {
+    /// Returns the context in which a run reconciles its object's set, or `None` if the Configurator has no sets.
+    pub(crate) fn set_run<'a>(
+        &'a self,
+        run: &'a Run,
+        answers: &'a RunAnswers,
+        permit: Option<&'a Permit>,
+        redactor: &'a Arc<Redactor>,
+    ) -> Option<SetRun<'a>> {
+        Some(SetRun {
+            run,
+            sets: self.sets.as_deref()?,
+            executor: &self.executor,
+            answers,
+            permit,
+            metrics: &self.metrics,
+            clock: &self.clock,
+            publisher: &self.publisher,
+            redactor,
+            yields: matches!(self.call_mode, CallMode::Parallel),
+            client: &self.client,
+            resource: &self.resource,
+            is_canary: self.rollout.is_canary(run.module()),
+            is_new: false,
+            journal: None,
+        })
+    }
+
+    /// Applies the status fields of a Configurator's handlers. Returns the object, or `None` if it is deleted.
+    pub(crate) async fn write_status(
+        &self,
+        configurator: &Configurator,
+        Member { key, uid, .. }: &Member,
+        status: Value,
+    ) -> Result<Option<Value>, Fault> {
+        let limit = configurator.limits.status_size;
+        let size = status.to_string().len() as u64;
+        if size > limit {
+            return Err(Fault::new(
+                FaultKind::ResourceGeneric,
+                format!(
+                    "the status of {key} has {size} bytes; the host's setting max_status_size allows {limit}"
+                ),
+            ));
+        }
+        let api = objects::of(self.client.clone(), &self.resource, &key.namespace);
+        let body = json!({
+            "apiVersion": self.resource.api_version,
+            "kind": self.resource.kind,
+            "metadata": {"name": key.name, "uid": uid},
+            "status": status,
+        });
+        let params = PatchParams::apply(&field_manager::of_status(&configurator.key));
+        match objects::apply_status(&api, &key.name, &params, &body).await {
+            Ok(object) => Ok(Some(object)),
+            Err(kube::Error::Api(status)) if status.code == 404 || is_uid_mismatch(&status) => {
+                Ok(None)
+            }
+            Err(error) => Err(fault_of(&format!("the status of {key}"), true, &error)),
+        }
+    }
+}

@@ -1,0 +1,119 @@
+//! Publishes the Events and statuses that a run's handlers return.
+
+use std::collections::BTreeMap;
+
+use configurator_core::fault::Fault;
+use configurator_core::handler::EventType;
+use configurator_core::plan::Failure;
+use configurator_core::request::ObjectRef;
+use configurator_core::run::{Finish, Member};
+use serde_json::{Value, json};
+
+use super::Drive;
+use crate::events::{CONFIGURE, HostEvent, Subject};
+
+impl Drive {
+    /// Publishes the handlers' Events and statuses. If a status cannot be written, an otherwise successful run restarts.
+    pub(super) async fn settle(&mut self, finish: Finish) -> Finish {
+        self.publish_events();
+        match (self.publish_statuses().await, finish) {
+            (Some(failure), Finish::Succeeded) => self.run.begin_again(failure),
+            (_, finish) => finish,
+        }
+    }
+
+    pub(super) fn publish_events(&mut self) {
+        for event in self.run.take_events() {
+            let Some(subject) = self.subject(event.of.as_ref()) else {
+                continue;
+            };
+            let message = self.redactor.redact(&event.message);
+            self.context.publisher.publish(HostEvent {
+                subject,
+                is_warning: event.event_type == EventType::Warning,
+                reason: self.redactor.redact(&event.reason),
+                // An Event series keeps only its first message, so a different message must start a new series.
+                action: format!("{CONFIGURE}: {message}"),
+                message,
+            });
+        }
+    }
+
+    /// Publishes the statuses of the run in one apply per object, because each apply must contain all fields.
+    pub(super) async fn publish_statuses(&mut self) -> Option<Failure> {
+        let mut statuses: BTreeMap<ObjectRef, Value> = BTreeMap::new();
+        for update in self.run.take_statuses() {
+            let Some(subject) = self.subject(update.of.as_ref()) else {
+                continue;
+            };
+            let fields = self.redactor.redact_value(update.status.to_value());
+            overlay(
+                statuses.entry(subject.key).or_insert_with(|| json!({})),
+                fields,
+            );
+        }
+        let mut failure = None;
+        for member in self.run.members() {
+            let status = statuses.remove(&member.key);
+            if let Err(fault) = self.publish_status(member, status).await {
+                failure = Some(Failure::of_request("status", fault));
+            }
+        }
+        failure
+    }
+
+    async fn publish_status(&self, member: &Member, status: Option<Value>) -> Result<(), Fault> {
+        let write = |status| async move {
+            self.ready().await;
+            let configurator = self.run.configurator();
+            self.context
+                .write_status(configurator, member, status)
+                .await
+        };
+        match (&self.machine, status) {
+            (None, None) => {}
+            (None, Some(status)) => drop(write(status).await?),
+            (Some(machine), status)
+                if self.run.continues_at_once()
+                    && !machine.checkpoint.is_due(self.context.clock.now()) =>
+            {
+                if let Some(status) = status {
+                    machine.status.defer(&status).await;
+                }
+            }
+            (Some(machine), status) => machine.status.apply(status.as_ref(), write).await?,
+        }
+        Ok(())
+    }
+
+    /// Returns the subject of a status or an Event, or `None` if that object has left the batch.
+    fn subject(&self, of: Option<&ObjectRef>) -> Option<Subject> {
+        let mut members = self.run.members().iter();
+        let member = match of {
+            Some(of) => members.find(|member| member.key == *of),
+            None => members.next(),
+        }?;
+        Some(Subject::watched(
+            self.run.configurator(),
+            &member.key,
+            &member.uid,
+        ))
+    }
+}
+
+/// Merges `over` into `base`. Objects are merged, and all other values are replaced.
+fn overlay(base: &mut Value, over: Value) {
+    match (base, over) {
+        (Value::Object(base), Value::Object(over)) => {
+            for (name, field) in over {
+                match base.get_mut(&name) {
+                    Some(known) => overlay(known, field),
+                    None => {
+                        base.insert(name, field);
+                    }
+                }
+            }
+        }
+        (base, over) => *base = over,
+    }
+}

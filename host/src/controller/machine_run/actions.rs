@@ -1,0 +1,69 @@
+//! Executes the actions that a machine returns.
+
+use configurator_core::machine::action::{Action, Notice};
+
+use super::{MachineRun, TurnEnd};
+use crate::controller::commands::{self, Answer};
+use crate::controller::notices;
+
+impl MachineRun {
+    pub(super) async fn carry_out(&mut self, action: Action) -> Result<(), TurnEnd> {
+        match action {
+            Action::Abandon { token } => self.abandon(token),
+            Action::Persist => {
+                if let Err(end) = self.persist().await {
+                    // The next turn retries storing the state.
+                    self.memory.pending.push_front(Action::Persist);
+                    return Err(end);
+                }
+            }
+            Action::Notify(notice) => self.publish_notice(&notice).await,
+            // The next turn treats these actions as interrupted and starts with them. Concurrent work in progress is finished first.
+            Action::Enter(_) | Action::Check { .. } if self.stop.is_cancelled() => {}
+            Action::Enter(entry) => {
+                self.end_upkeep();
+                if let Err(end) = self.refresh().await {
+                    self.memory.pending.push_front(Action::Enter(entry));
+                    return Err(end);
+                }
+                match self.module_of_entry().await {
+                    Ok(module) => self.enter(*entry, module)?,
+                    Err(why) => self.not_entered(&entry, why, false),
+                }
+            }
+            Action::Check { token, index } => {
+                if let Err(end) = self.refresh().await {
+                    self.memory
+                        .pending
+                        .push_front(Action::Check { token, index });
+                    return Err(end);
+                }
+                self.check(token, index)?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn publish_notice(&mut self, notice: &Notice) {
+        if let Notice::PhaseEntered { from, .. } = notice {
+            self.leave(from);
+        }
+        let configurator = &self.start.configurator.key;
+        self.context.metrics.count_notice(configurator, notice);
+        self.context
+            .observer
+            .machine_noticed(configurator, &self.member.key, notice);
+        if let Some(event) = notices::event_of(&self.start.configurator, &self.member, notice) {
+            self.context.publisher.publish(event);
+        }
+        let (uid, answer) = match notice {
+            Notice::CommandDone { uid } => (uid, Answer::Done),
+            Notice::CommandRefused { uid, why } => (uid, Answer::Refused(why)),
+            _ => return,
+        };
+        if let Some(resource) = self.memory.commands.remove(uid) {
+            let now = self.context.clock.now();
+            commands::answer(&self.context.host_client, &resource, answer, now).await;
+        }
+    }
+}

@@ -1,0 +1,102 @@
+//! Waits for changes during a turn, and converts them into events for the machine.
+
+use configurator_core::machine::action::{Action, Notice};
+use configurator_core::machine::apply::deadline;
+use configurator_core::machine::event::Event;
+use configurator_core::time::Timestamp;
+use futures::StreamExt as _;
+
+use super::upkeep::UPKEEP;
+use super::{LeafEnd, MachineRun, TurnEnd};
+use crate::clock::until;
+use crate::controller::inbox::Wake;
+
+impl MachineRun {
+    /// Returns the next event that the machine has not received yet.
+    pub(super) fn next_event(&mut self, now: Timestamp) -> Result<Option<Event>, TurnEnd> {
+        if let Some(event) = self.events.pop_front() {
+            return Ok(Some(event));
+        }
+        while let Some(end) = self.memory.ended.pop_front() {
+            let event = match end {
+                LeafEnd::Entry(outcome) => self.ended(*outcome),
+                LeafEnd::Check(token, outcome) => Some(self.checked(token, *outcome)?),
+                LeafEnd::Upkeep(outcome) => {
+                    self.kept_up(*outcome)?;
+                    None
+                }
+                LeafEnd::Inspected(failure) => {
+                    if let (Some(_), Some(failure)) = (self.aborts.remove(&UPKEEP), failure) {
+                        return Err(self.not_kept_up(*failure));
+                    }
+                    None
+                }
+            };
+            if event.is_some() {
+                return Ok(event);
+            }
+        }
+        // An entry that was just parked may be stale, which queues an event.
+        if let Some(event) = self.events.pop_front() {
+            return Ok(Some(event));
+        }
+        while let Some(wake) = self.inbox.take() {
+            return Ok(Some(match wake {
+                Wake::Observed { is_cancelled } => {
+                    self.is_fresh = false;
+                    self.end_upkeep();
+                    self.memory.stale_below = self.memory.state.token;
+                    self.renew_stale();
+                    Event::Observed {
+                        is_changed: true,
+                        is_cancelled,
+                    }
+                }
+                Wake::Deleted => {
+                    self.is_being_deleted = true;
+                    self.end_upkeep();
+                    Event::Deleted
+                }
+                Wake::Changed(seen) => {
+                    if !self.leaves.is_empty() {
+                        seen.clone().replace_in(&mut self.changed);
+                    }
+                    Event::Changed(seen)
+                }
+                Wake::Command(resource, command) => {
+                    let uid = command.uid.clone();
+                    self.memory.commands.insert(uid.clone(), resource);
+                    if self.memory.state.commands.contains(&uid) {
+                        let notice = Notice::CommandDone { uid };
+                        self.memory.pending.push_back(Action::Notify(notice));
+                        continue;
+                    }
+                    Event::Command(command)
+                }
+            }));
+        }
+        if !self.memory.pending.is_empty() {
+            return Ok(None);
+        }
+        let due = deadline(&self.machine, &self.memory.state);
+        Ok(due.filter(|due| *due <= now).map(|_| Event::Tick))
+    }
+
+    /// Waits until something happens.
+    pub(super) async fn wait(&mut self, now: Timestamp) -> Result<(), TurnEnd> {
+        let due = deadline(&self.machine, &self.memory.state);
+        let due = due.filter(|due| *due > now).into_iter();
+        let tick = until(
+            self.context.clock.clone(),
+            due.chain(self.checkpoint.deadline()).min(),
+        );
+        tokio::select! {
+            biased;
+            Some((token, go)) = self.sending.recv() => self.announce(token, go).await?,
+            Some(end) = self.leaves.next() => self.memory.ended.extend(end),
+            () = self.inbox.filled() => {}
+            () = tick => {}
+        }
+        Ok(())
+    }
+}

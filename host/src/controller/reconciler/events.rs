@@ -1,0 +1,264 @@
+//! Waits for the events of a reconciler and dispatches them.
+
+use std::pin::pin;
+use std::time::Duration;
+
+use configurator_core::time::Timestamp;
+use futures::future::BoxFuture;
+use tokio::sync::watch;
+
+use super::reload::LoadResult;
+use super::{End, Reconciler};
+use crate::clock::until;
+use crate::controller::namespace_changes::NamespaceReceiver;
+use crate::controller::parameters::ParameterSources;
+use crate::controller::policies::PolicyChanges;
+use crate::controller::rights::Reviewed;
+use crate::controller::worker::{WorkerHandle, WorkerReport};
+use crate::module_source::SourceError;
+use crate::shards::{ClaimFault, changed};
+use crate::tasks::if_some;
+
+/// The delay between an RBAC change and the next check for what is missing. RBAC changes often arrive in bursts.
+const AFTER_RBAC: Duration = Duration::from_millis(500);
+
+/// The next event for the reconciler.
+pub(super) enum ReconcilerEvent {
+    /// The resource has changed.
+    Desired,
+    /// Flow or ClusterFlow resources have changed.
+    Flows,
+    /// The policies for namespaces have changed.
+    Policies,
+    /// A source of its parameters has changed.
+    Parameters,
+    /// The quota usage of its namespace has changed.
+    Usage,
+    /// The rights of its ServiceAccount may have changed.
+    Rbac,
+    /// Rights have been reviewed.
+    Reviewed(Reviewed),
+    /// The worker has reported.
+    Report(WorkerReport),
+    /// The shards of this host or the state of the claim have changed.
+    Shards,
+    /// A claim attempt has ended.
+    Claimed(Result<(), ClaimFault>),
+    /// The next claim attempt is due.
+    ClaimDue,
+    /// Another host has updated its entry in the status.
+    HostStatuses,
+    /// A status write is due.
+    StatusDue,
+    /// The next poll of the module's source is due.
+    SourceDue,
+    /// A decision about the canary is due.
+    CanaryDecisionDue,
+    /// The source has responded to a poll.
+    Version(Result<Option<String>, SourceError>),
+    /// A module has been fetched and checked.
+    Loaded(Box<LoadResult>),
+    /// A retry of the refused Configurator is due.
+    LookAgain,
+}
+
+impl Reconciler {
+    /// Waits for the next event. Returns `None` when a deadline is reached.
+    pub(super) async fn next(
+        &mut self,
+        changes: &mut Option<watch::Receiver<()>>,
+    ) -> Result<Option<ReconcilerEvent>, End> {
+        let due = pin!(until(self.shared.clock.clone(), self.next_deadline()));
+        // `select!` stores its futures twice, and a reconciler waits here nearly all the time. Passing references saves memory.
+        let drained = pin!(self.tasks.drain_token().cancelled());
+        let leaving = pin!(self.leaving.cancelled());
+        let desired = pin!(self.desired.changed());
+        let flows = pin!(self.flows.changed());
+        let policies = pin!(if_some(self.policies.as_mut().map(PolicyChanges::next)));
+        let parameters = self.parameters.as_mut().map(ParameterSources::changed);
+        let parameters = pin!(if_some(parameters));
+        let rbac = pin!(if_some(self.rbac.as_mut().map(NamespaceReceiver::changed)));
+        let usage = pin!(if_some(self.usage.as_mut().map(NamespaceReceiver::changed)));
+        let rights = pin!(self.rights.next());
+        let report = pin!(next_report(self.worker.as_mut()));
+        let shards = pin!(changed(changes.as_mut()));
+        let host_statuses = pin!(self.status_reporter.host_statuses_changed());
+        let news = tokio::select! {
+            biased;
+            () = drained => return Err(End::Drained),
+            () = leaving => return Err(End::OutOfScope),
+            changed = desired => match changed {
+                Ok(()) => ReconcilerEvent::Desired,
+                Err(_) => return Err(End::Deleted),
+            },
+            Ok(()) = flows => ReconcilerEvent::Flows,
+            () = policies => ReconcilerEvent::Policies,
+            () = parameters => ReconcilerEvent::Parameters,
+            () = rbac => ReconcilerEvent::Rbac,
+            () = usage => ReconcilerEvent::Usage,
+            reviewed = rights => ReconcilerEvent::Reviewed(reviewed),
+            report = report => ReconcilerEvent::Report(report),
+            () = shards => ReconcilerEvent::Shards,
+            claimed = next_of(&mut self.claiming) => ReconcilerEvent::Claimed(claimed),
+            () = host_statuses => ReconcilerEvent::HostStatuses,
+            answered = next_of(&mut self.asking) => ReconcilerEvent::Version(answered),
+            arrived = next_of(&mut self.loading) => ReconcilerEvent::Loaded(Box::new(arrived)),
+            () = due => return Ok(None),
+        };
+        Ok(Some(news))
+    }
+
+    /// Returns each timer's deadline and event. If several are due, the first in the list is handled first.
+    fn deadlines(&self) -> [(Option<Timestamp>, ReconcilerEvent); 5] {
+        [
+            (self.claim_again, ReconcilerEvent::ClaimDue),
+            (self.status_reporter.due(), ReconcilerEvent::StatusDue),
+            (self.ask_source, ReconcilerEvent::SourceDue),
+            (self.decide_at, ReconcilerEvent::CanaryDecisionDue),
+            (self.look_again, ReconcilerEvent::LookAgain),
+        ]
+    }
+
+    fn next_deadline(&self) -> Option<Timestamp> {
+        self.deadlines().into_iter().filter_map(|(at, _)| at).min()
+    }
+
+    /// Returns the first event whose deadline has passed.
+    pub(super) fn due(&self) -> Option<ReconcilerEvent> {
+        let now = self.shared.clock.now();
+        let mut deadlines = self.deadlines().into_iter();
+        let due = deadlines.find(|(at, _)| at.is_some_and(|at| at <= now));
+        due.map(|(_, news)| news)
+    }
+
+    pub(super) async fn on(&mut self, news: ReconcilerEvent) {
+        match news {
+            ReconcilerEvent::Desired => {
+                let resource = self.desired.borrow_and_update().clone();
+                self.failures = 0;
+                self.retry(&resource);
+                let is_rollback = self.take_rollback_request(&resource);
+                self.take_over(&resource).await;
+                // This replaces any load in progress that would start a canary.
+                if is_rollback {
+                    self.load(&resource);
+                }
+                self.publish_status_unless_loading().await;
+            }
+            ReconcilerEvent::Flows => {
+                let resource = self.desired.borrow().clone();
+                if self.has_other_flows(&resource) && self.needs_reload_for_flows(&resource) {
+                    self.look_again = None;
+                    self.load(&resource);
+                    self.publish_status_unless_loading().await;
+                }
+            }
+            ReconcilerEvent::Policies => {
+                let resource = self.desired.borrow().clone();
+                let policy = self.shared.policies.of(&resource.key().namespace);
+                if policy != self.policy && resource.metadata.deletion_timestamp.is_none() {
+                    self.failures = 0;
+                    self.load(&resource);
+                    // New runs use the new policy, so failed objects may now succeed.
+                    if let Some(worker) = &self.worker {
+                        worker.retry();
+                    }
+                }
+            }
+            ReconcilerEvent::Parameters => {
+                let resource = self.desired.borrow().clone();
+                if resource.metadata.deletion_timestamp.is_none() {
+                    self.failures = 0;
+                    self.load(&resource);
+                }
+            }
+            ReconcilerEvent::Usage => {
+                let resource = self.desired.borrow().clone();
+                let was_over = self.is_over_quota;
+                let is_deleted = resource.metadata.deletion_timestamp.is_some();
+                if !is_deleted
+                    && (self.look_at_quota(&resource) != was_over
+                        || self.has_too_many_objects(&resource))
+                {
+                    self.failures = 0;
+                    self.load(&resource);
+                }
+            }
+            ReconcilerEvent::Rbac => {
+                self.rights.look_again();
+                // The missing right may have been granted.
+                let now = self.shared.clock.now();
+                self.look_again = self.look_again.map(|due| due.min(now.after(AFTER_RBAC)));
+            }
+            ReconcilerEvent::Reviewed(reviewed) => {
+                self.on_reviewed(reviewed);
+                // An API server authorizes a watch only when the watch starts, so the host must stop the worker itself. The reload does
+                // that.
+                if self.rights.refuse_watching() {
+                    let resource = self.desired.borrow().clone();
+                    self.load(&resource);
+                }
+                self.write_status().await;
+            }
+            ReconcilerEvent::Report(report) => {
+                self.rights.look_at(&report);
+                self.known.report = report;
+                self.status_reporter.schedule_write();
+                // Until the objects are listed, the count from load time applies.
+                if self.policy.quotas.objects.is_some() && self.known.report.is_listed {
+                    let resource = self.desired.borrow().clone();
+                    let usage = &self.shared.quota_usage;
+                    usage.set_objects(&resource.key(), &resource.metadata, self.objects());
+                }
+            }
+            ReconcilerEvent::Shards => {
+                self.look_at_claim();
+                self.status_reporter.schedule_write();
+            }
+            ReconcilerEvent::Claimed(claimed) => self.on_claimed(claimed),
+            ReconcilerEvent::ClaimDue => self.try_claim(),
+            ReconcilerEvent::HostStatuses => {
+                self.follow_other_hosts();
+                self.status_reporter.schedule_write();
+            }
+            ReconcilerEvent::StatusDue => self.write_status().await,
+            ReconcilerEvent::SourceDue => self.ask_source(),
+            ReconcilerEvent::CanaryDecisionDue => self.decide_canary(),
+            ReconcilerEvent::Version(answered) => self.on_version(answered),
+            ReconcilerEvent::Loaded(arrived) => {
+                let was_running = self.worker.is_some();
+                // This future is larger than all the others, so it gets its own box.
+                Box::pin(self.on_loaded(*arrived)).await;
+                // A first worker is about to report its objects, so one write covers both.
+                match self.worker.is_some() && !was_running {
+                    true => self.status_reporter.schedule_write(),
+                    false => self.write_status().await,
+                }
+            }
+            ReconcilerEvent::LookAgain => {
+                let resource = self.desired.borrow().clone();
+                self.take_over(&resource).await;
+                self.publish_status_unless_loading().await;
+            }
+        }
+    }
+}
+
+/// Waits for the future in progress and clears it. Stays pending if the slot is empty.
+async fn next_of<T>(under_way: &mut Option<BoxFuture<'static, T>>) -> T {
+    let Some(future) = under_way else {
+        return std::future::pending().await;
+    };
+    let output = future.await;
+    *under_way = None;
+    output
+}
+
+async fn next_report(worker: Option<&mut WorkerHandle>) -> WorkerReport {
+    if let Some(worker) = worker
+        && worker.report.changed().await.is_ok()
+    {
+        return worker.report.borrow_and_update().clone();
+    }
+    std::future::pending().await
+}

@@ -1,0 +1,155 @@
+//! Loads a Configurator in the background, and then runs or refuses it.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use configurator_core::backoff::jittered;
+use futures::FutureExt as _;
+use kube::ResourceExt as _;
+
+use super::check::check;
+use super::load::{Loaded, load};
+use super::quotas::QUOTA_EXCEEDED;
+use super::{Reconciler, source};
+use crate::controller::report::ReconcilerReport;
+use crate::controller::status::Refusal;
+use crate::events::{HostEvent, Subject};
+use crate::module_source::SourceError;
+use crate::observer::Notice;
+use crate::resource::{self, ModeStatus};
+
+/// The longest delay before the next check for a missing module or kind.
+const MAX_LOOK_AGAIN: Duration = Duration::from_secs(15);
+
+/// The result of fetching and checking the module of a resource.
+pub(super) struct LoadResult {
+    resource: Arc<resource::Configurator>,
+    /// The version that the source reported before the fetch, so that a change during the fetch triggers another fetch.
+    version: Result<Option<String>, SourceError>,
+    loaded: Result<Loaded, Refusal>,
+}
+
+impl Reconciler {
+    /// Starts to fetch and check the module while the worker keeps running. Replaces any load in progress.
+    pub(super) fn load(&mut self, resource: &Arc<resource::Configurator>) {
+        self.asking = None;
+        self.policy = self.shared.policies.of(&resource.key().namespace);
+        self.look_at_quota(resource);
+        let (shared, flows) = (self.shared.clone(), self.shared_flows());
+        let resource = resource.clone();
+        // A running worker already has the stable module, so it need not be fetched.
+        let before = self.known.stable.clone().filter(|_| self.worker.is_none());
+        let loading = async move {
+            // The host sends no request on behalf of a Configurator that is not allowed to run.
+            let checked = match check(&shared, &flows, &resource).await {
+                Ok(checked) => checked,
+                Err(refusal) => {
+                    return LoadResult {
+                        resource,
+                        version: Ok(None),
+                        loaded: Err(refusal),
+                    };
+                }
+            };
+            let modules = &checked.policy.modules;
+            let version = source::version(&*shared.modules, &resource.spec, modules).await;
+            let loaded = load(&shared, checked, &resource, before).await;
+            LoadResult {
+                resource,
+                version,
+                loaded,
+            }
+        };
+        self.loading = Some(loading.boxed());
+        self.status_reporter.schedule_write();
+    }
+
+    /// Runs the loaded Configurator. If only the module changed, the worker is not stopped. If the result cannot run, the current worker
+    /// continues, unless the refusal is a denial.
+    pub(super) async fn on_loaded(&mut self, arrived: LoadResult) {
+        let LoadResult {
+            resource,
+            version,
+            loaded,
+        } = arrived;
+        let key = resource.key();
+        self.known.generation = resource.metadata.generation.unwrap_or_default();
+        self.known.mode = Some(match resource.spec.machine {
+            None => ModeStatus::Chain,
+            Some(_) => ModeStatus::Machine,
+        });
+        // A source that does not report versions is not polled.
+        self.ask_source = None;
+        if !matches!(version, Ok(None)) {
+            self.ask_again();
+        }
+        self.source = version.ok().flatten();
+        match loaded.and_then(|loaded| self.attach_stable_module(&resource, loaded)) {
+            Ok(mut loaded) => {
+                self.parameters = loaded.parameters.take();
+                self.failures = 0;
+                self.known.refusal = None;
+                // The version of a stored copy is unknown, so the module is fetched again as soon as the source responds.
+                if loaded.copied.is_some() {
+                    self.source = None;
+                }
+                self.report_source_error(loaded.copied.clone());
+                self.roll_out(&resource, loaded).await;
+            }
+            Err(refusal) => {
+                if refusal.is_denial
+                    && let Some(worker) = self.worker.take()
+                {
+                    worker.stop().await;
+                    self.known.running = None;
+                    self.rights.end();
+                }
+                if refusal.is_denial && refusal.reason != QUOTA_EXCEEDED {
+                    let usage = &self.shared.quota_usage;
+                    usage.set_objects(&key, &resource.metadata, 0);
+                }
+                if refusal.may_change {
+                    self.failures = self.failures.saturating_add(1);
+                    let wait = Duration::from_secs(1 << self.failures.min(4)).min(MAX_LOOK_AGAIN);
+                    let wait = jittered(wait, self.shared.seed ^ u64::from(self.failures));
+                    self.look_again = Some(self.shared.clock.now().after(wait));
+                }
+                if self.known.refusal.as_ref() != Some(&refusal) {
+                    let Refusal {
+                        reason,
+                        message,
+                        may_change,
+                        is_denial: _,
+                    } = &refusal;
+                    tracing::warn!(configurator = %key, reason, "{message}");
+                    let notice = if *may_change {
+                        Notice::Waiting {
+                            message: message.clone(),
+                        }
+                    } else {
+                        Notice::Refused {
+                            reason: (*reason).to_owned(),
+                            message: message.clone(),
+                        }
+                    };
+                    self.shared.observer.noticed(&key, &notice);
+                    let uid = resource.uid().unwrap_or_default();
+                    let subject = Subject::configurator(&key, &uid);
+                    self.shared.publisher.publish(HostEvent::warning(
+                        subject,
+                        reason,
+                        message.clone(),
+                    ));
+                }
+                self.known.refusal = Some(refusal);
+                if self.worker.is_none() {
+                    self.reporter.publish(ReconcilerReport {
+                        is_bootstrapped: true,
+                        is_settled: true,
+                        reads_in_vain: false,
+                    });
+                }
+            }
+        }
+    }
+}

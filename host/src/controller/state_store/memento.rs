@@ -1,0 +1,127 @@
+//! The text format of a stored memento, and the check that a state follows the booked state.
+
+use configurator_core::configurator::StatePlace;
+use configurator_core::document::Document;
+use configurator_core::machine::memento::Memento;
+use configurator_core::machine::state::State;
+use serde_json::{Value, json};
+
+use super::location::carried_by;
+use crate::controller::state_records::Entry;
+
+/// The format version of the memento text.
+pub(super) const FORM: &str = "2";
+
+/// Returns the state in an object or its ConfigMap without verifying who wrote it. Use this only for inspection.
+///
+/// # Errors
+/// Fails if the content is not a valid state, or if the state is kept in the config store.
+pub fn read_unverified(place: &StatePlace, carrier: &Value) -> Result<State, String> {
+    let carried = carried_by(place, carrier);
+    let Some(text) = carried.memento else {
+        return Ok(State::default());
+    };
+    let (_, _, _, engine) =
+        parts(&text).ok_or("its memento was not written by a host of this version")?;
+    if engine.is_empty() {
+        return Err("it is so large that it is kept in the config store".to_owned());
+    }
+    let document = |text: String| Document::parse(text).map_err(|error| error.to_string());
+    let memento = Memento {
+        phase: carried.phase.unwrap_or_default(),
+        nodes: carried.nodes.unwrap_or_else(|| json!({})),
+        engine: document(engine.to_owned())?,
+    };
+    memento.into_state().map_err(|error| error.to_string())
+}
+
+/// Returns the fields that a seal covers.
+pub(super) fn sealed<'a>(
+    base: &'a str,
+    uid: &'a str,
+    revision: &'a str,
+    phase: &'a str,
+    nodes: &'a Document,
+    engine: &'a str,
+) -> [&'a [u8]; 7] {
+    [FORM, base, uid, revision, phase, nodes.as_str(), engine].map(str::as_bytes)
+}
+
+/// Splits a memento text into revision, base, seal and engine part.
+pub(super) fn parts(text: &str) -> Option<(u64, &str, &str, &str)> {
+    let mut parts = text.splitn(5, '.');
+    let form = parts.next()?;
+    let revision = parts.next()?.parse().ok()?;
+    let (base, seal, engine) = (parts.next()?, parts.next()?, parts.next()?);
+    (form == FORM).then_some((revision, base, seal, engine))
+}
+
+/// Checks that a sealed state is the booked state or a successor of it. Otherwise returns the reason for rejecting it.
+pub(super) fn follows(
+    booked: Option<&Entry>,
+    revision: u64,
+    base: &str,
+    seal: &str,
+) -> Result<(), String> {
+    let Some(booked) = booked else {
+        return Err("the config store has no record of it: it is a state of another Configurator, or the record was removed".to_owned());
+    };
+    let newest = booked.revision();
+    if (revision == newest && seal == booked.seal()) || (revision > newest && base == booked.seal())
+    {
+        return Ok(());
+    }
+    Err(match revision < newest {
+        true => {
+            format!("an older state was put back: revision {revision}, after {newest} was stored")
+        }
+        false => format!(
+            "it does not follow revision {newest}, the newest on record: it is a state of another Configurator, or one that was replaced"
+        ),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use configurator_core::request::ObjectRef;
+    use expect_test::expect;
+
+    use super::*;
+
+    #[test]
+    fn a_state_is_accepted_only_where_it_follows_the_booked_one() {
+        let object = ObjectRef {
+            namespace: "shop".into(),
+            name: "web".into(),
+        };
+        let begun = Entry::begin(&object, 0).unwrap();
+        let booked = begun.follow(7, "seal-7");
+        let states = [
+            ("booked", 7, "seal-4", "seal-7"),
+            ("later", 8, "seal-7", "seal-8"),
+            ("much later", 11, "seal-7", "seal-11"),
+            ("older", 3, "seal-2", "seal-3"),
+            ("of another branch", 7, "seal-4", "other"),
+            ("later, of another branch", 9, "seal-4", "seal-9"),
+        ];
+        let verdicts = states.map(|(what, revision, base, seal)| {
+            let follows = follows(Some(&booked), revision, base, seal);
+            format!(
+                "{what}: {}\n",
+                follows.err().as_deref().unwrap_or("accepted")
+            )
+        });
+        expect![[r#"
+            booked: accepted
+            later: accepted
+            much later: accepted
+            older: an older state was put back: revision 3, after 7 was stored
+            of another branch: it does not follow revision 7, the newest on record: it is a state of another Configurator, or one that was replaced
+            later, of another branch: it does not follow revision 7, the newest on record: it is a state of another Configurator, or one that was replaced
+        "#]]
+        .assert_eq(&verdicts.concat());
+        assert!(follows(Some(&begun), 1, begun.seal(), "seal-1").is_ok());
+        assert!(follows(Some(&begun), 1, "", "seal-1").is_err());
+        assert!(follows(None, 1, "", "seal-1").is_err());
+    }
+}

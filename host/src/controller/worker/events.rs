@@ -1,0 +1,308 @@
+//! Waits for the events of a worker and dispatches them.
+
+use std::future::poll_fn;
+use std::pin::pin;
+use std::task::Poll;
+
+use configurator_core::machine::state::Seen;
+use configurator_core::request::ObjectRef;
+use futures::stream::SelectAll;
+use futures::{Stream, StreamExt};
+
+use super::commands::orders;
+use super::handle::Renewal;
+use super::{EndedRun, ObjectStream, OrderStream, RelatedStream, ScopedEvent, Worker};
+use crate::clock::until;
+use crate::controller::awaited::Awaited;
+use crate::controller::commands::CommandEvent;
+use crate::controller::inbox::Wake;
+use crate::controller::places::PlaceNews;
+use crate::controller::related::RelatedChanges;
+use crate::controller::round_robin::RoundRobin;
+use crate::sets::{MemberEvent, MemberWatches, Sets};
+use crate::shards::changed;
+use crate::tasks::if_some;
+
+/// The next event for the worker.
+pub(super) enum WorkerEvent<E> {
+    /// The worker must stop.
+    Stop,
+    /// The shards of this host have changed.
+    Shards,
+    /// The selected namespaces have changed.
+    Namespaces,
+    /// Servers have become available or unavailable.
+    Availability,
+    /// A retry of every permanently failed object was requested.
+    Retry,
+    /// The reconciler has changed the module or the canary for future runs.
+    Renewals(Vec<Renewal>),
+    /// Runs have lent or taken back their places.
+    Places(Vec<PlaceNews>),
+    /// The result of an existence check: the Command's uid, and whether its target exists.
+    Asked(String, bool),
+    /// A run has ended.
+    Ended(E),
+    /// A watch of the watched objects has an event.
+    Object(Box<ScopedEvent>),
+    /// Related objects have changed.
+    Related(RelatedChanges),
+    /// The watch of Commands has an event.
+    Order(Box<CommandEvent>),
+    /// An object that this machine waits for has changed.
+    Awaited(ObjectRef, Seen),
+    /// A watch of members of sets has an event.
+    Member(Box<MemberEvent>),
+    /// The member kinds to watch have changed.
+    MemberKinds,
+    /// A member in a store has changed.
+    Drift(ObjectRef),
+}
+
+/// The event sources that are not polled while the worker drains.
+struct Watches<'a> {
+    streams: &'a mut SelectAll<ObjectStream>,
+    related: Option<&'a mut RelatedStream>,
+    /// `None` while the worker accepts no more Commands.
+    orders: Option<&'a mut OrderStream>,
+    awaited: Option<&'a mut Awaited>,
+    member_watches: Option<&'a mut MemberWatches>,
+}
+
+impl Worker {
+    /// Waits for the next event. Returns `None` when a deadline is reached.
+    pub(super) async fn next(&mut self, is_draining: bool) -> Option<WorkerEvent<EndedRun>> {
+        let report_due = self.is_unreported.then_some(self.report_due);
+        let next = [
+            self.queue.next_deadline(),
+            self.pending.next_deadline(),
+            report_due,
+        ];
+        let next = next.into_iter().flatten().min();
+        let deadline = until(self.parts.context.clock.clone(), next);
+        let takes_commands = !self.errands.is_full();
+        let watches = Watches {
+            streams: &mut self.streams,
+            related: self.related.as_mut(),
+            orders: takes_commands.then_some(&mut self.orders),
+            awaited: self.awaited.as_deref_mut(),
+            member_watches: self.member_watches.as_deref_mut(),
+        };
+        let sets = self.parts.context.sets.as_deref();
+        let watches = (!is_draining).then_some(watches);
+        // `select!` stores its futures twice, and a worker waits here nearly all the time. Passing references saves memory.
+        let deadline = pin!(deadline);
+        let stop = pin!(self.stop.cancelled());
+        let shards = pin!(changed(self.changes.as_mut()));
+        let namespaces = self.parts.namespaces.as_mut();
+        let namespaces = pin!(if_some(namespaces.map(|selected| selected.changed())));
+        let unavailable = pin!(self.unavailable.changed());
+        let retry = pin!(self.retry.notified());
+        let renewals = pin!(self.renewals.next());
+        let places = pin!(self.lending.next());
+        let kinds = pin!(if_some(sets.map(Sets::wanted)));
+        let asked = pin!(self.errands.next());
+        let news = pin!(next_news(&mut self.turns, &mut self.runs, watches));
+        tokio::select! {
+            biased;
+            () = stop, if !is_draining => Some(WorkerEvent::Stop),
+            () = shards, if !is_draining => Some(WorkerEvent::Shards),
+            () = namespaces, if !is_draining => Some(WorkerEvent::Namespaces),
+            changed = unavailable => Some(match changed {
+                Ok(()) => WorkerEvent::Availability,
+                Err(_) => WorkerEvent::Stop,
+            }),
+            () = retry => Some(WorkerEvent::Retry),
+            renewals = renewals => Some(WorkerEvent::Renewals(renewals)),
+            news = places => Some(WorkerEvent::Places(news)),
+            () = kinds, if !is_draining => Some(WorkerEvent::MemberKinds),
+            Some(owner) = if_some(self.drifts.as_mut().map(StreamExt::next)), if !is_draining => {
+                Some(WorkerEvent::Drift(owner))
+            }
+            (command, exists) = asked, if !is_draining => Some(WorkerEvent::Asked(command, exists)),
+            news = news => Some(news),
+            () = deadline => None,
+        }
+    }
+
+    pub(super) async fn on(&mut self, news: WorkerEvent<EndedRun>) {
+        match news {
+            WorkerEvent::Stop => self.stop.cancel(),
+            WorkerEvent::Shards => {
+                if let Some(claim) = self.parts.claim.clone() {
+                    self.share(&claim).await;
+                    // List the Commands again, because those for another host's objects were skipped.
+                    self.orders = orders(&self.parts);
+                }
+            }
+            // Objects that are no longer selected are missing from the new listing, so they count as deleted.
+            WorkerEvent::Namespaces => self.list().await,
+            WorkerEvent::Availability => self.on_availability().await,
+            WorkerEvent::Retry => {
+                let now = self.now();
+                let actions = self.queue.retry_given_up(now);
+                self.act(actions).await;
+            }
+            WorkerEvent::Renewals(renewals) => {
+                for renewal in renewals {
+                    self.on_renewal(renewal).await;
+                }
+            }
+            WorkerEvent::Places(news) => self.on_places(news).await,
+            WorkerEvent::Asked(command, exists) => self.on_asked(&command, exists),
+            WorkerEvent::Ended(ended) => self.on_ended(ended).await,
+            WorkerEvent::Object(event) => {
+                let (scope, event) = *event;
+                self.on_event(&scope, event).await;
+            }
+            WorkerEvent::Related(changes) => self.on_related(changes).await,
+            WorkerEvent::Order(event) => self.on_command_event(*event).await,
+            WorkerEvent::Awaited(machine, seen) => {
+                self.wake_machine(&machine, Wake::Changed(seen)).await
+            }
+            WorkerEvent::MemberKinds => {
+                if let (Some(sets), Some(watches)) =
+                    (&self.parts.context.sets, &mut self.member_watches)
+                {
+                    watches.watch(sets.watched());
+                }
+            }
+            WorkerEvent::Drift(owner) => self.on_members(owner).await,
+            WorkerEvent::Member(event) => {
+                let now = self.now();
+                let (Some(sets), Some(watches)) =
+                    (&self.parts.context.sets, &mut self.member_watches)
+                else {
+                    return;
+                };
+                for owner in watches.take_in(*event, sets, now) {
+                    self.on_members(owner).await;
+                }
+            }
+        }
+    }
+}
+
+/// Returns the next event. Runs and watches are polled in turn. With many short runs, some run has always just ended, which would otherwise
+/// hide all changes and deletions until the queue is empty.
+async fn next_news<E>(
+    turns: &mut RoundRobin,
+    runs: &mut (impl Stream<Item = E> + Unpin + Send),
+    mut watches: Option<Watches<'_>>,
+) -> WorkerEvent<E> {
+    /// Treats a stream that has ended, or is empty, as pending.
+    fn item<T>(polled: Poll<Option<T>>) -> Poll<T> {
+        match polled {
+            Poll::Ready(Some(item)) => Poll::Ready(item),
+            Poll::Ready(None) | Poll::Pending => Poll::Pending,
+        }
+    }
+    poll_fn(|context| {
+        let Some(watches) = &mut watches else {
+            return item(runs.poll_next_unpin(context)).map(WorkerEvent::Ended);
+        };
+        let Watches {
+            streams,
+            related,
+            orders,
+            awaited,
+            member_watches,
+        } = watches;
+        turns.poll(
+            context,
+            [
+                &mut |context| item(runs.poll_next_unpin(context)).map(WorkerEvent::Ended),
+                &mut |context| {
+                    item(streams.poll_next_unpin(context))
+                        .map(|event| WorkerEvent::Object(Box::new(event)))
+                },
+                &mut |context| match related {
+                    Some(related) => {
+                        item(related.poll_next_unpin(context)).map(WorkerEvent::Related)
+                    }
+                    None => Poll::Pending,
+                },
+                &mut |context| match orders {
+                    Some(orders) => item(orders.poll_next_unpin(context))
+                        .map(|event| WorkerEvent::Order(Box::new(event))),
+                    None => Poll::Pending,
+                },
+                &mut |context| match awaited {
+                    Some(awaited) => awaited
+                        .poll(context)
+                        .map(|(machine, seen)| WorkerEvent::Awaited(machine, seen)),
+                    None => Poll::Pending,
+                },
+                &mut |context| match member_watches {
+                    Some(watches) => watches
+                        .poll(context)
+                        .map(|event| WorkerEvent::Member(Box::new(event))),
+                    None => Poll::Pending,
+                },
+            ],
+        )
+    })
+    .await
+}
+
+#[cfg(test)]
+mod tests {
+    use std::convert::Infallible;
+    use std::sync::Arc;
+    use std::time::Duration;
+
+    use futures::stream;
+    use http::{Request, Response};
+    use kube::Client;
+    use kube::client::Body;
+    use kube::runtime::watcher::Event;
+
+    use super::*;
+    use crate::sets::WatchOptions;
+
+    #[tokio::test]
+    async fn ending_runs_do_not_starve_watch_events() {
+        let silent = tower::service_fn(async |_: Request<Body>| {
+            std::future::pending::<Result<Response<Body>, Infallible>>().await
+        });
+        let silent = Client::new(silent, "default");
+        let mut awaited = Awaited::new(silent.clone(), 0);
+        let options = WatchOptions {
+            configurator: "uid".to_owned(),
+            is_wide: true,
+            max_watches: 1,
+            interval: Duration::from_secs(1),
+            clock: Arc::new(crate::clock::SystemClock),
+            seed: 0,
+        };
+        let mut member_watches = MemberWatches::new(silent, options);
+        let mut turns = RoundRobin::default();
+        let mut runs = stream::repeat(());
+        let events = stream::iter([Event::Init, Event::InitDone]);
+        let mut streams = SelectAll::new();
+        streams.push(events.map(|event| (String::new(), Ok(event))).boxed());
+        let mut orders = stream::iter([(String::new(), Ok(Event::Init))]).boxed();
+        let mut seen = Vec::new();
+        for _ in 0..7 {
+            let watches = Watches {
+                streams: &mut streams,
+                related: None,
+                orders: Some(&mut orders),
+                awaited: Some(&mut awaited),
+                member_watches: Some(&mut member_watches),
+            };
+            let news = next_news(&mut turns, &mut runs, Some(watches)).await;
+            seen.push(match news {
+                WorkerEvent::Ended(()) => "run",
+                WorkerEvent::Object(_) => "object",
+                WorkerEvent::Order(_) => "Command",
+                WorkerEvent::Awaited(..) => "awaited",
+                _ => "other",
+            });
+        }
+        assert_eq!(
+            seen,
+            ["run", "object", "Command", "run", "object", "run", "run"]
+        );
+    }
+}

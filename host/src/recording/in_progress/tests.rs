@@ -1,0 +1,379 @@
+//! Tests that recordings contain no secrets.
+
+use configurator_core::handler::{
+    CallLimits, Cause, Context, Outcome, ResourceObject, WatchEvent, WatchedObject,
+};
+use configurator_core::request::{
+    HttpRequest, ObjectRef, Operation, Request, SecretRequest, SecretVerb, SinkName,
+};
+use configurator_core::result::{HttpResponse, ResultEntry};
+use configurator_core::time::Timestamp;
+use serde_json::{Value, json};
+
+use super::super::{DEFAULT_RECORDINGS, VERSION};
+use super::*;
+
+const SECRET: &str = "hunter22-and-more";
+
+type Handler = fn(&HandlerInput) -> HandlerOutput;
+
+fn taking(folder: &std::path::Path) -> RecordingInProgress<Handler> {
+    let recorder = Recorder::new(folder, DEFAULT_RECORDINGS).unwrap();
+    let recording = Recording {
+        version: VERSION,
+        configurator: ObjectRef::cluster_scoped("taken"),
+        run: "r-1".into(),
+        time: Timestamp::default(),
+        module: String::new(),
+        limits: CallLimits::default(),
+        objects: Vec::new(),
+        uids: Vec::new(),
+        calls: Vec::new(),
+        end: String::new(),
+    };
+    RecordingInProgress::new(Arc::new(recorder), [7; 32], recording)
+}
+
+fn document(value: &Value) -> Document {
+    Document::of(value).unwrap()
+}
+
+fn input(object: &Value) -> HandlerInput {
+    HandlerInput {
+        resource_object: ResourceObject::One(WatchedObject {
+            object: document(object),
+            event: WatchEvent::Added,
+        }),
+        request_results: Vec::new(),
+        pass_through_args: Vec::new(),
+        last: None,
+        outputs: Vec::new(),
+        plan: None,
+        context: Context {
+            configurator: "taken".into(),
+            phase: "root".into(),
+            node: "root".into(),
+            entry: 1,
+            attempt: 1,
+            cause: Cause::Entered,
+            now: Timestamp::default(),
+            seed: 77,
+            parameters: Document::empty_object(),
+            run_id: "r-1".into(),
+        },
+    }
+}
+
+fn result(sink: SinkName, answer: &Value) -> RequestResult {
+    RequestResult {
+        request_name: "asked".into(),
+        sink,
+        is_declarative: false,
+        query_objects: vec![document(answer)],
+        created: Timestamp::default(),
+        finished: None,
+        error: None,
+        http_response: None,
+    }
+}
+
+/// Makes a call, as a host does.
+fn call(
+    taking: &mut RecordingInProgress<Handler>,
+    handler: Handler,
+    input: &HandlerInput,
+    results: &[RequestResult],
+) {
+    let output = Ok(handler(input));
+    taking.call("root", &handler, None, &Arc::new(input.clone()), &output);
+    taking.results(results);
+}
+
+/// Finishes the recording and returns its stored form.
+fn kept_of(taking: RecordingInProgress<Handler>) -> Recording {
+    let mut ended = taking.clean("succeeded".into()).ok().unwrap();
+    while let Some(again) = ended.next_call() {
+        ended.made(again.number, Ok((again.module)(&again.input)));
+    }
+    for call in &ended.recording.calls {
+        assert!(!matches!(call.result, Err(CallFault::Host { .. })));
+    }
+    ended.recording
+}
+
+fn text_of(recording: &Recording) -> String {
+    serde_json::to_string(recording).unwrap()
+}
+
+/// A handler that passes its input through.
+fn passes(input: &HandlerInput) -> HandlerOutput {
+    let ResourceObject::One(watched) = &input.resource_object else {
+        return HandlerOutput::default();
+    };
+    let results = serde_json::to_value(&input.request_results).unwrap();
+    HandlerOutput {
+        pass_through_args: vec![
+            ("object".into(), watched.object.clone()),
+            ("results".into(), document(&results)),
+        ],
+        ..HandlerOutput::default()
+    }
+}
+
+/// A handler that writes an HTTP response to the secret store.
+fn stores(input: &HandlerInput) -> HandlerOutput {
+    let mut output = passes(input);
+    let answer = input
+        .request_results
+        .iter()
+        .find_map(|(_, entry)| match entry {
+            ResultEntry::One(result) => result.http_response.as_ref(),
+            ResultEntry::Group(_) => None,
+        });
+    let token = String::from_utf8(answer.unwrap().body.clone()).unwrap();
+    let create = SecretRequest {
+        name: "token".into(),
+        verb: SecretVerb::Create,
+        value: Some(document(&json!({"token": token}))),
+        version: None,
+        partition: None,
+    };
+    let notify = HttpRequest {
+        method: "POST".into(),
+        url: format!("https://api.example/?token={token}"),
+        headers: vec![("authorization".into(), token.clone())],
+        body: Some(format!("token={token}").into_bytes()),
+    };
+    output.requests.resource_requests = vec![
+        Request::new("create", Operation::Secret(create)),
+        Request::new("notify", Operation::Http(notify)),
+    ];
+    output
+}
+
+/// A handler that creates a random secret.
+fn draws(input: &HandlerInput) -> HandlerOutput {
+    let value = document(&format!("drawn-{}", input.context.seed).into());
+    let create = SecretRequest {
+        name: "drawn".into(),
+        verb: SecretVerb::Create,
+        value: Some(value.clone()),
+        version: None,
+        partition: None,
+    };
+    let mut output = HandlerOutput {
+        pass_through_args: vec![("drawn".into(), value)],
+        ..HandlerOutput::default()
+    };
+    let create = Request::new("create", Operation::Secret(create));
+    output.requests.resource_requests.push(create);
+    output
+}
+
+#[test]
+fn a_value_derived_from_a_secret_is_not_kept_in_later_plans() {
+    fn derives(input: &HandlerInput) -> HandlerOutput {
+        let request = HttpRequest {
+            method: "POST".into(),
+            url: "https://api.example".into(),
+            headers: vec![(
+                "token".into(),
+                json!(input.request_results).to_string().to_uppercase(),
+            )],
+            body: None,
+        };
+        let mut output = HandlerOutput::default();
+        output.requests.resource_requests = vec![Request::new("call", Operation::Http(request))];
+        output
+    }
+    let folder = tempfile::TempDir::new().unwrap();
+    let mut taking = taking(folder.path());
+    let (mut first, mut later) = (input(&json!({})), input(&json!({})));
+    let read = result(SinkName::Secretstore, &json!({"value": SECRET}));
+    first.request_results = vec![("asked".into(), ResultEntry::One(read))];
+    first.plan = Some(PipelinePlan::default());
+    later.plan = Some(PipelinePlan::default().edited_by(derives(&first)));
+    call(&mut taking, derives, &first, &[]);
+    call(&mut taking, passes, &later, &[]);
+    call(&mut taking, passes, &later, &[]);
+    let text = text_of(&kept_of(taking));
+    assert!(!text.contains(&SECRET.to_uppercase()), "{text}");
+    assert_eq!(text.matches("https://api.example").count(), 3);
+}
+
+#[test]
+fn a_secret_learned_later_is_replaced_in_earlier_calls() {
+    let folder = tempfile::TempDir::new().unwrap();
+    let mut taking = taking(folder.path());
+    let holder = json!({"kind": "ConfigMap", "data": {"copy": SECRET}});
+    let read = result(SinkName::Kubernetes, &holder);
+    call(
+        &mut taking,
+        passes,
+        &input(&holder),
+        std::slice::from_ref(&read),
+    );
+    let answer = json!({"name": "login", "version": 1, "value": {"password": SECRET}});
+    let mut second = input(&holder);
+    second.request_results = vec![("asked".into(), ResultEntry::One(read))];
+    let answer = result(SinkName::Secretstore, &answer);
+    call(&mut taking, passes, &second, &[answer]);
+    let recording = kept_of(taking);
+    let text = text_of(&recording);
+    assert!(!text.contains(SECRET), "{text}");
+    assert!(recording.calls.iter().all(|call| call.has_stand_ins));
+    // The secret has the same stand-in everywhere, and each recorded input produces its recorded output.
+    let copy = |document: &Document| document.to_value().pointer("/data/copy").cloned();
+    let first = recording.calls[0].result.as_ref().unwrap();
+    let seen = copy(&first.pass_through_args[0].1);
+    assert!(seen.is_some());
+    assert_eq!(seen, copy(&recording.calls[0].results[0].query_objects[0]));
+    for call in &recording.calls {
+        assert_eq!(call.result, Ok(passes(&call.input)));
+    }
+}
+
+#[test]
+fn a_value_written_to_the_secret_store_is_replaced_in_all_calls() {
+    let folder = tempfile::TempDir::new().unwrap();
+    let mut taking = taking(folder.path());
+    let object = json!({"kind": "ConfigMap"});
+    let response = RequestResult {
+        query_objects: Vec::new(),
+        http_response: Some(HttpResponse {
+            status: 200,
+            headers: vec![("x-token".into(), SECRET.into())],
+            body: SECRET.into(),
+        }),
+        ..result(SinkName::Http, &Value::Null)
+    };
+    call(
+        &mut taking,
+        passes,
+        &input(&object),
+        std::slice::from_ref(&response),
+    );
+    let mut second = input(&object);
+    second.request_results = vec![("asked".into(), ResultEntry::One(response))];
+    call(&mut taking, stores, &second, &[]);
+    let mut third = input(&object);
+    third.pass_through_args = vec![("token".into(), document(&SECRET.into()))];
+    call(&mut taking, passes, &third, &[]);
+    let recording = kept_of(taking);
+    let text = text_of(&recording);
+    assert!(!text.contains(SECRET), "{text}");
+    let made = recording.calls[1].result.as_ref().unwrap();
+    assert_eq!(made.requests.resource_requests.len(), 2);
+}
+
+#[test]
+fn a_random_secret_is_regenerated_from_another_seed() {
+    let folder = tempfile::TempDir::new().unwrap();
+    let mut taking = taking(folder.path());
+    let first = input(&json!({"kind": "ConfigMap"}));
+    call(&mut taking, draws, &first, &[]);
+    let recording = kept_of(taking);
+    let text = text_of(&recording);
+    assert!(!text.contains("drawn-77"), "{text}");
+    let [kept_call] = recording.calls.as_slice() else {
+        panic!("there is one call")
+    };
+    assert_eq!(kept_call.result, kept(Ok(draws(&kept_call.input))));
+}
+
+#[test]
+fn secrets_are_replaced_in_base64_field_names_numbers_and_arguments() {
+    use base64::Engine as _;
+    use base64::engine::general_purpose::STANDARD;
+
+    let folder = tempfile::TempDir::new().unwrap();
+    let mut taking = taking(folder.path());
+    taking.learn([&document(
+        &json!({"name": "login", "value": {"password": SECRET, "pin": 123_456_789}}),
+    )]);
+    let coded = STANDARD.encode(SECRET);
+    let object = json!({
+        "apiVersion": "v1", "kind": "Secret", "metadata": {"name": "made"}, "type": "Opaque",
+        "data": {"password": coded, "short": STANDARD.encode("4711")},
+        SECRET: 123_456_789,
+    });
+    let mut first = input(&object);
+    first.pass_through_args = vec![("arg".into(), document(&json!([SECRET, coded])))];
+    first.context.parameters = document(&json!({"password": SECRET}));
+    let body = RequestResult {
+        http_response: Some(HttpResponse {
+            status: 200,
+            headers: Vec::new(),
+            body: [b"\xff\xfe".as_slice(), SECRET.as_bytes()].concat(),
+        }),
+        ..result(SinkName::Http, &object)
+    };
+    first.request_results = vec![("asked".into(), ResultEntry::One(body.clone()))];
+    call(&mut taking, passes, &first, &[body]);
+    let recording = kept_of(taking);
+    let text = text_of(&recording);
+    let numbers = serde_json::to_string(SECRET.as_bytes()).unwrap();
+    let numbers = numbers.trim_matches(['[', ']']);
+    let short = STANDARD.encode("4711");
+    for secret in [SECRET, coded.as_str(), "123456789", short.as_str(), numbers] {
+        assert!(!text.contains(secret), "{secret} in {text}");
+    }
+}
+
+/// Keywords of the recording format are not treated as occurrences of a secret.
+#[test]
+fn a_secret_equal_to_a_format_keyword_does_not_corrupt_the_recording() {
+    let folder = tempfile::TempDir::new().unwrap();
+    let mut taking = taking(folder.path());
+    let user = json!({"name": "login", "value": {"username": "kubernetes"}});
+    taking.learn([&document(&user)]);
+    let asked = result(SinkName::Kubernetes, &json!({"owner": "kubernetes"}));
+    let mut first = input(&json!({"kind": "ConfigMap"}));
+    first.request_results = vec![("asked".into(), ResultEntry::One(asked.clone()))];
+    call(&mut taking, passes, &first, &[asked]);
+    let recording = kept_of(taking);
+    let [kept_call] = recording.calls.as_slice() else {
+        panic!("there is one call")
+    };
+    assert_eq!(kept_call.results[0].sink, SinkName::Kubernetes);
+    assert!(
+        !kept_call.results[0].query_objects[0]
+            .as_str()
+            .contains("kubernetes")
+    );
+    assert!(kept_call.has_stand_ins);
+}
+
+#[tokio::test]
+async fn a_run_with_a_name_that_holds_a_secret_is_not_recorded() {
+    for (name, is_recorded) in [(SECRET, false), ("arg", true)] {
+        let folder = tempfile::TempDir::new().unwrap();
+        let mut taking = taking(folder.path());
+        let login = json!({"name": "login", "value": SECRET});
+        taking.learn([&document(&login)]);
+        let mut first = input(&json!({"kind": "ConfigMap"}));
+        first.pass_through_args = vec![(name.into(), Document::null())];
+        call(&mut taking, passes, &first, &[]);
+        let mut ended = taking.end("succeeded").await.unwrap();
+        while let Some(again) = ended.next_call() {
+            ended.made(again.number, Ok((again.module)(&again.input)));
+        }
+        ended.keep().await;
+        assert_eq!(folder.path().join("taken").exists(), is_recorded, "{name}");
+    }
+}
+
+#[test]
+fn a_call_without_secrets_is_kept_as_it_was() {
+    let folder = tempfile::TempDir::new().unwrap();
+    let mut taking = taking(folder.path());
+    let first = input(&json!({"b": 1.50, "a": "{\"x\": 1}"}));
+    call(&mut taking, passes, &first, &[]);
+    let recording = kept_of(taking);
+    let [kept_call] = recording.calls.as_slice() else {
+        panic!("there is one call")
+    };
+    assert_eq!(kept_call.input, first);
+    assert!(!kept_call.has_stand_ins);
+    assert_eq!(kept_call.result.as_ref().unwrap().outcome, Outcome::Done);
+}
