@@ -7,6 +7,7 @@ use std::time::Instant;
 use clap::Args;
 use configurator_build::{Build, BuildError, Built, Language, Progress, Scaffold, Tools};
 
+use crate::schema;
 use crate::settings::user_folder;
 use crate::terminal::{BAD, FAINT, GOOD, NAME};
 
@@ -115,13 +116,16 @@ pub fn new(args: &NewArgs) -> anyhow::Result<ExitCode> {
         scaffold.folder.clone_from(folder);
     }
     let files = scaffold.make()?;
+    schema::add_to_module(&scaffold.folder)?;
     for file in files.iter().filter(|file| !file.starts_with("sdk")) {
         anstream::println!("{FAINT}+{FAINT:#} {}", scaffold.folder.join(file).display());
     }
-    anstream::println!(
-        "{FAINT}+{FAINT:#} {} {FAINT}(the SDK){FAINT:#}",
-        scaffold.folder.join("sdk").display()
-    );
+    for (subfolder, content) in [("sdk", "the SDK"), (schema::FOLDER, "schemas for editors")] {
+        anstream::println!(
+            "{FAINT}+{FAINT:#} {} {FAINT}({content}){FAINT:#}",
+            scaffold.folder.join(subfolder).display()
+        );
+    }
     anstream::println!("\n{GOOD}✓{GOOD:#} {NAME}{name}{NAME:#}, a module in {language}. Now:\n");
     let mut steps = vec![format!("cd {}", scaffold.folder.display())];
     steps.extend(language.preparation().map(str::to_owned));

@@ -277,6 +277,7 @@ mod tests {
             "/module/target/release/x.d",
             "/module/node_modules/a/index.js",
             "/module/.venv/lib/a.py",
+            "/module/.schemas/Scenario.json",
             "/module/sdk/__pycache__/a.pyc",
             "/module/src/.lib.rs.swp",
             "/module/data/objects.redb",

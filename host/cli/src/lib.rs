@@ -25,6 +25,7 @@ mod record;
 mod registry;
 mod replay;
 mod run;
+mod schema;
 mod servers;
 mod sets;
 mod settings;
@@ -41,7 +42,6 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
-use configurator_core::request::ObjectRef;
 use configurator_guest::compiler::compile;
 
 use self::configurators::{ConfiguratorArgs, control, events, get, rollback, status};
@@ -139,6 +139,8 @@ enum Command {
     },
     /// Print the CustomResourceDefinitions of the host.
     Crds,
+    /// Print the JSON Schema of a manifest, a scenario, the settings or a policy, for editors.
+    Schema(schema::SchemaArgs),
     /// Print the RBAC rules that the host needs to run these Configurators.
     Rbac(rbac::RbacArgs),
     /// Print the kubeconfig of the embedded API, or write it to a file.
@@ -231,6 +233,7 @@ pub fn main() -> ExitCode {
             compile(&numbers).map(ExitCode::from).map_err(Into::into)
         }
         Command::Crds => manifests::print_crds(),
+        Command::Schema(args) => schema::schema(&args),
         Command::Rbac(args) => rbac::rbac(&args),
         Command::Kubeconfig { data_dir, output } => kubeconfig::write(&data_dir, output.as_deref()),
         Command::Doctor(args) => Ok(doctor::doctor(&args)),
@@ -244,21 +247,6 @@ pub fn main() -> ExitCode {
             anstream::eprintln!("{}error:{:#} {text}", terminal::BAD, terminal::BAD);
             ExitCode::FAILURE
         }
-    }
-}
-
-/// Parses `NAMESPACE/NAME` as the key of a Configurator, or `NAME` as the key of a ClusterConfigurator.
-fn key_of(text: &str) -> anyhow::Result<ObjectRef> {
-    let parts: Vec<&str> = text.split('/').collect();
-    match parts[..] {
-        [name] if !name.is_empty() => Ok(ObjectRef::cluster_scoped(name)),
-        [namespace, name] if !namespace.is_empty() && !name.is_empty() => Ok(ObjectRef {
-            namespace: namespace.to_owned(),
-            name: name.to_owned(),
-        }),
-        _ => anyhow::bail!(
-            "{text:?} is not a valid Configurator name; use NAMESPACE/NAME, or NAME for a ClusterConfigurator"
-        ),
     }
 }
 

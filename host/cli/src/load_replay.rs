@@ -13,8 +13,9 @@ use configurator_guest::report::CallReport;
 use configurator_host::recording::{Recording, kept, module_path, result_as_json};
 use serde::Serialize;
 
+use crate::configurators::key_of;
+use crate::replay;
 use crate::table::table;
-use crate::{key_of, replay};
 
 const PERCENTILES: [(&str, usize); 5] = [
     ("p50", 50),

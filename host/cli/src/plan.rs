@@ -10,9 +10,10 @@ use configurator_core::request::ObjectRef;
 use configurator_host::preview::{DEFAULT_LIMIT, DEFAULT_TIMEOUT_SECONDS, PreviewRequest, Subject};
 use serde::Serialize;
 
+use crate::configurators::key_of;
 use crate::plan_text::PlanText;
 use crate::settings::Settings;
-use crate::{admin, key_of, manifests, validate};
+use crate::{admin, manifests, validate};
 
 /// The exit code of a plan with changes.
 const CHANGES: u8 = 2;

@@ -17,11 +17,12 @@ use crate::connection::ConnectionArgs;
 use crate::settings::Settings;
 
 /// The etcd settings: the table `[etcd]` in the file, or `CONFIGURATOR_ETCD__…` in the environment.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct EtcdSettings {
     /// The etcd members. If the list is not empty, etcd is the config store.
     #[serde(default, deserialize_with = "super::settings::list")]
+    #[schemars(schema_with = "crate::schema::settings::list")]
     pub endpoints: Vec<String>,
     /// The prefix of every key. Defaults to `configurator/`.
     pub prefix: Option<String>,
@@ -42,22 +43,25 @@ pub struct EtcdSettings {
 }
 
 /// The module registry settings: the table `[registries]` in the file, or `CONFIGURATOR_REGISTRIES__…` in the environment.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RegistrySettings {
     /// PEM certificate files to trust in addition to the system CAs.
     #[serde(default, deserialize_with = "super::settings::folders")]
+    #[schemars(schema_with = "crate::schema::settings::list")]
     pub ca: Vec<PathBuf>,
     /// Servers to contact without TLS, such as `127.0.0.1:5000`. Applies to registries and to the servers that they refer to.
     #[serde(default, deserialize_with = "super::settings::list")]
+    #[schemars(schema_with = "crate::schema::settings::list")]
     pub plain_http: Vec<String>,
     /// Servers that may have non-public addresses. Applies to registries and to the servers that they refer to.
     #[serde(default, deserialize_with = "super::settings::inner_hosts")]
+    #[schemars(schema_with = "crate::schema::settings::list")]
     pub inner_hosts: Vec<InnerHost>,
 }
 
 /// The sharding settings: the table `[sharding]` in the file, or `CONFIGURATOR_SHARDING__…` in the environment.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ShardingSettings {
     /// The number of shards to split objects into. If unset, this host handles all objects.

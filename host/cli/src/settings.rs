@@ -13,7 +13,7 @@ use configurator_guest::code_size::CodeLimits;
 use configurator_guest::options::GuestOptions;
 use configurator_host::controller::pending::CommandLimits;
 use configurator_host::declaration::{format_bytes, parse_bytes};
-use configurator_host::host::DEFAULT_STATE_RETENTION;
+use configurator_host::host::{DEFAULT_PARTITION_GRACE, DEFAULT_STATE_RETENTION};
 use configurator_host::network::{
     DEFAULT_IDLE_CONNECTIONS, DEFAULT_IDLE_TIMEOUT, DEFAULT_SERVERS, InnerHost,
 };
@@ -29,8 +29,9 @@ use crate::servers::{EtcdSettings, RegistrySettings, ShardingSettings};
 
 /// All settings of the host. A setting such as `data_dir = "…"` in the file is `CONFIGURATOR_DATA_DIR` in the environment. A setting in a
 /// table, such as `prefix` in `[etcd]`, is `CONFIGURATOR_ETCD__PREFIX`.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(default)]
 pub struct Settings {
     /// The folder for the files of the embedded API and stores. If unset, their data is kept in memory.
     pub data_dir: Option<PathBuf>,
@@ -46,6 +47,7 @@ pub struct Settings {
     pub admin_socket: Option<PathBuf>,
     /// The module folders, as a list or a colon-separated string.
     #[serde(deserialize_with = "folders")]
+    #[schemars(schema_with = "crate::schema::settings::list")]
     pub modules: Vec<PathBuf>,
     /// Use the cluster of this kubeconfig instead of the embedded API.
     pub kubeconfig: Option<PathBuf>,
@@ -57,12 +59,14 @@ pub struct Settings {
     pub sharding: ShardingSettings,
     /// Namespaces whose Configurators this host runs. Default: all.
     #[serde(deserialize_with = "list")]
+    #[schemars(schema_with = "crate::schema::settings::list")]
     pub namespaces: Vec<String>,
     /// The label selector for the namespaces whose Configurators this host runs, and for the ClusterConfigurators that it runs, for example
     /// `tier=gold,stage in (test,live)`. Default: all.
     pub selector: Option<String>,
     /// The settings for using Vault as the secret store.
     #[serde(default, skip_serializing)]
+    #[schemars(schema_with = "crate::schema::settings::vault")]
     pub vault: Option<VaultOptions>,
     /// The key file of the embedded secret store. Created if it does not exist.
     pub secret_key_file: Option<PathBuf>,
@@ -88,6 +92,7 @@ pub struct Settings {
     pub policy: Option<PathBuf>,
     /// Hosts that HTTP requests may reach at non-public addresses.
     #[serde(deserialize_with = "inner_hosts")]
+    #[schemars(schema_with = "crate::schema::settings::list")]
     pub http_inner_hosts: Vec<InnerHost>,
     /// Number of HTTP servers that a Configurator keeps connections to.
     pub http_servers: usize,
@@ -105,6 +110,8 @@ pub struct Settings {
     pub command_ttl_seconds: u64,
     /// The number of seconds to retain machine states after their Configurator is deleted. 0 disables retention.
     pub state_retention_seconds: u64,
+    /// The number of seconds to keep a partition of the stores that the host finds without its Namespace. 0 deletes it immediately.
+    pub partition_grace_seconds: u64,
     /// The log format.
     pub log_format: LogFormat,
     /// The log filter, for example `info,configurator=debug`. Defaults to `warn` for the text format, which already prints a line for each
@@ -149,11 +156,11 @@ pub struct Settings {
 }
 
 /// A size in bytes, written as a number or as a string with a unit, such as `512Mi`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(try_from = "ByteSizeText", into = "String")]
 pub struct ByteSize(pub u64);
 
-#[derive(Deserialize)]
+#[derive(Deserialize, schemars::JsonSchema)]
 #[serde(untagged)]
 enum ByteSizeText {
     Number(u64),
@@ -179,7 +186,9 @@ impl From<ByteSize> for String {
 }
 
 /// The log format.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum, schemars::JsonSchema,
+)]
 #[serde(rename_all = "lowercase")]
 pub enum LogFormat {
     /// Human-readable, with one line per run.
@@ -224,6 +233,7 @@ impl Default for Settings {
             max_pending_commands: CommandLimits::default().max_pending,
             command_ttl_seconds: CommandLimits::default().ttl.as_secs(),
             state_retention_seconds: DEFAULT_STATE_RETENTION.as_secs(),
+            partition_grace_seconds: DEFAULT_PARTITION_GRACE.as_secs(),
             log_format: LogFormat::Text,
             log: None,
             otlp_endpoint: None,
@@ -337,6 +347,12 @@ impl Settings {
     #[must_use]
     pub fn state_retention(&self) -> Duration {
         Duration::from_secs(self.state_retention_seconds)
+    }
+
+    /// Returns how long the host keeps a partition that it finds without its Namespace.
+    #[must_use]
+    pub fn partition_grace(&self) -> Duration {
+        Duration::from_secs(self.partition_grace_seconds)
     }
 
     /// Returns the longest `Retry-After` that the host honors.

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use configurator_core::fault::FaultKind;
 use configurator_host::objects::text;
+use k8s_openapi::schemars::{self, JsonSchema, Schema, SchemaGenerator};
 use kube::core::Duration;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -12,7 +13,7 @@ use serde_json::Value;
 use crate::SimulatorError;
 
 /// One test of a module, as written in YAML.
-#[derive(Debug, Clone, Deserialize)]
+#[derive(Debug, Clone, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Scenario {
     /// The file that the scenario was read from.
@@ -27,7 +28,7 @@ pub struct Scenario {
     /// Module folders, relative to the scenario's folder. They are searched before the simulator's own folders.
     #[serde(default)]
     pub modules: Vec<PathBuf>,
-    /// True to simulate Nodes and [workloads](configurator_host::workloads). Their runs are not recorded and are exempt from faults.
+    /// True to simulate Nodes and workloads. Their runs are not recorded and are exempt from faults.
     #[serde(default)]
     pub workloads: bool,
     /// The maximum number of handler calls for one object at one instant of virtual time. Exceeding it fails the scenario with `NoProgress`.
@@ -73,7 +74,7 @@ pub struct Scenario {
 }
 
 /// The Configurator of a scenario.
-#[derive(Debug, Clone, Deserialize)]
+#[derive(Debug, Clone, Deserialize, JsonSchema)]
 #[serde(untagged)]
 pub enum ConfiguratorSource {
     /// The manifest file, relative to the scenario's folder. Default: `../configurator.yaml`.
@@ -89,7 +90,7 @@ impl Default for ConfiguratorSource {
 }
 
 /// A scripted response of an HTTP endpoint.
-#[derive(Debug, Clone, Deserialize)]
+#[derive(Debug, Clone, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct HttpAnswer {
     /// The method. `*` matches any number of characters.
@@ -112,7 +113,7 @@ pub struct HttpAnswer {
 }
 
 /// A scripted response of an extension.
-#[derive(Debug, Clone, Deserialize)]
+#[derive(Debug, Clone, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ExtensionAnswer {
     /// The name of the extension.
@@ -132,7 +133,7 @@ pub struct ExtensionAnswer {
 }
 
 /// A fault that makes a request fail instead of being sent, or that alters its response.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct InjectedFault {
     /// The name of the request. `*` matches any number of characters.
@@ -156,6 +157,7 @@ pub struct InjectedFault {
         serialize_with = "fault_name",
         skip_serializing_if = "Option::is_none"
     )]
+    #[schemars(schema_with = "fault_kind_schema")]
     pub kind: Option<FaultKind>,
     /// The altered response. Set either this or `kind`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -175,7 +177,7 @@ pub struct InjectedFault {
 }
 
 /// A valid server response that a handler may not expect.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum InjectedAnswer {
     /// An empty result for a `list`, or an empty body for HTTP.
     Empty,
@@ -185,7 +187,7 @@ pub enum InjectedAnswer {
 }
 
 /// A step of a scenario.
-#[derive(Debug, Clone, Deserialize)]
+#[derive(Debug, Clone, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub enum Step {
     /// Creates or changes the object with server-side apply.
@@ -209,7 +211,7 @@ pub enum Step {
 }
 
 /// A reference to an object.
-#[derive(Debug, Clone, Deserialize, Serialize, PartialEq, Eq)]
+#[derive(Debug, Clone, Deserialize, Serialize, PartialEq, Eq, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ObjectName {
     /// The API version, such as `apps/v1`.
@@ -237,7 +239,7 @@ impl ObjectName {
 }
 
 /// The expectations for the final state.
-#[derive(Debug, Clone, Default, Deserialize)]
+#[derive(Debug, Clone, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Expectation {
     /// Objects that must exist, with at least these fields.
@@ -382,6 +384,11 @@ fn fault_kind<'de, D: serde::Deserializer<'de>>(
             known.join(", ")
         ))
     })
+}
+
+fn fault_kind_schema(_: &mut SchemaGenerator) -> Schema {
+    let names: Vec<&str> = FaultKind::ALL.iter().map(|kind| kind.name()).collect();
+    schemars::json_schema!({"type": "string", "enum": names})
 }
 
 #[expect(

@@ -25,6 +25,7 @@ mod plan;
 mod probes;
 mod refusals;
 mod rollback;
+mod schemas;
 mod sets;
 mod settings;
 mod simulating;

@@ -34,6 +34,21 @@ impl ConfiguratorArgs {
     }
 }
 
+/// Parses `NAMESPACE/NAME` as the key of a Configurator, and `NAME` or `/NAME` as the key of a ClusterConfigurator.
+///
+/// # Errors
+/// Fails if the name is malformed.
+pub fn key_of(text: &str) -> Result<ObjectRef> {
+    let (namespace, name) = text.split_once('/').unwrap_or(("", text));
+    if name.is_empty() || name.contains('/') {
+        bail!("invalid Configurator name {text:?}; write NAME or NAMESPACE/NAME");
+    }
+    Ok(ObjectRef {
+        namespace: namespace.to_owned(),
+        name: name.to_owned(),
+    })
+}
+
 /// Fetches a Configurator by the name that a user gave. A plain `NAME` is a Configurator in the client's namespace or a ClusterConfigurator.
 /// The user needs permission to read only the one that exists.
 ///
@@ -41,13 +56,12 @@ impl ConfiguratorArgs {
 /// Fails if the name is malformed or ambiguous, if the Configurator does not exist, or if a request fails.
 pub async fn find(client: &Client, text: &str) -> Result<Configurator> {
     let namespace = client.default_namespace();
-    let (namespaces, name) = match text.split_once('/') {
-        Some((namespace, name)) => (vec![namespace], name),
-        None => (vec![namespace, ""], text),
+    let parsed = key_of(text)?;
+    let name = parsed.name.as_str();
+    let namespaces = match text.contains('/') {
+        true => vec![parsed.namespace.as_str()],
+        false => vec![namespace, ""],
     };
-    if name.is_empty() || name.contains('/') {
-        bail!("invalid Configurator name {text:?}; write NAME or NAMESPACE/NAME");
-    }
     let (mut found, mut denied) = (Vec::new(), None);
     for namespace in &namespaces {
         let key = ObjectRef {

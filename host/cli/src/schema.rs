@@ -1,0 +1,143 @@
+//! `configurator schema`: JSON Schemas (draft 7) of the files that users write, for editors and linters.
+
+mod resource;
+pub mod settings;
+
+use std::fs;
+use std::io::{ErrorKind, Write as _};
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+use anyhow::{Context as _, Result};
+use clap::{Args, ValueEnum};
+use configurator_simulator::scenario::Scenario;
+use schemars::generate::SchemaSettings;
+use schemars::transform::{RecursiveTransform, Transform as _};
+use schemars::{JsonSchema, Schema};
+use serde_json::Value;
+
+use crate::manifests;
+use crate::settings::Settings;
+
+/// The folder of the schemas in a new module. It is hidden, so `dev` and `simulate` ignore it.
+pub const FOLDER: &str = ".schemas";
+
+/// Print the JSON Schema of a file.
+#[derive(Args)]
+pub struct SchemaArgs {
+    /// Kind of file. Default: list the kinds.
+    #[arg(value_enum, ignore_case = true)]
+    kind: Option<FileKind>,
+    /// Write the schema to KIND.json in this folder. Without a kind, write all schemas.
+    #[arg(long, value_name = "DIR")]
+    dir: Option<PathBuf>,
+}
+
+/// A kind of file that has a schema. The variant of a resource has the name of the resource's kind.
+#[derive(Debug, Clone, Copy, ValueEnum)]
+#[value(rename_all = "verbatim")]
+enum FileKind {
+    Configurator,
+    ClusterConfigurator,
+    Flow,
+    ClusterFlow,
+    BareFlow,
+    Command,
+    ConfiguratorPolicy,
+    IntegrationTest,
+    LoadTest,
+    Scenario,
+    Settings,
+    HostPolicy,
+}
+
+impl FileKind {
+    fn name(self) -> String {
+        format!("{self:?}")
+    }
+
+    fn file_name(self) -> String {
+        format!("{self:?}.json")
+    }
+
+    /// Returns the schema as indented JSON.
+    fn json(self) -> Result<String> {
+        let mut schema = match self {
+            Self::BareFlow => resource::bare_flow()?,
+            Self::Scenario => derived::<Scenario>(),
+            Self::Settings => derived::<Settings>(),
+            Self::HostPolicy => resource::host_policy()?,
+            _ => resource::manifest(&self.name())?,
+        };
+        RecursiveTransform(resource::translate).transform(&mut schema);
+        let dialect = Value::from("http://json-schema.org/draft-07/schema#");
+        schema.insert("$schema".to_owned(), dialect);
+        schema.insert("title".to_owned(), Value::from(self.name()));
+        Ok(serde_json::to_string_pretty(&schema)? + "\n")
+    }
+
+    /// Writes the schema into a folder, and creates the folder if it is missing.
+    fn write(self, folder: &Path) -> Result<()> {
+        let (file, json) = (folder.join(self.file_name()), self.json()?);
+        fs::create_dir_all(folder)
+            .and_then(|()| fs::write(&file, json))
+            .with_context(|| format!("cannot write {}", file.display()))
+    }
+}
+
+fn derived<T: JsonSchema>() -> Schema {
+    let generator = SchemaSettings::draft07().into_generator();
+    generator.into_root_schema_for::<T>()
+}
+
+/// Lists the kinds, prints one schema, or writes schemas into a folder.
+///
+/// # Errors
+/// Fails if the output cannot be written.
+pub fn schema(args: &SchemaArgs) -> Result<ExitCode> {
+    let all = FileKind::value_variants();
+    match (args.kind, &args.dir) {
+        (None, None) => all.iter().try_for_each(|kind| print(&(kind.name() + "\n"))),
+        (None, Some(folder)) => all.iter().try_for_each(|kind| kind.write(folder)),
+        (Some(kind), None) => print(&kind.json()?),
+        (Some(kind), Some(folder)) => kind.write(folder),
+    }?;
+    Ok(ExitCode::SUCCESS)
+}
+
+fn print(text: &str) -> Result<()> {
+    match std::io::stdout().write_all(text.as_bytes()) {
+        // The reader closed the pipe early.
+        Err(error) if error.kind() == ErrorKind::BrokenPipe => Ok(()),
+        written => Ok(written?),
+    }
+}
+
+/// Writes the schemas of a new module's Configurator and scenarios into [`FOLDER`], and names the schema in the first line of each file.
+///
+/// # Errors
+/// Fails if a file cannot be read or written.
+pub fn add_to_module(module: &Path) -> Result<()> {
+    let declaration = module.join("configurator.yaml");
+    let declared = manifests::read(std::slice::from_ref(&declaration))?;
+    let kind = match declared.first().map(manifests::Manifest::kind) {
+        Some("Configurator") => FileKind::Configurator,
+        _ => FileKind::ClusterConfigurator,
+    };
+    kind.write(&module.join(FOLDER))?;
+    prepend_comment(&declaration, ".", kind)?;
+    FileKind::Scenario.write(&module.join(FOLDER))?;
+    for scenario in Scenario::files(&module.join("scenarios"))? {
+        prepend_comment(&scenario, "..", FileKind::Scenario)?;
+    }
+    Ok(())
+}
+
+/// Prepends the comment from which editors read the schema of a YAML file. `module` is the path from the file's folder to the module.
+fn prepend_comment(file: &Path, module: &str, kind: FileKind) -> Result<()> {
+    let schema = format!("{module}/{FOLDER}/{}", kind.file_name());
+    let comment = format!("# yaml-language-server: $schema={schema}\n");
+    fs::read_to_string(file)
+        .and_then(|text| fs::write(file, comment + text.as_str()))
+        .with_context(|| format!("cannot write {}", file.display()))
+}
