@@ -1,1 +1,1 @@
-//! Examples of embedding the host: `embed.rs` and `demo/`, next to this folder.
+//! Examples of embedding the host: `embed.rs`, `custom-sink.rs` and `demo/`, next to this folder.

@@ -1,40 +1,77 @@
-//! The example that embeds a host in a custom program.
+//! The examples that embed a host in a custom program.
 
+use std::fs;
+use std::path::Path;
 use std::process::Command;
 
 use anyhow::{Result, ensure};
+use configurator_tests::configurator::scripted;
 use configurator_tests::guests;
 use configurator_tests::program::{Running, beside_tests};
+use expect_test::{Expect, expect};
+use serde_json::json;
 
-#[test]
-fn the_example_of_embedding_runs_to_its_end_and_is_short() -> Result<()> {
-    let example = beside_tests("examples/embed");
+/// Runs an example with a file of resources, and compares what it prints.
+fn check(name: &str, resources: &Path, expected: Expect) -> Result<()> {
+    let example = beside_tests(&format!("examples/{name}"));
     if !example.is_file() {
         let built = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
             .current_dir(guests::workspace())
-            .args([
-                "build",
-                "--package",
-                "configurator-examples",
-                "--example",
-                "embed",
-            ])
+            .args(["build", "--workspace", "--example", name])
             .status()?;
         ensure!(built.success(), "the example does not build");
     }
     let mut command = Command::new(example);
-    command
-        .arg(guests::folder()?)
-        .arg(guests::workspace().join("examples/rust-hello/configurator.yaml"));
+    command.arg(guests::folder()?).arg(resources);
     let mut running = Running::start(command)?;
     let status = running.ended()?;
     assert!(status.success(), "{}", running.stderr());
-    assert_eq!(running.stdout(), "every object has been configured\n");
+    expected.assert_eq(running.stdout().trim_end());
     assert_eq!(running.stderr(), "");
+    Ok(())
+}
 
-    let text = std::fs::read_to_string(guests::workspace().join("examples/embed.rs"))?;
+#[test]
+fn the_example_of_embedding_runs_to_its_end_and_is_short() -> Result<()> {
+    let resources = guests::workspace().join("examples/rust-hello/configurator.yaml");
+    check(
+        "embed",
+        &resources,
+        expect!["every object has been configured"],
+    )?;
+
+    let text = fs::read_to_string(guests::workspace().join("examples/embed.rs"))?;
     let is_code = |line: &&str| !line.trim().is_empty() && !line.trim().starts_with("//");
     let lines = text.lines().filter(is_code).count();
     assert!(lines <= 40, "{lines} lines of code");
+    Ok(())
+}
+
+#[test]
+fn the_custom_sink_executes_the_granted_requests_of_a_handler() -> Result<()> {
+    let upsert = json!({"extension": "dns", "verb": "upsert", "target": "example.org/{name}", "body": {"a": ["192.0.2.1"]}});
+    let configurator = scripted(
+        "dns",
+        json!({"apiVersion": "v1", "kind": "ConfigMap", "labelSelector": {"matchLabels": {"dns": "yes"}}}),
+        json!({"requests": [{"name": "address", "extension": upsert}]}),
+        json!({"extension": [{"extensions": ["dns"], "targets": ["example.org/*"], "verbs": ["upsert"]}]}),
+    );
+    let object = json!({
+        "apiVersion": "v1", "kind": "ConfigMap",
+        "metadata": {"name": "www", "namespace": "default", "labels": {"dns": "yes"}},
+    });
+    let folder = tempfile::tempdir()?;
+    let resources = folder.path().join("resources.yaml");
+    fs::write(&resources, format!("{configurator}\n---\n{object}\n"))?;
+    let expected = expect![[r#"example.org/www {"a":["192.0.2.1"]}"#]];
+    check("custom-sink", &resources, expected)
+}
+
+#[test]
+fn the_custom_sink_is_short_and_its_page_shows_it_whole() -> Result<()> {
+    let text = fs::read_to_string(guests::workspace().join("examples/custom-sink.rs"))?;
+    assert!(text.lines().count() <= 80);
+    let page = fs::read_to_string(guests::workspace().join("docs/extensions.md"))?;
+    assert!(page.contains(&text), "copy the example into the page");
     Ok(())
 }
