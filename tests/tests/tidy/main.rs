@@ -8,6 +8,7 @@
     reason = "tests"
 )]
 
+mod invariants;
 mod links;
 mod writing;
 

@@ -1,0 +1,97 @@
+//! The invariants of `ARCHITECTURE.md` that show in the source text.
+
+use std::fs;
+
+use configurator_tests::guests::workspace;
+use expect_test::{Expect, expect};
+use regex::Regex;
+
+use crate::writing::files;
+
+/// The number of lines above which a file needs a reason not to be split.
+const MAX_LINES: usize = 600;
+
+/// Returns the path and text of each Rust file in a folder, except the files of tests and benchmarks.
+fn sources(folder: &str) -> Vec<(String, String)> {
+    let mut sources = Vec::new();
+    for file in files(&workspace().join(folder)) {
+        let path = file.strip_prefix(workspace()).unwrap().to_str().unwrap();
+        let is_test = |part| matches!(part, "tests" | "tests.rs" | "benches");
+        if file.extension().unwrap() == "rs" && !path.split('/').any(is_test) {
+            sources.push((path.to_owned(), fs::read_to_string(&file).unwrap()));
+        }
+    }
+    sources.sort();
+    sources
+}
+
+/// Lists the files in a folder whose code matches a pattern. Ignores comments and inline tests.
+fn check(folder: &str, pattern: &str, expected: Expect) {
+    let pattern = Regex::new(pattern).unwrap();
+    let matches = |(_, text): &(String, String)| {
+        let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap();
+        (code.lines()).any(|line| !line.trim().starts_with("//") && pattern.is_match(line))
+    };
+    let found = sources(folder).into_iter().filter(matches);
+    expected.assert_eq(&Vec::from_iter(found.map(|(path, _)| path)).join("\n"));
+}
+
+#[test]
+fn the_host_reads_the_system_clock_in_its_clock_and_for_the_age_of_files() {
+    let now = r"(SystemTime|Timestamp|Zoned)::now";
+    check("host/src", now, expect![[""]]);
+}
+
+#[test]
+fn the_core_has_no_io_clock_or_global_state() {
+    let impure = r"std::(fs|net|env|process|thread)\b|(SystemTime|Instant|Timestamp|Zoned)::now|async fn|\.await|static mut|thread_local!|Mutex|Atomic";
+    check("host/core/src", impure, expect![[""]]);
+}
+
+#[test]
+fn the_host_spawns_its_tasks_in_one_place() {
+    // A task of `cluster.rs` ends with its request. A watch of a load test outlives its host on purpose.
+    check(
+        "host/src",
+        r"tokio::spawn\(|\.spawn\(async|JoinSet",
+        expect![[""]],
+    );
+}
+
+#[test]
+fn only_authorization_creates_an_authorized_operation() {
+    check(
+        "host",
+        r"[(=] ?AuthorizedOperation \{",
+        expect!["host/core/src/authorization.rs"],
+    );
+}
+
+#[test]
+fn only_the_kind_of_a_fault_defines_its_reaction() {
+    check(
+        "host",
+        r"(Self|FaultKind)::\w+ => Reaction::",
+        expect!["host/core/src/fault.rs"],
+    );
+}
+
+#[test]
+fn the_host_connects_to_a_cluster_in_one_place() {
+    let connect = r"Client::try_(from|default)|Config::(infer|incluster)|base_uri_layer";
+    check("host/src", connect, expect!["host/src/cluster.rs"]);
+}
+
+#[test]
+fn the_embedded_api_knows_nothing_about_configurators() {
+    let known = r"configurator_(core|host|guest)";
+    check("host/apiserver/src", known, expect![[""]]);
+}
+
+#[test]
+fn only_tables_exceed_the_limit_of_lines() {
+    let is_long = |(_, text): &(String, String)| text.lines().count() > MAX_LINES;
+    let long = sources("host").into_iter().filter(is_long);
+    let long = Vec::from_iter(long.map(|(path, _)| path));
+    expect![[""]].assert_eq(&long.join("\n"));
+}
