@@ -525,7 +525,7 @@ async fn addresses_are_checked_before_anything_is_served() {
             .await
             .unwrap_err()
             .to_string()
-            .contains("no loopback address")
+            .contains("not a loopback address")
     );
     let taken = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let error = serve(&taken.local_addr().unwrap().to_string())

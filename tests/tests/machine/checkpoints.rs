@@ -106,7 +106,8 @@ async fn entries_within_the_interval_read_the_object_again_only_after_writing_it
     }}]);
     let unchanged = count_reads(json!([])).await?;
     let patched = count_reads(patch).await?;
-    expect![[""]].assert_eq(&format!("unchanged: {unchanged}, patched: {patched}"));
+    expect!["unchanged: 1, patched: 2"]
+        .assert_eq(&format!("unchanged: {unchanged}, patched: {patched}"));
     assert!(patched > unchanged);
     Ok(())
 }
