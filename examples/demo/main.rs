@@ -101,7 +101,7 @@ async fn main() -> Result<()> {
     .await?;
     demo.settled().await?;
     demo.show().await?;
-    demo.books(&workspace).await?;
+    demo.desired_set(&workspace).await?;
     demo.stop().await?;
     database::show(&workspace, &modules).await
 }
@@ -367,7 +367,7 @@ impl Demo {
     }
 
     /// Shows a desired set through its creation, drift, change and deletion.
-    async fn books(&self, workspace: &Path) -> Result<()> {
+    async fn desired_set(&self, workspace: &Path) -> Result<()> {
         let folder = workspace.join("examples/books");
         title("A set comes up in order: the database first, then what needs it");
         self.apply_file(&folder.join("definition.yaml")).await?;

@@ -261,7 +261,7 @@ impl DeclarativeRequests {
     }
 
     fn abandon(&self, job: &DeclarativeJob, fault: &Fault, failures: u32) {
-        self.inner.metrics.declarative_given_up();
+        self.inner.metrics.declarative_failed();
         let attempts = if failures == 1 { "attempt" } else { "attempts" };
         let fault = job.redactor.redact(&fault.to_string());
         let message = format!(

@@ -28,19 +28,19 @@ pub(crate) struct StatusBody {
     message: String,
     #[serde(default)]
     pub(crate) reason: String,
-    details: Option<ToldDetails>,
+    details: Option<StatusBodyDetails>,
 }
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "camelCase")]
-struct ToldDetails {
+struct StatusBodyDetails {
     retry_after_seconds: Option<u64>,
     #[serde(default)]
-    causes: Vec<ToldCause>,
+    causes: Vec<StatusBodyCause>,
 }
 
 #[derive(Debug, Default, Deserialize)]
-struct ToldCause {
+struct StatusBodyCause {
     #[serde(default)]
     reason: String,
     #[serde(default)]
@@ -52,13 +52,13 @@ impl StatusBody {
         Self {
             message: status.message.clone(),
             reason: status.reason.clone(),
-            details: status.details.as_ref().map(|details| ToldDetails {
+            details: status.details.as_ref().map(|details| StatusBodyDetails {
                 retry_after_seconds: (details.retry_after_seconds > 0)
                     .then(|| details.retry_after_seconds.into()),
                 causes: details
                     .causes
                     .iter()
-                    .map(|cause| ToldCause {
+                    .map(|cause| StatusBodyCause {
                         reason: cause.reason.clone(),
                         field: cause.field.clone(),
                     })
@@ -84,15 +84,15 @@ impl StatusBody {
 
     /// Returns a human-readable description of the error.
     pub(crate) fn describe(&self, status: StatusCode) -> String {
-        let mut said = if self.message.is_empty() {
+        let mut text = if self.message.is_empty() {
             status.to_string()
         } else {
             self.message.clone()
         };
         if !self.reason.is_empty() {
-            said = format!("{said} ({})", self.reason);
+            text = format!("{text} ({})", self.reason);
         }
-        said
+        text
     }
 }
 
@@ -101,12 +101,12 @@ impl StatusBody {
 pub(crate) fn is_mismatch(
     request: &KubernetesRequest,
     status: StatusCode,
-    told: &StatusBody,
+    body: &StatusBody,
 ) -> bool {
     let Some(precondition) = &request.precondition else {
         return false;
     };
-    let mut fields = told
+    let mut fields = body
         .details
         .iter()
         .flat_map(|details| &details.causes)
@@ -126,21 +126,21 @@ pub(crate) fn is_mismatch(
 const OF_STORAGE: [&str; 3] = ["etcdserver: ", "rpc error: ", "context deadline exceeded"];
 
 /// Returns whether a 500 means a temporary server problem, as opposed to a problem with the request.
-fn is_overload(told: &StatusBody) -> bool {
-    let is_patience = told.details.as_ref().is_some_and(|details| {
+fn is_overload(body: &StatusBody) -> bool {
+    let is_patience = body.details.as_ref().is_some_and(|details| {
         details
             .retry_after_seconds
             .is_some_and(|seconds| seconds > 0)
     });
     is_patience
         || matches!(
-            &*told.reason,
+            &*body.reason,
             "ServerTimeout" | "Timeout" | "TooManyRequests"
         )
-        || (told.reason.is_empty()
+        || (body.reason.is_empty()
             && OF_STORAGE
                 .iter()
-                .any(|beginning| told.message.starts_with(beginning)))
+                .any(|beginning| body.message.starts_with(beginning)))
 }
 
 /// The end of the message with which Kubernetes refuses a new object whose CRD is being deleted.
@@ -150,22 +150,22 @@ const TERMINATING_CRD: &str = "create not allowed while custom resource definiti
 ///
 /// A 401 rejects the host as a whole. Changing an object cannot fix that, and the credential may be replaced at any time. The server
 /// therefore counts as unavailable, like an unreachable one.
-fn kind_of(status: StatusCode, told: &StatusBody, mutating: bool) -> FaultKind {
+fn kind_of(status: StatusCode, body: &StatusBody, mutating: bool) -> FaultKind {
     let refused = if mutating {
         FaultKind::ResourceMutation
     } else {
         FaultKind::ResourceGeneric
     };
     match status.as_u16() {
-        403 if mutating && told.is_terminating() => FaultKind::ResourceMutation,
-        403 if mutating && told.message.ends_with(TERMINATING_CRD) => FaultKind::ResourceMutation,
+        403 if mutating && body.is_terminating() => FaultKind::ResourceMutation,
+        403 if mutating && body.message.ends_with(TERMINATING_CRD) => FaultKind::ResourceMutation,
         401 => FaultKind::ApiServerUnavailable,
         403 => FaultKind::ResourcePermission,
         404 => FaultKind::ResourceNotFound,
         405 | 406 | 415 => FaultKind::UnsupportedResourceOperation,
         409 => FaultKind::ResourceConflict,
         408 | 429 | 502 | 503 | 504 => FaultKind::ApiServerUnavailable,
-        500 if mutating && !is_overload(told) => FaultKind::ResourceMutation,
+        500 if mutating && !is_overload(body) => FaultKind::ResourceMutation,
         500 => FaultKind::ApiServerUnavailable,
         400..=499 => refused,
         _ => FaultKind::ResourceGeneric,
@@ -177,19 +177,19 @@ pub(crate) fn classify(
     mutating: bool,
     status: StatusCode,
     headers: &HeaderMap,
-    told: &StatusBody,
+    body: &StatusBody,
 ) -> Fault {
-    let kind = kind_of(status, told, mutating);
+    let kind = kind_of(status, body, mutating);
     let retry_after = headers
         .get(header::RETRY_AFTER)
         .and_then(|value| value.to_str().ok()?.parse().ok())
         .or_else(|| {
-            told.details
+            body.details
                 .as_ref()
                 .and_then(|details| details.retry_after_seconds)
         })
         .map(Duration::from_secs);
-    Fault::new(kind, format!("{what}: {}", told.describe(status)))
+    Fault::new(kind, format!("{what}: {}", body.describe(status)))
         .with_status(status.as_u16())
         .with_retry_after(retry_after)
 }
@@ -294,9 +294,9 @@ mod tests {
         ]
         .into_iter()
         .map(|text| {
-            let told = serde_json::from_str(text).unwrap();
-            let kind = kind_of(StatusCode::INTERNAL_SERVER_ERROR, &told, true);
-            format!("{kind}: {} ({})\n", told.message, told.reason)
+            let body = serde_json::from_str(text).unwrap();
+            let kind = kind_of(StatusCode::INTERNAL_SERVER_ERROR, &body, true);
+            format!("{kind}: {} ({})\n", body.message, body.reason)
         })
         .collect();
         expect![[r#"
@@ -311,17 +311,17 @@ mod tests {
 
     #[test]
     fn a_terminating_crd_does_not_count_as_a_missing_right() {
-        let told = StatusBody {
+        let body = StatusBody {
             message: format!(r#"parts.example "a" is forbidden: {TERMINATING_CRD}"#),
             ..StatusBody::default()
         };
-        let kind = kind_of(StatusCode::FORBIDDEN, &told, true);
+        let kind = kind_of(StatusCode::FORBIDDEN, &body, true);
         assert_eq!(kind, FaultKind::ResourceMutation);
     }
 
     #[test]
     fn the_wait_that_a_server_asks_for_is_kept() {
-        let told: StatusBody =
+        let body: StatusBody =
             serde_json::from_str(r#"{"message":"slow down","reason":"TooManyRequests","details":{"retryAfterSeconds":7}}"#)
                 .unwrap();
         let fault = classify(
@@ -329,7 +329,7 @@ mod tests {
             false,
             StatusCode::TOO_MANY_REQUESTS,
             &HeaderMap::new(),
-            &told,
+            &body,
         );
         assert_eq!(fault.retry_after, Some(Duration::from_secs(7)));
         expect!["ApiServerUnavailable: get pods a: slow down (TooManyRequests)"]

@@ -198,7 +198,7 @@ mod tests {
     /// A store that records writes, unless it is set to be unavailable.
     #[derive(Default)]
     struct Noting {
-        is_away: AtomicBool,
+        is_unavailable: AtomicBool,
         written: Mutex<Vec<Write>>,
     }
 
@@ -213,7 +213,7 @@ mod tests {
         }
 
         async fn write(&self, writes: Vec<Write>, _: &[Fence]) -> Result<(), Fault> {
-            if self.is_away.load(Ordering::Relaxed) {
+            if self.is_unavailable.load(Ordering::Relaxed) {
                 return Err(Fault::new(FaultKind::ConfigstoreUnavailable, "away"));
             }
             self.written.lock().unwrap().extend(writes);
@@ -243,9 +243,9 @@ mod tests {
             name: "web".into(),
         };
         let objects = [(key, "uid".to_owned())];
-        store.is_away.store(true, Ordering::Relaxed);
+        store.is_unavailable.store(true, Ordering::Relaxed);
         ledger.record(&objects, &[]).await.unwrap_err();
-        store.is_away.store(false, Ordering::Relaxed);
+        store.is_unavailable.store(false, Ordering::Relaxed);
         ledger.record(&objects, &[]).await.unwrap();
         ledger.record(&objects, &[]).await.unwrap();
         let written = store.written.lock().unwrap().clone();

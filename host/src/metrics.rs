@@ -39,7 +39,7 @@ pub struct Metrics {
     sets: SetFamilies,
     events_dropped: Counter,
     recordings_dropped: Counter,
-    declarative_given_up: Counter,
+    declarative_failed: Counter,
     declarative_refused: Counter,
     log_lines_dropped: Counter,
     shards: Gauge,
@@ -130,7 +130,7 @@ impl Metrics {
             sets: SetFamilies::default(),
             events_dropped: Counter::default(),
             recordings_dropped: Counter::default(),
-            declarative_given_up: Counter::default(),
+            declarative_failed: Counter::default(),
             declarative_refused: Counter::default(),
             log_lines_dropped: Counter::default(),
             shards: Gauge::default(),
@@ -192,7 +192,7 @@ impl Metrics {
         registry.register(
             "declarative_given_up",
             "Declarative requests that failed permanently",
-            metrics.declarative_given_up.clone(),
+            metrics.declarative_failed.clone(),
         );
         registry.register(
             "declarative_refused",
@@ -382,8 +382,8 @@ impl Metrics {
         self.events_dropped.inc();
     }
 
-    pub(crate) fn declarative_given_up(&self) {
-        self.declarative_given_up.inc();
+    pub(crate) fn declarative_failed(&self) {
+        self.declarative_failed.inc();
     }
 
     pub(crate) fn declarative_refused(&self) {

@@ -18,7 +18,7 @@ pub enum Pass {
     /// Operations wait until the position changes.
     Held,
     /// Operations and probes fail as if the server were unavailable.
-    Away,
+    Unavailable,
 }
 
 /// A gate in front of the config store.
@@ -80,7 +80,7 @@ impl Gate {
         }
     }
 
-    fn away() -> Fault {
+    fn unavailable() -> Fault {
         Fault::new(FaultKind::ConfigstoreUnavailable, "nobody answers")
     }
 }
@@ -107,12 +107,12 @@ impl Sink for GatedSink {
             return self.inner.execute(operation, scope).await;
         }
         self.gate.refused.fetch_add(1, Ordering::Relaxed);
-        Err(Gate::away())
+        Err(Gate::unavailable())
     }
 
     async fn probe(&self) -> Result<(), Fault> {
-        if *self.gate.pass.borrow() == Pass::Away {
-            return Err(Gate::away());
+        if *self.gate.pass.borrow() == Pass::Unavailable {
+            return Err(Gate::unavailable());
         }
         self.inner.probe().await
     }

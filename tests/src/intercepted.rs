@@ -49,7 +49,7 @@ impl<I: Interceptor> Intercepted<I> {
 #[async_trait]
 impl<I: Interceptor> ConfigStore for Intercepted<I> {
     async fn transact(&self, transaction: ConfigTransaction) -> Result<Transacted, Fault> {
-        let fences = transaction.standing().to_vec();
+        let fences = transaction.required_fences().to_vec();
         let write = self.inner.transact(transaction);
         self.show(&[], &fences, write).await
     }

@@ -371,7 +371,7 @@ impl CapturedOutput {
         let shared = Arc::new((Mutex::new(OutputBuffer::default()), Condvar::new()));
         let listener = shared.clone();
         std::thread::spawn(move || {
-            let (told, news) = &*listener;
+            let (output, changed) = &*listener;
             let mut chunk = [0; 4096];
             let mut pipe = pipe;
             loop {
@@ -379,10 +379,10 @@ impl CapturedOutput {
                 let read = pipe
                     .as_mut()
                     .map_or(0, |pipe| pipe.read(&mut chunk).unwrap_or(0));
-                let mut told = told.lock().unwrap_or_else(PoisonError::into_inner);
-                told.bytes.extend(chunk.iter().take(read));
-                told.is_closed = read == 0;
-                news.notify_all();
+                let mut output = output.lock().unwrap_or_else(PoisonError::into_inner);
+                output.bytes.extend(chunk.iter().take(read));
+                output.is_closed = read == 0;
+                changed.notify_all();
                 if read == 0 {
                     return;
                 }
@@ -392,38 +392,38 @@ impl CapturedOutput {
     }
 
     fn text(&self) -> String {
-        let told = self.shared.0.lock().unwrap_or_else(PoisonError::into_inner);
-        String::from_utf8_lossy(&told.bytes).into_owned()
+        let output = self.shared.0.lock().unwrap_or_else(PoisonError::into_inner);
+        String::from_utf8_lossy(&output.bytes).into_owned()
     }
 
     fn until(&self, patience: Duration, holds: impl Fn(&str) -> bool) -> Result<String> {
-        let (told, news) = &*self.shared;
+        let (output, changed) = &*self.shared;
         let deadline = Instant::now() + patience;
-        let mut told = told.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut output = output.lock().unwrap_or_else(PoisonError::into_inner);
         loop {
-            let text = String::from_utf8_lossy(&told.bytes).into_owned();
+            let text = String::from_utf8_lossy(&output.bytes).into_owned();
             if holds(&text) {
                 return Ok(text);
             }
             let left = deadline.saturating_duration_since(Instant::now());
-            if told.is_closed || left.is_zero() {
+            if output.is_closed || left.is_zero() {
                 bail!("printed: {text}");
             }
-            told = news
-                .wait_timeout(told, left)
+            output = changed
+                .wait_timeout(output, left)
                 .unwrap_or_else(PoisonError::into_inner)
                 .0;
         }
     }
 
     fn until_closed(&self, patience: Duration) -> Result<()> {
-        let (told, news) = &*self.shared;
-        let told = told.lock().unwrap_or_else(PoisonError::into_inner);
-        let (told, _) = news
-            .wait_timeout_while(told, patience, |told| !told.is_closed)
+        let (output, changed) = &*self.shared;
+        let output = output.lock().unwrap_or_else(PoisonError::into_inner);
+        let (output, _) = changed
+            .wait_timeout_while(output, patience, |output| !output.is_closed)
             .unwrap_or_else(PoisonError::into_inner);
         ensure!(
-            told.is_closed,
+            output.is_closed,
             "the process ended, but a child of it goes on printing"
         );
         Ok(())

@@ -257,21 +257,21 @@ impl Proxy {
     ) -> Vec<String> {
         let seen = self.seen();
         let mut found = Vec::new();
-        for told in &seen {
-            let Some((refused, wait)) = told
+        for earlier in &seen {
+            let Some((refused, wait)) = earlier
                 .refused
                 .and_then(|refused| Some((refused, refused.retry_after?)))
             else {
                 continue;
             };
-            let Some(own) = group(told) else { continue };
+            let Some(own) = group(earlier) else { continue };
             let early = seen.iter().filter(|later| {
                 let is_early = later.at > refused.at + ON_ITS_WAY && later.at < refused.at + wait;
                 is_early && group(later).as_ref() == Some(&own)
             });
             found.extend(early.map(|later| {
                 let after = later.at - refused.at;
-                format!("{later} came {after:?} after {told} was told to wait {wait:?}")
+                format!("{later} came {after:?} after {earlier} was told to wait {wait:?}")
             }));
         }
         found
@@ -453,11 +453,11 @@ async fn pass(
 
 fn refusal(status: u16, retry_after: Option<Duration>) -> Result<Response<AnswerBody>, BoxError> {
     // The body matches the error formats of both the Kubernetes API and Vault.
-    let said = serde_json::json!({
+    let status_body = serde_json::json!({
         "kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Failure",
         "message": "refused by the proxy", "code": status, "errors": ["refused by the proxy"],
     });
-    let body = Full::new(Bytes::from(said.to_string()));
+    let body = Full::new(Bytes::from(status_body.to_string()));
     let mut answer = Response::builder()
         .status(status)
         .header(header::CONTENT_TYPE, "application/json")

@@ -94,8 +94,8 @@ impl RegistryServer {
                 )
             })?;
         let stdout = child.stdout.take().context("the registry has no output")?;
-        let mut said = BufReader::new(stdout).lines();
-        self.address = said
+        let mut output = BufReader::new(stdout).lines();
+        self.address = output
             .next_line()
             .await?
             .context("the registry did not start")?;

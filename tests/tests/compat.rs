@@ -45,13 +45,13 @@ fn a_module_of_0_1_goes_on_running() {
     .unwrap();
     let module = runtime.load_blocking(&bytes, "compat").unwrap();
     let mut text = format!("{:#?}\n", module.description());
-    let mut tell = |name: &str, handler: &str, input: &HandlerInput| {
+    let mut record_call = |name: &str, handler: &str, input: &HandlerInput| {
         let answer = called(&runtime, &module, handler, input);
         writeln!(text, "\n# {name}\n{answer}").unwrap();
     };
     let plain = input("{}", Cause::Entered);
-    tell("requests", "requests", &plain);
-    tell("output", "output", &plain);
+    record_call("requests", "requests", &plain);
+    record_call("output", "output", &plain);
     for outcome in [
         "done",
         "again",
@@ -66,9 +66,9 @@ fn a_module_of_0_1_goes_on_running() {
         "error",
     ] {
         let input = input(&format!("{outcome:?}"), Cause::Entered);
-        tell(outcome, "outcome", &input);
+        record_call(outcome, "outcome", &input);
     }
-    tell("everything", "echo", &everything());
+    record_call("everything", "echo", &everything());
     for cause in [
         Cause::Retry,
         Cause::Again,
@@ -86,7 +86,7 @@ fn a_module_of_0_1_goes_on_running() {
         }),
         Cause::Recovered,
     ] {
-        tell(&format!("{cause:?}"), "echo", &input("{}", cause));
+        record_call(&format!("{cause:?}"), "echo", &input("{}", cause));
     }
     expect_file![folder.join("golden.txt")].assert_eq(&text);
 }

@@ -205,23 +205,23 @@ async fn parameters_come_from_config_maps() -> Result<()> {
         .assert_eq(&message);
     for value in ["one", "two"] {
         world.apply(&settings(value)).await?;
-        let is_said = || async {
+        let is_stored = || async {
             let keys = world.keys().await?;
-            Ok(keys.iter().any(|(_, said)| said.contains(value)))
+            Ok(keys.iter().any(|(_, stored)| stored.contains(value)))
         };
-        world.until(&format!("{value} is read"), is_said).await?;
+        world.until(&format!("{value} is read"), is_stored).await?;
     }
     // The Configurator's own parameters take precedence.
     reader["spec"]["parameters"]["parameter"] = "three".into();
     world.apply(&reader).await?;
-    let is_said = || async {
+    let is_stored = || async {
         Ok(world
             .keys()
             .await?
             .iter()
-            .any(|(_, said)| said.contains("three")))
+            .any(|(_, stored)| stored.contains("three")))
     };
-    world.until("its own parameter is read", is_said).await?;
+    world.until("its own parameter is read", is_stored).await?;
     world.stop().await
 }
 
@@ -299,7 +299,7 @@ async fn the_host_is_ready_when_its_readiness_dependencies_have_succeeded() -> R
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_outage_parks_runs_and_ends_in_no_failure() -> Result<()> {
-    let gate = Gate::new(Pass::Away);
+    let gate = Gate::new(Pass::Unavailable);
     let before = gate.clone();
     let world = World::start_at(&Place::default(), |builder| {
         builder.decorate_sinks(move |sinks| before.before_configstore(sinks))
@@ -794,11 +794,11 @@ async fn misbehave(how: &str) -> Result<String> {
 }
 
 async fn check(how: &str, expected: Expect) -> Result<()> {
-    let told = misbehave(how).await.with_context(|| how.to_owned())?;
-    let told = told.lines().next().unwrap_or_default();
+    let message = misbehave(how).await.with_context(|| how.to_owned())?;
+    let message = message.lines().next().unwrap_or_default();
     // The amount used differs between runs.
-    let told = told.split(": it used").next().unwrap_or_default();
-    expected.assert_eq(told);
+    let message = message.split(": it used").next().unwrap_or_default();
+    expected.assert_eq(message);
     Ok(())
 }
 

@@ -120,10 +120,10 @@ async fn a_digest_that_does_not_match_is_refused() -> Result<()> {
     let mut wrong = hello();
     wrong["spec"]["module"]["digest"] = json!(format!("sha256:{}", "0".repeat(64)));
     world.apply(&wrong).await?;
-    let said = until_reason(&world, "Ready", "DigestMismatch").await?;
+    let condition_text = until_reason(&world, "Ready", "DigestMismatch").await?;
     assert!(
-        said.starts_with("False DigestMismatch: spec.module.digest is sha256:0000"),
-        "{said}"
+        condition_text.starts_with("False DigestMismatch: spec.module.digest is sha256:0000"),
+        "{condition_text}"
     );
     world.stop().await
 }
@@ -138,10 +138,10 @@ async fn an_invalid_module_is_refused_and_a_late_module_is_loaded() -> Result<()
     let mut object = hello();
     object["spec"]["module"]["file"] = json!("script.wasm");
     world.apply(&object).await?;
-    let said = until_reason(&world, "ModuleLoaded", "ModuleInvalid").await?;
+    let condition_text = until_reason(&world, "ModuleLoaded", "ModuleInvalid").await?;
     assert!(
-        said.contains("script.wasm is not a WebAssembly file"),
-        "{said}"
+        condition_text.contains("script.wasm is not a WebAssembly file"),
+        "{condition_text}"
     );
     object["spec"]["module"]["file"] = json!("core.wasm");
     world.apply(&object).await?;
@@ -167,8 +167,11 @@ async fn an_invalid_module_is_refused_and_a_late_module_is_loaded() -> Result<()
         .await?;
     object["spec"]["module"]["file"] = json!("../late.wasm");
     world.apply(&object).await?;
-    let said = until_reason(&world, "ModuleLoaded", "ModuleNotFound").await?;
-    assert!(said.contains("must be a plain relative path"), "{said}");
+    let condition_text = until_reason(&world, "ModuleLoaded", "ModuleNotFound").await?;
+    assert!(
+        condition_text.contains("must be a plain relative path"),
+        "{condition_text}"
+    );
     world.stop().await
 }
 
@@ -219,10 +222,10 @@ async fn a_kind_that_does_not_exist_yet_is_waited_for() -> Result<()> {
     let mut early = hello();
     early["spec"]["watch"] = json!({"apiVersion": "example.com/v1", "kind": "Widget"});
     world.apply(&early).await?;
-    let said = until_reason(&world, "Ready", "WatchedKindMissing").await?;
+    let condition_text = until_reason(&world, "Ready", "WatchedKindMissing").await?;
     assert!(
-        said.contains("the API has no kind Widget in example.com/v1"),
-        "{said}"
+        condition_text.contains("the API has no kind Widget in example.com/v1"),
+        "{condition_text}"
     );
     world
         .apply(&json!({

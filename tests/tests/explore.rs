@@ -57,7 +57,7 @@ objects:
     Ok(scenario)
 }
 
-fn told(explored: &ExplorationReport) -> String {
+fn findings_text(explored: &ExplorationReport) -> String {
     let findings = explored.findings.iter().map(|finding| {
         let worlds = 1;
         Finding {
@@ -82,7 +82,7 @@ fn check(spec: &str, found: Expect) {
         ..Exploration::default()
     };
     let explored = simulator().unwrap().explore(&scenario, &exploration);
-    found.assert_eq(&told(&explored.unwrap()));
+    found.assert_eq(&findings_text(&explored.unwrap()));
 }
 
 #[test]
@@ -97,7 +97,7 @@ fn a_robust_handler_has_no_findings() -> Result<()> {
             ..Exploration::default()
         };
         let explored = simulator.explore(&scenario, &exploration)?;
-        assert_eq!(told(&explored), "", "{name}");
+        assert_eq!(findings_text(&explored), "", "{name}");
         assert!(explored.singles.worlds > 20, "{:?}", explored.singles);
         assert!(explored.calls > 100, "{}", explored.calls);
     }
@@ -115,7 +115,7 @@ fn check_convergence(name: &str, more_faults_than: usize) {
     };
     let explored = simulator().unwrap().explore(&scenario, &exploration);
     let explored = explored.unwrap();
-    assert_eq!(told(&explored), "", "seed {}", exploration.seed);
+    assert_eq!(findings_text(&explored), "", "seed {}", exploration.seed);
     let Coverage { worlds, of } = explored.singles;
     assert!(
         worlds == of && of > more_faults_than,
@@ -441,8 +441,8 @@ parameters:
     let text = String::from_utf8(explored.stdout)?;
     assert_eq!(explored.status.code(), Some(1), "{text}");
     assert!(text.contains("--seed 7"), "{text}");
-    let (_, told) = text.split_once("add to the scenario:\n").unwrap();
-    let fault: Vec<&str> = told
+    let (_, suggestion) = text.split_once("add to the scenario:\n").unwrap();
+    let fault: Vec<&str> = suggestion
         .lines()
         .map(|line| line.strip_prefix("    ").unwrap_or_default())
         .take_while(|line| !line.is_empty())

@@ -17,9 +17,9 @@ use configurator_core::layers::Write;
 use configurator_host::sinks::configstore::Fence;
 use configurator_tests::configurator;
 use configurator_tests::endpoint::Endpoint;
+use configurator_tests::fake_module_source::FakeModuleSource;
 use configurator_tests::guests;
 use configurator_tests::intercepted::{Intercepted, Interceptor};
-use configurator_tests::shelf::FakeModuleSource;
 use configurator_tests::world::{Place, Servers, World};
 use kube::api::DeleteParams;
 use serde_json::{Value, json};
@@ -106,15 +106,15 @@ async fn another_module_takes_effect_again() -> Result<()> {
     let module = std::fs::read(guests::folder()?.join("scripted.wasm"))?;
     // A custom section gives the same program a different digest.
     let another = [&module[..], &[0, 2, 1, b'x']].concat();
-    let shelf = FakeModuleSource::with(module);
-    let modules = shelf.clone();
+    let module_source = FakeModuleSource::with(module);
+    let modules = module_source.clone();
     let world = World::start_at(&Place::default(), |builder| {
         builder.http(options).modules(modules)
     })
     .await?;
     world.apply(&sender(&endpoint, "the same")).await?;
     apply_and_settle(&world, &object("web", "A"), 1, &endpoint).await?;
-    shelf.put(Ok(another));
+    module_source.put(Ok(another));
     endpoint.requests(2).await;
     world.settled(&["sender"]).await?;
     assert_eq!(endpoint.effects(), ["the same"; 2]);

@@ -866,7 +866,7 @@ async fn an_apply_is_complete_and_takes_nothing_from_others_unless_forced() {
         force: true,
         ..apply(data)
     };
-    let mut said = String::new();
+    let mut actual = String::new();
     for (configurator, request) in [
         ("one", apply(json!({"a": "1", "b": "1"}))),
         ("two", apply(json!({"b": "1", "c": "1"}))),
@@ -878,7 +878,7 @@ async fn an_apply_is_complete_and_takes_nothing_from_others_unless_forced() {
         ("two", apply(json!({"a": "2"}))),
     ] {
         let answer = cluster.send_as(configurator, request).await;
-        said += &format!("{configurator}: {}", shown(answer));
+        actual += &format!("{configurator}: {}", shown(answer));
     }
     expect![[r#"
         one: {"apiVersion":"v1","data":{"a":"1","b":"1"},"kind":"ConfigMap","metadata":{"name":"a","namespace":"default"}} (changed)
@@ -891,7 +891,7 @@ async fn an_apply_is_complete_and_takes_nothing_from_others_unless_forced() {
         one: ResourceConflict: apply configmaps default/a: Apply failed with 1 conflict: conflict with "ccfgr/two": .data.a (Conflict) [409]
         one: {"apiVersion":"v1","data":{"a":"2","c":"1"},"kind":"ConfigMap","metadata":{"name":"a","namespace":"default"}} (changed)
         two: {"apiVersion":"v1","data":{"a":"2"},"kind":"ConfigMap","metadata":{"name":"a","namespace":"default"}} (changed)
-    "#]].assert_eq(&said);
+    "#]].assert_eq(&actual);
 }
 
 #[tokio::test]
@@ -1270,13 +1270,13 @@ async fn dependents_are_deleted_in_the_foreground_in_the_background_or_orphaned(
         let is_released = |object: Option<&DynamicObject>| {
             object.is_some_and(|object| object.metadata.owner_references.is_none())
         };
-        let is_going = |object: Option<&DynamicObject>| {
+        let is_deleting = |object: Option<&DynamicObject>| {
             object.is_some_and(|object| object.metadata.deletion_timestamp.is_some())
         };
         let waiting = async {
             match policy {
                 PropagationPolicy::Background | PropagationPolicy::Foreground => {
-                    await_condition(maps.clone(), "dependent", is_going)
+                    await_condition(maps.clone(), "dependent", is_deleting)
                         .await
                         .unwrap();
                 }
@@ -1585,22 +1585,22 @@ async fn a_server_that_does_not_answer_in_time_is_an_outage() {
         std::future::pending::<Result<Response<MadeUp>, std::convert::Infallible>>()
     });
     let sink = KubernetesSink::new(&Client::new(service, "default").into());
-    let mut said = String::new();
+    let mut actual = String::new();
     for timeout in [None, Some(Duration::from_millis(1500))] {
         let scope = Scope {
             timeout,
             ..Scope::default()
         };
         let operation = Operation::Kubernetes(everywhere(map(List, "")));
-        said += &fault_shown(&execute(&sink, &operation, &scope).await.unwrap_err());
+        actual += &fault_shown(&execute(&sink, &operation, &scope).await.unwrap_err());
     }
-    said += &fault_shown(&sink.probe().await.unwrap_err());
+    actual += &fault_shown(&sink.probe().await.unwrap_err());
     expect![[r#"
         ApiServerUnavailable: list configmaps: no answer within 30s
         ApiServerUnavailable: list configmaps: no answer within 1.5s
         ApiServerUnavailable: get /version: no answer
     "#]]
-    .assert_eq(&said);
+    .assert_eq(&actual);
 }
 
 #[tokio::test]

@@ -104,12 +104,12 @@ fn mistakes(change: impl FnOnce(String) -> String) -> Result<String> {
                 .replace(&folder.path().display().to_string(), "FOLDER"));
         }
     };
-    let told = match simulator.play(&scenario) {
+    let output = match simulator.play(&scenario) {
         Ok(outcome) => outcome.mistakes(&scenario)?.join("\n"),
         Err(error) => error.to_string(),
     };
     let folder = folder.path().display().to_string();
-    Ok(told.replace(&folder, "FOLDER"))
+    Ok(output.replace(&folder, "FOLDER"))
 }
 
 #[track_caller]
@@ -316,7 +316,7 @@ fn with_workloads_the_seed_decides_which_of_two_runs_writes_last() -> Result<()>
 
 #[test]
 fn an_http_request_without_a_scripted_answer_fails_the_scenario() -> Result<()> {
-    let told = mistakes(|text| {
+    let output = mistakes(|text| {
         text.replace(
             r#"put: {key: "made-{name}", value: "1"}"#,
             r#"http: {method: GET, url: "https://api.example/sites"}"#,
@@ -326,11 +326,14 @@ fn an_http_request_without_a_scripted_answer_fails_the_scenario() -> Result<()> 
             "http: [{hosts: [api.example], methods: [GET]}]",
         )
     })?;
-    let failure = told
+    let failure = output
         .lines()
         .find(|line| line.starts_with("default/web failed permanently: "));
     let reason = "the scenario has no answer for GET https://api.example/sites";
-    assert!(failure.is_some_and(|line| line.contains(reason)), "{told}");
+    assert!(
+        failure.is_some_and(|line| line.contains(reason)),
+        "{output}"
+    );
     Ok(())
 }
 

@@ -255,8 +255,8 @@ async fn keys_are_written_only_where_every_condition_holds() -> Result<()> {
         let one = Condition::is("a/1", "1");
         let both = [one.clone(), Condition::is("a/2", "1")];
         assert!(!store.write_if(remove(), &both, &[]).await?, "{name}");
-        let standing = CurrentFence::read(store.as_ref(), "ring/1").await?;
-        let fence = [standing.next("one", 9)];
+        let current = CurrentFence::read(store.as_ref(), "ring/1").await?;
+        let fence = [current.next("one", 9)];
         let unraised = store.write_if(remove(), &both, &fence).await;
         assert!(unraised.is_err(), "{name}: {unraised:?}");
         assert_eq!(store.scan("a/").await?, [("a/1".into(), "1".into())]);
@@ -294,7 +294,7 @@ async fn a_companion_is_written_in_the_transaction_of_its_request() -> Result<()
             needs_change: true,
         };
         let is_absent = || Condition::is_absent("members/a");
-        let said = [
+        let actual = [
             send(basic(Create, Some("x")), create(is_absent())).await,
             // First the mark exists. Later only the key exists.
             send(basic(Create, Some("y")), create(is_absent())).await,
@@ -338,7 +338,7 @@ async fn a_companion_is_written_in_the_transaction_of_its_request() -> Result<()
             changed: false
             changed: true
             ResourceConflict: the config store: nothing was written, because members/a was changed by others meanwhile"#]]
-        .assert_eq(&said.join("\n"));
+        .assert_eq(&actual.join("\n"));
         let stored = store.scan("").await?;
         let expected = [("basic/a%2Fb", "x"), ("members/a", "2")];
         assert_eq!(

@@ -36,7 +36,7 @@ use configurator_host::sinks::secretstore::{EmbeddedSecretStore, SealingKey};
 use configurator_host::sinks::{Scope, Sink};
 use configurator_store::testing::Disk;
 use configurator_store::{Store, StoreOptions};
-use configurator_tests::shelf::FakeModuleSource;
+use configurator_tests::fake_module_source::FakeModuleSource;
 use configurator_tests::world::{Servers, World, own_guest};
 use configurator_tests::{configurator, guests};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
@@ -240,7 +240,7 @@ struct Month {
     days: watch::Sender<usize>,
     lists: Arc<AtomicU64>,
     runs: Runs,
-    shelf: FakeModuleSource,
+    module_source: FakeModuleSource,
     module: Vec<u8>,
     world: World,
     objects: Api<DynamicObject>,
@@ -277,8 +277,8 @@ impl Month {
         let runs = Runs::default();
         let module = std::fs::read(guests::folder()?.join("scripted.wasm"))?;
         precompile(&module)?;
-        let shelf = FakeModuleSource::with(module.clone());
-        let (of_host, observer, modules) = (clock.clone(), runs.clone(), shelf.clone());
+        let module_source = FakeModuleSource::with(module.clone());
+        let (of_host, observer, modules) = (clock.clone(), runs.clone(), module_source.clone());
         let world = World::start_on(servers, |builder| {
             builder
                 .clock(of_host)
@@ -296,7 +296,7 @@ impl Month {
             days,
             lists,
             runs,
-            shelf,
+            module_source,
             module,
             world,
             objects,
@@ -370,7 +370,7 @@ impl Month {
     /// Replaces the module and waits until every object has run on the new one. A resync alone could finish before the module is loaded.
     async fn swap(&self, day: usize) -> Result<()> {
         let known = self.runs.by_module().clone();
-        self.shelf.put(Ok(module_of_day(&self.module, day)));
+        self.module_source.put(Ok(module_of_day(&self.module, day)));
         self.clock.advance(HALF_A_DAY);
         self.world
             .until("a run of each object with the new module", || async {
@@ -398,7 +398,7 @@ impl Month {
     }
 
     /// Expires every watch and waits until the objects are listed again.
-    async fn list_anew(&self, day: usize) -> Result<()> {
+    async fn relist(&self, day: usize) -> Result<()> {
         let before = self.lists.load(Ordering::Relaxed);
         self.days.send_replace(day + 1);
         self.world
@@ -460,7 +460,7 @@ async fn a_month_of_churn_leaves_nothing_behind() -> Result<()> {
         month.replace(&gone, &come).await?;
         names.extend(come);
         month.swap(day).await?;
-        month.list_anew(day).await?;
+        month.relist(day).await?;
         let size = month.size().await?;
         println!("day {day}: {size:?}");
         sizes.push(size);

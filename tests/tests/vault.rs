@@ -449,26 +449,26 @@ async fn a_wrong_credential_parks_runs_until_it_is_corrected() -> Result<()> {
     })?;
     let path = missing.display().to_string();
     let names = [(vault.about.vault.url.as_str(), "URL"), (&path, "FILE")];
-    let mut said = shown(&store.get("a").await.unwrap_err(), &names);
+    let mut actual = shown(&store.get("a").await.unwrap_err(), &names);
     vault.file("secret-id", "\n")?;
-    said += &shown(&store.get("a").await.unwrap_err(), &names);
+    actual += &shown(&store.get("a").await.unwrap_err(), &names);
     vault.file("secret-id", "0-1-2-3")?;
-    said += &shown(&store.get("a").await.unwrap_err(), &names);
-    said += &shown(&store.probe().await.unwrap_err(), &names);
+    actual += &shown(&store.get("a").await.unwrap_err(), &names);
+    actual += &shown(&store.probe().await.unwrap_err(), &names);
     let elsewhere = vault.store(VaultAuth::AppRole {
         mount: "elsewhere".into(),
         role_id,
         secret_id: Some("0-1-2-3".to_owned().into()),
         secret_id_file: None,
     })?;
-    said += &shown(&elsewhere.get("a").await.unwrap_err(), &names);
+    actual += &shown(&elsewhere.get("a").await.unwrap_err(), &names);
 
     let token = vault.token(json!({})).await?;
     let by_token = vault.store(VaultAuth::token(&token))?;
     by_token.get("a").await?;
     vault.revoke(&vault.accessor(&token).await?).await?;
-    said += &shown(&by_token.get("a").await.unwrap_err(), &names);
-    said += &shown(&by_token.probe().await.unwrap_err(), &names);
+    actual += &shown(&by_token.get("a").await.unwrap_err(), &names);
+    actual += &shown(&by_token.probe().await.unwrap_err(), &names);
     expect![[r#"
         SecretstoreUnavailable: the credential for Vault in FILE cannot be read: No such file or directory (os error 2)
         SecretstoreUnavailable: the credential for Vault in FILE is empty
@@ -477,7 +477,7 @@ async fn a_wrong_credential_parks_runs_until_it_is_corrected() -> Result<()> {
         SecretstoreUnavailable: the login at Vault's auth/elsewhere: Vault at URL answers 403: permission denied; check the role, its credential, and where the login is mounted
         SecretstoreUnavailable: the token for Vault: Vault at URL answers 403: permission denied; it has expired, was revoked, or may not look itself up. Provide another token
         SecretstoreUnavailable: the token for Vault: Vault at URL answers 403: permission denied; it has expired, was revoked, or may not look itself up. Provide another token
-    "#]].assert_eq(&said);
+    "#]].assert_eq(&actual);
 
     // Vault locks out a client that is refused too often.
     let wait = store.probe().await.unwrap_err().retry_after;
@@ -513,7 +513,7 @@ async fn an_unusable_login_or_mount_is_reported() -> Result<()> {
         )
         .await?;
     let wide = answer["auth"]["client_token"].as_str().unwrap();
-    let mut said = String::new();
+    let mut actual = String::new();
     for (token, mount) in [
         (&*token, "secret"),
         (wide, "secret"),
@@ -535,8 +535,8 @@ async fn an_unusable_login_or_mount_is_reported() -> Result<()> {
             ..vault.options(VaultAuth::token(token))
         })?;
         // The probe checks the login and the mount, regardless of the token's permissions.
-        said += &format!("{mount}, {whose}: ");
-        said += &match store.probe().await {
+        actual += &format!("{mount}, {whose}: ");
+        actual += &match store.probe().await {
             Ok(()) => "it is there\n".to_owned(),
             Err(fault) => shown(&fault, &[(&vault.about.vault.url, "URL")]),
         };
@@ -548,8 +548,8 @@ async fn an_unusable_login_or_mount_is_reported() -> Result<()> {
                     .await
                     .map(|made| format!("{made:?}")),
             };
-            said += &format!("{mount}, {whose}: ");
-            said += &match result {
+            actual += &format!("{mount}, {whose}: ");
+            actual += &match result {
                 Ok(result) => format!("{verb} {name}: {result}\n"),
                 Err(fault) => shown(&fault, &[(&vault.about.vault.url, "URL")]),
             };
@@ -592,7 +592,7 @@ async fn an_unusable_login_or_mount_is_reported() -> Result<()> {
         cubbyhole, root: SecretstoreUnavailable: get secret "read": the engine that Vault has mounted at cubbyhole/ is "cubbyhole"; a KV engine of version 2 is needed
         cubbyhole, root: SecretstoreUnavailable: create secret "read": the engine that Vault has mounted at cubbyhole/ is "cubbyhole"; a KV engine of version 2 is needed
         cubbyhole, root: SecretstoreUnavailable: get secret "other": the engine that Vault has mounted at cubbyhole/ is "cubbyhole"; a KV engine of version 2 is needed
-    "#]].assert_eq(&said);
+    "#]].assert_eq(&actual);
     // In version 1 nothing was written.
     let (status, _) = vault
         .operator
@@ -684,8 +684,8 @@ async fn a_server_with_an_untrusted_certificate_receives_nothing() -> Result<()>
     options.ca = Some(vault.file("other.pem", &key)?);
     let store = VaultSecretStore::new(options)?;
     let names = [(vault.about.vault.url.as_str(), "URL")];
-    let mut said = shown(&store.get("a").await.unwrap_err(), &names);
-    said += &shown(&store.probe().await.unwrap_err(), &names);
+    let mut actual = shown(&store.get("a").await.unwrap_err(), &names);
+    actual += &shown(&store.probe().await.unwrap_err(), &names);
     // The system's CAs do not trust the test's certificate either.
     let mut options = vault.options(VaultAuth::token("hvs.never-sent"));
     options.ca = None;
@@ -694,9 +694,9 @@ async fn a_server_with_an_untrusted_certificate_receives_nothing() -> Result<()>
     expect![[r#"
         SecretstoreUnavailable: the token for Vault: Vault at URL cannot be reached: error sending request: client error (Connect): invalid peer certificate: UnknownIssuer
         SecretstoreUnavailable: the secret store: Vault at URL cannot be reached: error sending request: client error (Connect): invalid peer certificate: UnknownIssuer
-    "#]].assert_eq(&said);
-    let heard = vault.answers(|event| event["request"]["client_token"] == "hvs.never-sent");
-    assert!(heard.is_empty());
+    "#]].assert_eq(&actual);
+    let answered = vault.answers(|event| event["request"]["client_token"] == "hvs.never-sent");
+    assert!(answered.is_empty());
     Ok(())
 }
 
@@ -765,7 +765,7 @@ async fn a_quota_is_respected() -> Result<()> {
 async fn a_secret_written_by_another_client_is_returned_as_its_fields() -> Result<()> {
     let vault = Tenant::of_shared("others").await?;
     let store = vault.store(VaultAuth::token(vault.token(json!({})).await?))?;
-    let mut said = String::new();
+    let mut actual = String::new();
     for fields in [
         json!({"user": "x", "password": "y", "n": 1.5}),
         json!({"value": "{}"}),
@@ -780,7 +780,7 @@ async fn a_secret_written_by_another_client_is_returned_as_its_fields() -> Resul
             .write("secret/data/others/a", json!({ "data": fields }))
             .await?;
         let secret = store.get("a").await?.unwrap();
-        said += &format!("{fields} → {} {}\n", secret.version, secret.value);
+        actual += &format!("{fields} → {} {}\n", secret.version, secret.value);
     }
     let mut deep = json!(1);
     for _ in 0..110 {
@@ -790,7 +790,7 @@ async fn a_secret_written_by_another_client_is_returned_as_its_fields() -> Resul
         .operator
         .write("secret/data/others/a", json!({"data": {"deep": deep}}))
         .await?;
-    said += &shown(&store.get("a").await.unwrap_err(), &[]);
+    actual += &shown(&store.get("a").await.unwrap_err(), &[]);
     expect![[r#"
         {"n":1.5,"password":"y","user":"x"} → 1 {"n":1.5,"password":"y","user":"x"}
         {"value":"{}"} → 2 {"value":"{}"}
@@ -801,7 +801,7 @@ async fn a_secret_written_by_another_client_is_returned_as_its_fields() -> Resul
         {} → 7 {}
         ResourceGeneric: get secret "a": the value is nested more than 100 levels deep (at byte 107)
     "#]]
-    .assert_eq(&said);
+    .assert_eq(&actual);
     Ok(())
 }
 
@@ -893,24 +893,24 @@ async fn outages_park_and_end() -> Result<()> {
     let short = other.store(VaultAuth::approle(&role_id, secret_id))?;
     short.create("a", document("1")).await?;
     let names = [(vault.about.vault.url.as_str(), "URL")];
-    let mut said = String::new();
-    let away = async || {
+    let mut actual = String::new();
+    let outage_faults = async || {
         // A process may still respond once after the stop signal.
         while store.probe().await.is_ok() {}
-        let mut said = String::new();
+        let mut actual = String::new();
         for fault in [
             store.get("a").await.unwrap_err(),
             store.create("b", document("1")).await.unwrap_err(),
             store.probe().await.unwrap_err(),
         ] {
             assert_eq!(fault.kind, FaultKind::SecretstoreUnavailable);
-            said += &shown(&fault, &names);
+            actual += &shown(&fault, &names);
         }
-        said
+        actual
     };
 
     vault.operator.write("sys/seal", json!({})).await?;
-    said += &away().await;
+    actual += &outage_faults().await;
     plane.unseal().await?;
     for store in [&store, &*short] {
         until_back(store).await?;
@@ -918,7 +918,7 @@ async fn outages_park_and_end() -> Result<()> {
     }
 
     plane.command(ServerAction::Pause, "vault").await?;
-    said += &away().await;
+    actual += &outage_faults().await;
     plane.command(ServerAction::Resume, "vault").await?;
     for store in [&store, &*short] {
         until_back(store).await?;
@@ -926,7 +926,7 @@ async fn outages_park_and_end() -> Result<()> {
     }
 
     plane.command(ServerAction::Kill, "vault").await?;
-    said += &away().await;
+    actual += &outage_faults().await;
     plane.command(ServerAction::Start, "vault").await?;
     plane.unseal().await?;
     for store in [&store, &*short] {
@@ -944,7 +944,7 @@ async fn outages_park_and_end() -> Result<()> {
         SecretstoreUnavailable: get secret "a": Vault at URL cannot be reached: error sending request: client error (Connect): tcp connect error: Connection refused (os error 111)
         SecretstoreUnavailable: create secret "b": Vault at URL cannot be reached: error sending request: client error (Connect): tcp connect error: Connection refused (os error 111)
         SecretstoreUnavailable: the secret store: Vault at URL cannot be reached: error sending request: client error (Connect): tcp connect error: Connection refused (os error 111)
-    "#]].assert_eq(&said);
+    "#]].assert_eq(&actual);
     Ok(())
 }
 
@@ -974,17 +974,17 @@ async fn a_standby_names_the_active_node_and_is_followed() -> Result<()> {
     // The store follows no redirect from a node that has presented no certificate.
     let door = VaultProxy::new({
         let standby = standby.clone();
-        move |_| Act::Say(307, vec![("location", format!("{standby}/v1/secret"))], "")
+        move |_| Act::Respond(307, vec![("location", format!("{standby}/v1/secret"))], "")
     })
     .await?;
     let refused = store_at(vec![door.url.clone()])?;
     let fault = refused.get("a").await.unwrap_err();
     let names = [(&*door.url, "DOOR"), (&*standby, "STANDBY")];
-    let mut said = shown(&fault, &names);
+    let mut actual = shown(&fault, &names);
     let door = VaultProxy::new({
         let standby = standby.clone();
         move |seen| {
-            Act::Say(
+            Act::Respond(
                 307,
                 vec![("location", format!("{standby}{}", seen.path()))],
                 "",
@@ -994,14 +994,14 @@ async fn a_standby_names_the_active_node_and_is_followed() -> Result<()> {
     .await?;
     let refused = store_at(vec![door.url.clone()])?;
     let names = [(&*door.url, "DOOR"), (&*standby, "STANDBY")];
-    said += &shown(&refused.get("a").await.unwrap_err(), &names);
+    actual += &shown(&refused.get("a").await.unwrap_err(), &names);
     // The exception is a redirect to a node that the operator has listed.
     let store_by_door = store_at(vec![door.url.clone(), standby.clone()])?;
     check_use(&store_by_door).await?;
     expect![[r#"
         SecretstoreUnavailable: the login at Vault's auth/approle: Vault at DOOR redirects requests, but not to an active node
         SecretstoreUnavailable: the login at Vault's auth/approle: Vault at DOOR is a standby, and the active node at STANDBY may not be sent the token: use https, or list it in `addresses`
-    "#]].assert_eq(&said);
+    "#]].assert_eq(&actual);
 
     // The active node steps down. Until the other node takes over, every fault must report the store as unavailable.
     let both = store_at(vec![vault.about.vault.url.clone(), standby.clone()])?;
@@ -1031,12 +1031,12 @@ async fn a_standby_names_the_active_node_and_is_followed() -> Result<()> {
 async fn another_node_is_used_when_one_is_unavailable() -> Result<()> {
     let vault = Tenant::of_shared("several").await?;
     let token = vault.token(json!({})).await?;
-    let nobody = TcpListener::bind("127.0.0.1:0").await?.local_addr()?;
+    let closed_address = TcpListener::bind("127.0.0.1:0").await?.local_addr()?;
     let sealed =
-        VaultProxy::new(|_| Act::Say(503, vec![], r#"{"errors":["Vault is sealed"]}"#)).await?;
+        VaultProxy::new(|_| Act::Respond(503, vec![], r#"{"errors":["Vault is sealed"]}"#)).await?;
     let store = VaultSecretStore::new(VaultOptions {
         addresses: vec![
-            format!("https://{nobody}"),
+            format!("https://{closed_address}"),
             sealed.url.clone(),
             vault.about.vault.url.clone(),
         ],
@@ -1058,7 +1058,7 @@ async fn another_node_is_used_when_one_is_unavailable() -> Result<()> {
 /// Checks the fault for each state that a node reports.
 #[tokio::test]
 async fn sealed_uninitialised_and_non_vault_servers_are_distinguished() -> Result<()> {
-    let mut said = String::new();
+    let mut actual = String::new();
     for (status, body) in [
         (503, r#"{"initialized":true,"sealed":true,"standby":true}"#),
         (501, r#"{"initialized":false,"sealed":true,"standby":true}"#),
@@ -1072,7 +1072,7 @@ async fn sealed_uninitialised_and_non_vault_servers_are_distinguished() -> Resul
         (404, "<html>Not Found</html>"),
     ] {
         let door =
-            VaultProxy::new(move |_| Act::Say(status, vec![("retry-after", "7".into())], body))
+            VaultProxy::new(move |_| Act::Respond(status, vec![("retry-after", "7".into())], body))
                 .await?;
         let store = VaultSecretStore::new(VaultOptions::new(
             vec![door.url.clone()],
@@ -1088,7 +1088,7 @@ async fn sealed_uninitialised_and_non_vault_servers_are_distinguished() -> Resul
                 left.abs_diff(Duration::from_secs(7)) < Duration::from_secs(6),
                 "{fault}"
             );
-            said += &shown(&fault, &[(&door.url, "URL")]);
+            actual += &shown(&fault, &[(&door.url, "URL")]);
         }
     }
     expect![[r#"
@@ -1106,7 +1106,7 @@ async fn sealed_uninitialised_and_non_vault_servers_are_distinguished() -> Resul
         SecretstoreUnavailable: the token for Vault: Vault at URL is a standby, and there is no active node
         SecretstoreUnavailable: the secret store: Vault at URL answers 404, which is not a Vault response
         SecretstoreUnavailable: the token for Vault: Vault at URL answers 404, which is not a Vault response
-    "#]].assert_eq(&said);
+    "#]].assert_eq(&actual);
 
     // After the login, a 404 that does not come from Vault does not mean that the secret is absent.
     let is_data = |seen: &Seen| seen.line.contains("/v1/secret/data/");
@@ -1114,7 +1114,7 @@ async fn sealed_uninitialised_and_non_vault_servers_are_distinguished() -> Resul
     let token = vault.token(json!({})).await?;
     for body in ["<html>Not Found</html>", r#"{"message":"no route"}"#] {
         let door = VaultProxy::to(&vault, move |seen| match is_data(seen) {
-            true => Act::Say(404, vec![], body),
+            true => Act::Respond(404, vec![], body),
             false => Act::Forward,
         })
         .await?;
@@ -1139,7 +1139,7 @@ async fn the_namespace_goes_with_every_request_but_health() -> Result<()> {
         ..vault.options(VaultAuth::approle(role_id, secret_id))
     })?;
     check_use(&store).await?;
-    let said: BTreeSet<String> = door
+    let actual: BTreeSet<String> = door
         .seen()
         .iter()
         .map(|seen| {
@@ -1162,7 +1162,7 @@ async fn the_namespace_goes_with_every_request_but_health() -> Result<()> {
         POST /v1/secret/data/namespaces/namespaces/team/uid/a HTTP/1.1: teams/one, token
         POST /v1/secret/delete/namespaces/a HTTP/1.1: teams/one, token
     "#]]
-    .assert_eq(&said.into_iter().collect::<String>());
+    .assert_eq(&actual.into_iter().collect::<String>());
     Ok(())
 }
 
@@ -1197,37 +1197,37 @@ async fn secrets_are_never_revealed() -> Result<()> {
     let vault = Tenant::of_shared("silence").await?;
     let (role_id, secret_id) = vault.approle(json!({"token_ttl": "2s"})).await?;
     let options = vault.options(VaultAuth::approle(&role_id, &secret_id));
-    let mut said = format!("{options:?}");
+    let mut actual = format!("{options:?}");
     let store = VaultSecretStore::new(options)?;
     let (secret, _) = store
         .create("a", document("\"a value for nobody\""))
         .await?;
-    said += &format!("{secret:?}");
+    actual += &format!("{secret:?}");
     let accessor = vault.logins(&role_id)[0].clone();
     until("a renewal", || vault.renewals(&accessor) >= 1).await?;
     vault.revoke(&accessor).await?;
     store.get("a").await?;
     // A server that echoes the request.
     let door = VaultProxy::new(|seen| {
-        let told = json!({"errors": [format!("{seen:?}")]}).to_string();
-        Act::Say(400, vec![], Box::leak(told.into_boxed_str()))
+        let error_body = json!({"errors": [format!("{seen:?}")]}).to_string();
+        Act::Respond(400, vec![], Box::leak(error_body.into_boxed_str()))
     })
     .await?;
     let by_door = VaultSecretStore::new(VaultOptions {
         addresses: vec![door.url.clone()],
         ..vault.options(VaultAuth::approle(&role_id, &secret_id))
     })?;
-    said += &by_door.get("a").await.unwrap_err().to_string();
+    actual += &by_door.get("a").await.unwrap_err().to_string();
     let token = vault.token(json!({})).await?;
     let by_door = VaultSecretStore::new(VaultOptions {
         addresses: vec![door.url.clone()],
         ..vault.options(VaultAuth::token(&token))
     })?;
-    said += &by_door.get("a").await.unwrap_err().to_string();
+    actual += &by_door.get("a").await.unwrap_err().to_string();
 
     let logged = String::from_utf8(page.0.lock().unwrap().clone())?;
     assert!(logged.contains("logged in at Vault"));
-    said += &logged;
+    actual += &logged;
     // Vault writes a token in two formats.
     let accessors = vault.logins(&role_id);
     assert_eq!(accessors.len(), 2);
@@ -1251,7 +1251,7 @@ async fn secrets_are_never_revealed() -> Result<()> {
         .into_iter()
         .chain([token, secret_id, "a value for nobody".into()])
     {
-        assert!(!said.contains(&secret), "{secret} is shown");
+        assert!(!actual.contains(&secret), "{secret} is shown");
     }
     Ok(())
 }
@@ -1273,7 +1273,7 @@ enum Act {
     /// Forwards the request and closes the connection.
     Lose,
     /// Responds without forwarding.
-    Say(u16, Vec<(&'static str, String)>, &'static str),
+    Respond(u16, Vec<(&'static str, String)>, &'static str),
 }
 
 /// A server that proxies or replaces another server.
@@ -1343,7 +1343,7 @@ async fn pass(
     keeps.lock().unwrap().push(seen.clone());
     let act = act(&seen);
     let (status, headers, body) = match act {
-        Act::Say(status, headers, body) => (status, headers, body.as_bytes().to_vec()),
+        Act::Respond(status, headers, body) => (status, headers, body.as_bytes().to_vec()),
         Act::Forward | Act::Lose => {
             let (http, url) = target.context("there is nothing behind this door")?;
             let method = seen.line.split(' ').next().unwrap().parse()?;

@@ -245,9 +245,9 @@ fn program(source: &Path, folder: &Path, flags: &str) -> Result<PathBuf> {
         .context(
             "cannot run `go`, which builds the test servers: install Go 1.26 or later and put it on the PATH",
         )?;
-    let said = BufReader::new(go.stderr.take().context("cannot read the output of go")?);
+    let output = BufReader::new(go.stderr.take().context("cannot read the output of go")?);
     let mut compiled = 0;
-    for line in said.lines() {
+    for line in output.lines() {
         let line = line?;
         // Package names only count as progress. All other lines are shown to the user.
         if line.contains(' ') {

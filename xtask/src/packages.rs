@@ -169,9 +169,9 @@ mod tests {
     }
 
     #[test]
-    fn every_package_says_the_version_of_the_workspace() {
+    fn every_package_declares_the_version_of_the_workspace() {
         let version = env!("CARGO_PKG_VERSION");
-        for (file, said) in [
+        for (file, expected) in [
             ("javascript/package.json", r#""version": "N.N.N","#),
             ("python/pyproject.toml", r#"version = "N.N.N""#),
             ("go/version.go", r#"const Version = "N.N.N""#),
@@ -180,11 +180,11 @@ mod tests {
                 r#"#define CONFIGURATOR_SDK_VERSION "N.N.N""#,
             ),
         ] {
-            let said = said.replace("N.N.N", version);
+            let expected = expected.replace("N.N.N", version);
             let text = read(&format!("guest-sdk/{file}"));
             assert!(
-                text.lines().any(|line| line.trim() == said),
-                "{file}: {said}"
+                text.lines().any(|line| line.trim() == expected),
+                "{file}: {expected}"
             );
         }
     }

@@ -55,12 +55,12 @@ impl Part {
 }
 
 pub(crate) fn to_v1(mut object: Value) -> Value {
-    let mut carried = serde_json::Map::new();
+    let mut preserved = serde_json::Map::new();
     for part in PARTS {
         let Some(fields) = object.get_mut(part.name).and_then(Value::as_object_mut) else {
             continue;
         };
-        carried.extend(fields.remove_entry(part.other));
+        preserved.extend(fields.remove_entry(part.other));
         let Some(Value::Array(mut metrics)) = fields.remove(part.metrics) else {
             continue;
         };
@@ -73,11 +73,11 @@ pub(crate) fn to_v1(mut object: Value) -> Value {
                 .map(|percentage| part.metric(percentage))
                 .as_slice()
         {
-            carried.insert(part.metrics.to_owned(), metrics.into());
+            preserved.insert(part.metrics.to_owned(), metrics.into());
         }
         fields.extend(percentage.map(|percentage| (part.percentage.to_owned(), percentage)));
     }
-    if !carried.is_empty() {
+    if !preserved.is_empty() {
         let mut annotations = object
             .pointer("/metadata/annotations")
             .and_then(Value::as_object)
@@ -85,7 +85,7 @@ pub(crate) fn to_v1(mut object: Value) -> Value {
             .unwrap_or_default();
         annotations.insert(
             ANNOTATION.to_owned(),
-            Value::from(carried).to_string().into(),
+            Value::from(preserved).to_string().into(),
         );
         set_meta(&mut object, "annotations", annotations.into());
     }
@@ -94,13 +94,13 @@ pub(crate) fn to_v1(mut object: Value) -> Value {
 }
 
 pub(crate) fn to_v2(mut object: Value) -> Value {
-    let mut carried = take_carried(&mut object).unwrap_or_default();
+    let mut preserved = take_preserved(&mut object).unwrap_or_default();
     for part in PARTS {
         let Some(fields) = object.get_mut(part.name).and_then(Value::as_object_mut) else {
             continue;
         };
-        fields.extend(carried.remove_entry(part.other));
-        let mut metrics = carried
+        fields.extend(preserved.remove_entry(part.other));
+        let mut metrics = preserved
             .get(part.metrics)
             .and_then(Value::as_array)
             .cloned()
@@ -123,7 +123,7 @@ pub(crate) fn to_v2(mut object: Value) -> Value {
     object
 }
 
-fn take_carried(object: &mut Value) -> Option<serde_json::Map<String, Value>> {
+fn take_preserved(object: &mut Value) -> Option<serde_json::Map<String, Value>> {
     let metadata = object.get_mut("metadata")?.as_object_mut()?;
     let annotations = metadata.get_mut("annotations")?.as_object_mut()?;
     let text = annotations.remove(ANNOTATION)?;

@@ -192,8 +192,8 @@ async fn people_work_with_a_real_application() {
     c.kubectl(&format!("apply -f {}", path.display())).await;
     let listed = c.kubectl("get deployments,services").await;
     assert!(listed.contains("deployment.apps/frontend"), "{listed}");
-    let told = c.kubectl("describe deployment frontend").await;
-    assert!(told.contains("Pod Template:"), "{told}");
+    let description = c.kubectl("describe deployment frontend").await;
+    assert!(description.contains("Pod Template:"), "{description}");
 
     let mut watching = c
         .command("get deployment frontend -w -o jsonpath={.spec.replicas}:{.metadata.labels.tier}{'\\n'}")
@@ -380,7 +380,7 @@ async fn workloads_and_nodes_are_driven_by_kubectl() {
     let cluster = Cluster::start().await;
     let node = cluster.folder.path().join("node.yaml");
     std::fs::write(&node, "apiVersion: v1\nkind: Node\nmetadata: {name: n1}\n").unwrap();
-    let mut said = Vec::new();
+    let mut outputs = Vec::new();
     for arguments in [
         "create deployment web --image=nginx --replicas=2",
         "autoscale deployment web --min=1 --max=4 --cpu-percent=50",
@@ -413,7 +413,7 @@ async fn workloads_and_nodes_are_driven_by_kubectl() {
         "create configmap none --from-literal=a=b --dry-run=server -o jsonpath={.data.a}",
         "delete deploy,job --all -o name",
     ] {
-        said.push(cluster.kubectl(arguments).await.trim().to_owned());
+        outputs.push(cluster.kubectl(arguments).await.trim().to_owned());
     }
     expect![[r#"
         deployment.apps/web created
@@ -449,7 +449,7 @@ async fn workloads_and_nodes_are_driven_by_kubectl() {
         b
         deployment.apps/web
         job.batch/now"#]]
-    .assert_eq(&said.join("\n"));
+    .assert_eq(&outputs.join("\n"));
     // The earlier form of explain reads OpenAPI v2 in protobuf.
     let field = "horizontalpodautoscaler.spec.minReplicas";
     let explain = format!("explain {field} --output=plaintext-openapiv2");

@@ -26,15 +26,15 @@ fn deployment(name: &str) -> Value {
 #[tokio::test]
 async fn refusals_use_the_words_of_kubernetes() {
     let api = Api::new().await;
-    let mut said = Vec::new();
-    said.push(api.get(&format!("{MAPS}/none")).await.refused(404));
-    said.push(
+    let mut refusals = Vec::new();
+    refusals.push(api.get(&format!("{MAPS}/none")).await.refused(404));
+    refusals.push(
         api.get("/apis/apps/v1/namespaces/default/deployments/none")
             .await
             .refused(404),
     );
-    said.push(api.get("/apis/apps/v1/things").await.refused(404));
-    said.push(
+    refusals.push(api.get("/apis/apps/v1/things").await.refused(404));
+    refusals.push(
         api.post(
             "/api/v1/namespaces/none/configmaps",
             config_map("a", json!({})),
@@ -43,17 +43,17 @@ async fn refusals_use_the_words_of_kubernetes() {
         .refused(404),
     );
     api.post(MAPS, config_map("a", json!({}))).await.ok();
-    said.push(
+    refusals.push(
         api.post(MAPS, config_map("a", json!({})))
             .await
             .refused(409),
     );
-    said.push(
+    refusals.push(
         api.post(MAPS, config_map("A_b", json!({})))
             .await
             .refused(422),
     );
-    said.push(
+    refusals.push(
         api.post(
             MAPS,
             json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {}}),
@@ -61,7 +61,7 @@ async fn refusals_use_the_words_of_kubernetes() {
         .await
         .refused(422),
     );
-    said.push(
+    refusals.push(
         api.post(
             MAPS,
             json!({"apiVersion": "v2", "kind": "ConfigMap", "metadata": {"name": "b"}}),
@@ -69,7 +69,7 @@ async fn refusals_use_the_words_of_kubernetes() {
         .await
         .refused(400),
     );
-    said.push(
+    refusals.push(
         api.post(
             MAPS,
             json!({"metadata": {"name": "b", "namespace": "other"}}),
@@ -77,7 +77,7 @@ async fn refusals_use_the_words_of_kubernetes() {
         .await
         .refused(400),
     );
-    said.push(
+    refusals.push(
         api.post(
             MAPS,
             json!({"metadata": {"name": "b", "resourceVersion": "1"}}),
@@ -85,12 +85,12 @@ async fn refusals_use_the_words_of_kubernetes() {
         .await
         .refused(500),
     );
-    said.push(
+    refusals.push(
         api.put(&format!("{MAPS}/b"), config_map("b", json!({})))
             .await
             .refused(404),
     );
-    said.push(
+    refusals.push(
         api.put(
             &format!("{MAPS}/a"),
             json!({"metadata": {"name": "a", "resourceVersion": "1"}}),
@@ -98,7 +98,7 @@ async fn refusals_use_the_words_of_kubernetes() {
         .await
         .refused(409),
     );
-    said.push(
+    refusals.push(
         api.request(
             "PATCH",
             &format!("{MAPS}/a"),
@@ -108,28 +108,28 @@ async fn refusals_use_the_words_of_kubernetes() {
         .await
         .refused(415),
     );
-    said.push(
+    refusals.push(
         api.get(&format!("{MAPS}?labelSelector=a%20b"))
             .await
             .refused(400),
     );
-    said.push(
+    refusals.push(
         api.request("POST", MAPS, &[], vec![b' '; (3 << 20) + 1])
             .await
             .refused(413),
     );
-    said.push(
+    refusals.push(
         api.get(&format!("{MAPS}?x={}", "y".repeat(20_000)))
             .await
             .refused(414),
     );
-    said.push(api.delete("/api/v1/configmaps").await.refused(405));
-    said.push(
+    refusals.push(api.delete("/api/v1/configmaps").await.refused(405));
+    refusals.push(
         api.request("GET", MAPS, &[("accept", "application/cbor")], "")
             .await
             .refused(406),
     );
-    said.push(api.post(MAPS, Value::Null).await.refused(400));
+    refusals.push(api.post(MAPS, Value::Null).await.refused(400));
     expect![[r#"
         NotFound: configmaps "none" not found
         NotFound: deployments.apps "none" not found
@@ -152,7 +152,7 @@ async fn refusals_use_the_words_of_kubernetes() {
 
         Available representations: application/json, application/yaml, application/vnd.kubernetes.protobuf
         BadRequest: the object provided is unrecognized (must be of type ConfigMap): couldn't get version/kind; json parse error: json: cannot unmarshal null into Go value of type struct { APIVersion string "json:\"apiVersion,omitempty\""; Kind string "json:\"kind,omitempty\"" } (6e756c6c)"#]]
-    .assert_eq(&said.join("\n"));
+    .assert_eq(&refusals.join("\n"));
 }
 
 #[tokio::test]
@@ -687,7 +687,7 @@ async fn rights_are_answered() {
 }
 
 #[tokio::test]
-async fn a_user_is_told_who_it_is() {
+async fn a_user_can_look_up_its_identity() {
     let api = Api::new().await;
     let review = json!({"kind": "SelfSubjectReview", "apiVersion": "authentication.k8s.io/v1"});
     let path = "/apis/authentication.k8s.io/v1/selfsubjectreviews";

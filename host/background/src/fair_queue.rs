@@ -226,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn what_ends_sooner_goes_first_and_starves_nobody() {
+    fn shorter_work_goes_first_without_starvation() {
         let queue = FairQueue::new(1);
         let mut held = queue.try_take(0);
         let mut long = Box::pin(queue.take(1, Duration::from_secs(1)));

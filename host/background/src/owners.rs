@@ -171,8 +171,8 @@ mod tests {
     }
 
     #[test]
-    fn a_group_that_was_away_has_saved_nothing_up() {
-        let (busy, away) = (owner(1, 1, 1), owner(2, 2, 1));
+    fn an_idle_group_accumulates_no_credit() {
+        let (busy, idle) = (owner(1, 1, 1), owner(2, 2, 1));
         let mut order = Owners::default();
         for _ in 0..100 {
             order.begin(busy);
@@ -180,8 +180,8 @@ mod tests {
         }
         let mut turns = [0; 2];
         for _ in 0..100 {
-            let is_busy = order.rank(busy) < order.rank(away);
-            let next = if is_busy { busy } else { away };
+            let is_busy = order.rank(busy) < order.rank(idle);
+            let next = if is_busy { busy } else { idle };
             order.begin(next);
             order.end(next, Duration::from_millis(1));
             turns[usize::from(is_busy)] += 1;

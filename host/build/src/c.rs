@@ -253,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_missing_is_said() {
+    fn missing_parts_are_reported() {
         check(
             &["README.md"],
             expect!["FOLDER/module.toml: no .c source file found in this folder or in src"],

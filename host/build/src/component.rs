@@ -123,7 +123,8 @@ impl Metadata {
     /// # Errors
     /// Fails if the input is not a component, or a value is invalid as metadata.
     pub fn embed(&self, component: &[u8]) -> Result<Vec<u8>, String> {
-        let said = |error: &dyn std::fmt::Display| format!("cannot write its metadata: {error:#}");
+        let describe =
+            |error: &dyn std::fmt::Display| format!("cannot write its metadata: {error:#}");
         let mut add = AddMetadata::default();
         add.name = AddMetadataField::Set(self.name.clone());
         add.language = vec![self.language.clone()];
@@ -139,10 +140,10 @@ impl Metadata {
             add.revision = AddMetadataField::Set(Revision::new(revision.clone()));
         }
         if let Some(source) = &self.source {
-            let source = Source::new(source).map_err(|error| said(&error))?;
+            let source = Source::new(source).map_err(|error| describe(&error))?;
             add.source = AddMetadataField::Set(source);
         }
-        add.to_wasm(component).map_err(|error| said(&error))
+        add.to_wasm(component).map_err(|error| describe(&error))
     }
 }
 

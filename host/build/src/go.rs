@@ -101,8 +101,8 @@ pub(crate) fn build(workshop: &mut Workshop<'_>) -> Result<Compiled, BuildError>
     workshop.step(&version);
     let mut describe = Command::new(&go);
     describe.args(["mod", "edit", "-json"]).current_dir(&folder);
-    let said = workshop.run(&mut describe)?;
-    let manifest: Manifest = serde_json::from_str(&said)
+    let stdout = workshop.run(&mut describe)?;
+    let manifest: Manifest = serde_json::from_str(&stdout)
         .map_err(|error| BuildError::manifest(folder.join("go.mod"), error))?;
     let path = manifest.module.path;
     let name = name_of(&path).to_owned();

@@ -56,7 +56,7 @@ pub enum Progress<'p> {
     /// A build step starts.
     Step(&'p str),
     /// A line that a compiler has written.
-    Said(&'p str),
+    Output(&'p str),
 }
 
 /// A module that was built.
@@ -162,13 +162,13 @@ impl Workshop<'_> {
     }
 
     pub(crate) fn report_line(&mut self, line: &str) {
-        (self.progress)(Progress::Said(line));
+        (self.progress)(Progress::Output(line));
     }
 
     /// Runs a program, and reports its messages as progress.
     pub(crate) fn run(&mut self, command: &mut Command) -> Result<String, BuildError> {
         let progress = &mut *self.progress;
-        tool::run(command, &mut |line| progress(Progress::Said(line)))
+        tool::run(command, &mut |line| progress(Progress::Output(line)))
     }
 
     /// Reads a TOML manifest.

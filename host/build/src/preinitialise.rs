@@ -329,7 +329,7 @@ mod tests {
     }
 
     #[test]
-    fn what_it_writes_is_told_also_when_it_fails() {
+    fn output_is_reported_even_on_failure() {
         let failing = core(
             r#"(data (i32.const 8) "\10\00\00\00\05\00\00\00sorry")
             (func (export "_initialize")

@@ -53,8 +53,8 @@ pub(crate) fn build(workshop: &mut Workshop<'_>) -> Result<Compiled, BuildError>
         "--lib",
         "--message-format=json-render-diagnostics",
     ]);
-    let said = workshop.run(&mut command)?;
-    let messages = said
+    let stdout = workshop.run(&mut command)?;
+    let messages = stdout
         .lines()
         .filter_map(|line| serde_json::from_str(line).ok());
     let own = messages.filter(|message: &Message| {

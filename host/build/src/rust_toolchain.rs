@@ -58,8 +58,8 @@ impl Toolchain {
             Kind::Ordinary => rustc(),
             Kind::Debian => DEBIAN_RUSTC.into(),
         };
-        let said = answer(rustc, &["--version"], folder)?;
-        let version = version_of(&said)?.to_owned();
+        let output = answer(rustc, &["--version"], folder)?;
+        let version = version_of(&output)?.to_owned();
         Some(Self { kind, version })
     }
 
@@ -137,8 +137,9 @@ fn missing(rustc: &str, is_there: bool) -> BuildError {
 }
 
 /// Extracts `1.95.0` from `rustc 1.95.0 (59807616e 2026-04-14)`.
-fn version_of(said: &str) -> Option<&str> {
-    said.split_whitespace()
+fn version_of(output: &str) -> Option<&str> {
+    output
+        .split_whitespace()
         .nth(1)
         .filter(|version| version.starts_with(|c: char| c.is_ascii_digit()))
 }

@@ -249,7 +249,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_crate_says_itself_what_it_inherited() {
+    fn a_crate_declares_inherited_settings_itself() {
         let sdk = Sdks::get("rust/Cargo.toml").unwrap();
         let text = standalone(&sdk.data);
         assert!(!text.contains("workspace"), "{text}");

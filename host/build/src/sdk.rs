@@ -48,7 +48,7 @@ pub(crate) fn of_packages(manifests: impl IntoIterator<Item = PathBuf>) -> Strin
 
 /// Returns the quoted version from the first of these files that has a line starting with `mark`.
 pub(crate) fn of_sources(files: impl IntoIterator<Item = PathBuf>, mark: &str) -> String {
-    let said = files.into_iter().find_map(|path| {
+    let declared = files.into_iter().find_map(|path| {
         let text = fs::read_to_string(path).ok()?;
         let line = text.lines().find_map(|line| line.strip_prefix(mark))?;
         let mut parts = line.split('"');
@@ -56,7 +56,7 @@ pub(crate) fn of_sources(files: impl IntoIterator<Item = PathBuf>, mark: &str) -
         parts.next()?;
         Some(version.to_owned())
     });
-    said.unwrap_or_default()
+    declared.unwrap_or_default()
 }
 
 #[cfg(test)]
@@ -64,7 +64,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_sdk_says_its_version() {
+    fn an_sdk_declares_its_version() {
         let folder = tempfile::tempdir().unwrap();
         let file = |name: &str, text: &str| {
             let path = folder.path().join(name);

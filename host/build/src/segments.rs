@@ -147,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_far_away_or_comes_before_stays_apart() {
+    fn distant_or_earlier_segments_are_not_merged() {
         check(
             r#"(data (i32.const 8) "a") (data (i32.const 4106) "b") (data (i32.const 0) "c") (data "passive")"#,
             expect![[r#"

@@ -14,7 +14,7 @@ use crate::language::Language;
 const MAX_OUTPUT: usize = 1 << 20;
 
 /// A callback that receives progress line by line.
-pub(crate) type Say<'s> = dyn FnMut(&str) + 's;
+pub(crate) type OnLine<'s> = dyn FnMut(&str) + 's;
 
 /// Returns the first of these programs that exists, either at the given path or on the PATH.
 pub(crate) fn find(candidates: &[PathBuf]) -> Option<PathBuf> {
@@ -52,7 +52,7 @@ pub(crate) fn need(
 ///
 /// # Errors
 /// Fails if the command cannot be run, or exits with an error.
-pub(crate) fn run(command: &mut Command, say: &mut Say<'_>) -> Result<String, BuildError> {
+pub(crate) fn run(command: &mut Command, on_line: &mut OnLine<'_>) -> Result<String, BuildError> {
     let shown = shown(command);
     command
         .stdin(Stdio::null())
@@ -61,17 +61,17 @@ pub(crate) fn run(command: &mut Command, say: &mut Say<'_>) -> Result<String, Bu
     let mut child = command
         .spawn()
         .map_err(BuildError::file("run", command.get_program()))?;
-    let said = child.stdout.take().map(|stdout| {
+    let captured = child.stdout.take().map(|stdout| {
         thread::spawn(move || {
-            let mut said = String::new();
+            let mut captured = String::new();
             let mut stdout = BufReader::new(stdout);
-            let _ = stdout.read_to_string(&mut said);
-            said
+            let _ = stdout.read_to_string(&mut captured);
+            captured
         })
     });
     let mut output = String::new();
     if let Some(stderr) = child.stderr.take() {
-        let (lines, told) = mpsc::sync_channel(64);
+        let (lines, receiver) = mpsc::sync_channel(64);
         thread::spawn(move || {
             for line in BufReader::new(stderr).split(b'\n').map_while(Result::ok) {
                 let line = String::from_utf8_lossy(&line).trim_end().to_owned();
@@ -80,8 +80,8 @@ pub(crate) fn run(command: &mut Command, say: &mut Say<'_>) -> Result<String, Bu
                 }
             }
         });
-        for line in told {
-            say(&line);
+        for line in receiver {
+            on_line(&line);
             if output.len() < MAX_OUTPUT {
                 output.push_str(&line);
                 output.push('\n');
@@ -91,14 +91,16 @@ pub(crate) fn run(command: &mut Command, say: &mut Say<'_>) -> Result<String, Bu
     let status = child
         .wait()
         .map_err(BuildError::file("run", command.get_program()))?;
-    let said = said.and_then(|said| said.join().ok()).unwrap_or_default();
+    let captured = captured
+        .and_then(|captured| captured.join().ok())
+        .unwrap_or_default();
     if status.success() {
-        return Ok(said);
+        return Ok(captured);
     }
     // Some compilers report errors on standard output.
     if output.trim().is_empty() {
-        said.lines().for_each(&mut *say);
-        output.clone_from(&said);
+        captured.lines().for_each(&mut *on_line);
+        output.clone_from(&captured);
     }
     Err(BuildError::Failed {
         command: shown,
@@ -122,12 +124,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_a_compiler_writes_is_told_and_kept() {
-        let mut told = Vec::new();
+    fn compiler_output_is_reported_and_kept() {
+        let mut lines = Vec::new();
         let mut command = Command::new("sh");
         command.args(["-c", "echo out; echo 'a.c:1: no' >&2; exit 3"]);
-        let error = run(&mut command, &mut |line| told.push(line.to_owned())).unwrap_err();
-        assert_eq!(told, ["a.c:1: no"]);
+        let error = run(&mut command, &mut |line| lines.push(line.to_owned())).unwrap_err();
+        assert_eq!(lines, ["a.c:1: no"]);
         expect!["`sh -c echo out; echo 'a.c:1: no' >&2; exit 3` failed (exit status: 3)"]
             .assert_eq(&error.to_string());
         let BuildError::Failed { output, .. } = error else {

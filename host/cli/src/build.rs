@@ -79,7 +79,7 @@ pub(super) fn work_folder() -> PathBuf {
 pub(super) fn shown(progress: Progress<'_>) {
     match progress {
         Progress::Step(step) => anstream::eprintln!("{FAINT}…{FAINT:#} {step}"),
-        Progress::Said(line) => anstream::eprintln!("  {line}"),
+        Progress::Output(line) => anstream::eprintln!("  {line}"),
     }
 }
 

@@ -28,14 +28,14 @@ pub fn inspect(file: &Path) -> anyhow::Result<ExitCode> {
         revision,
         made_with,
     } = metadata::of(&bytes);
-    let said = [
+    let fields = [
         ("name   ", name),
         ("version", version),
         ("source ", revision),
     ];
-    for (title, said) in said {
-        if let Some(said) = said {
-            anstream::println!("{FAINT}{title}{FAINT:#} {said}");
+    for (title, field) in fields {
+        if let Some(field) = field {
+            anstream::println!("{FAINT}{title}{FAINT:#} {field}");
         }
     }
     if !made_with.is_empty() {

@@ -318,7 +318,7 @@ mod tests {
     use super::holds;
 
     #[test]
-    fn a_live_definition_may_say_more_and_nothing_else() {
+    fn a_live_definition_may_only_add_fields() {
         let wanted = json!({"a": 1.0, "b": [{"c": "x"}], "d": null});
         for (live, expected) in [
             (

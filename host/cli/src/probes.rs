@@ -12,7 +12,7 @@ use configurator_host::metrics::Metrics;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-/// Serves the endpoints at this address until `stop` is canceled. The `trouble` channel holds the reason why the host has not started.
+/// Serves the endpoints at this address until `stop` is canceled. `startup_error` holds the reason why the host has not started.
 /// Returns the bound address, including the actual port.
 ///
 /// # Errors
@@ -20,7 +20,7 @@ use tokio_util::sync::CancellationToken;
 pub async fn serve(
     address: SocketAddr,
     metrics: Arc<Metrics>,
-    (report, trouble): (watch::Receiver<HostReport>, watch::Receiver<Option<String>>),
+    (report, startup_error): (watch::Receiver<HostReport>, watch::Receiver<Option<String>>),
     stop: CancellationToken,
 ) -> anyhow::Result<SocketAddr> {
     let listener = tokio::net::TcpListener::bind(address)
@@ -33,7 +33,7 @@ pub async fn serve(
     let at = listener.local_addr()?;
     let ready = move || {
         let report = report.borrow().clone();
-        let trouble = trouble.borrow().clone();
+        let startup_error = startup_error.borrow().clone();
         async move {
             let waiting: Vec<&str> = report
                 .reconcilers
@@ -46,7 +46,7 @@ pub async fn serve(
             } else {
                 let text = format!(
                     "not ready: waiting for {}\n",
-                    match trouble.or(report.watch_error) {
+                    match startup_error.or(report.watch_error) {
                         Some(error) => format!("the cluster: {error}"),
                         None if waiting.is_empty() => "the first listing".into(),
                         None => waiting.join(", "),

@@ -172,11 +172,11 @@ fn about(bytes: &[u8], file: &Path) -> anyhow::Result<About> {
         ..GuestOptions::default()
     })?;
     let module = guest.load_blocking(bytes, &file.display().to_string())?;
-    let said = metadata::of(bytes);
+    let declared = metadata::of(bytes);
     Ok(About {
-        name: said.name,
-        version: said.version,
-        revision: said.revision,
+        name: declared.name,
+        version: declared.version,
+        revision: declared.revision,
         created: Timestamp::now().to_string(),
         imports: module.imports().to_vec(),
         exports: vec![format!(

@@ -155,9 +155,9 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
         None => host.build()?,
     };
     let mut report = host.report();
-    let (trouble, troubles) = watch::channel(None);
+    let (startup_error, error_receiver) = watch::channel(None);
     if let Some(address) = settings.metrics_listen {
-        let reports = (host.report(), troubles);
+        let reports = (host.report(), error_receiver);
         let at = probes::serve(address, host.metrics(), reports, stop.clone()).await?;
         if is_person {
             anstream::println!(
@@ -167,7 +167,7 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
     }
     let mut signals = StopSignals::listen()?;
     tokio::select! {
-        defined = define(&client, awaited.as_deref(), &trouble) => defined?,
+        defined = define(&client, awaited.as_deref(), &startup_error) => defined?,
         () = signals.next() => {
             stop.cancel();
             return Ok(ExitCode::SUCCESS);
@@ -262,22 +262,22 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
 async fn define(
     client: &Client,
     awaited: Option<&str>,
-    trouble: &watch::Sender<Option<String>>,
+    startup_error: &watch::Sender<Option<String>>,
 ) -> anyhow::Result<()> {
     let mut wait = FIRST_WAIT;
     loop {
         let Err(error) = manifests::apply_crds(&cluster::with_retries(client)).await else {
-            trouble.send_replace(None);
+            startup_error.send_replace(None);
             return Ok(());
         };
         let Some(url) = awaited.filter(|_| manifests::is_transient(&error)) else {
             return Err(error);
         };
         let error = format!("{url}: {}", objects::explained(error.as_ref()));
-        if trouble.borrow().as_ref() != Some(&error) {
+        if startup_error.borrow().as_ref() != Some(&error) {
             tracing::warn!(error, "the cluster is not available yet; retrying");
         }
-        trouble.send_replace(Some(error));
+        startup_error.send_replace(Some(error));
         tokio::time::sleep(wait).await;
         wait = (wait * 2).min(MAX_WAIT);
     }

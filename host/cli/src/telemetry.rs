@@ -113,7 +113,7 @@ fn exporter(endpoint: &str) -> anyhow::Result<SdkTracerProvider> {
     let exporter = Collector {
         exporter,
         endpoint: endpoint.to_owned(),
-        is_away: AtomicBool::new(false),
+        is_unavailable: AtomicBool::new(false),
     };
     let resource = Resource::builder()
         .with_service_name("configurator")
@@ -129,18 +129,20 @@ fn exporter(endpoint: &str) -> anyhow::Result<SdkTracerProvider> {
 struct Collector {
     exporter: opentelemetry_otlp::SpanExporter,
     endpoint: String,
-    is_away: AtomicBool,
+    is_unavailable: AtomicBool,
 }
 
 impl SpanExporter for Collector {
     async fn export(&self, batch: Vec<SpanData>) -> OTelSdkResult {
         let sent = self.exporter.export(batch).await;
-        let was_away = self.is_away.swap(sent.is_err(), Ordering::Relaxed);
+        let was_unavailable = self.is_unavailable.swap(sent.is_err(), Ordering::Relaxed);
         match &sent {
-            Err(error) if !was_away => {
+            Err(error) if !was_unavailable => {
                 tracing::warn!(%error, "traces cannot be sent to {}; they are dropped", self.endpoint);
             }
-            Ok(()) if was_away => tracing::warn!("traces are sent to {} again", self.endpoint),
+            Ok(()) if was_unavailable => {
+                tracing::warn!("traces are sent to {} again", self.endpoint)
+            }
             _ => {}
         }
         sent

@@ -5,14 +5,14 @@
 use std::process::Command;
 
 #[test]
-fn it_says_which_version_it_is() {
+fn the_program_prints_its_version() {
     let program = Command::new(env!("CARGO_BIN_EXE_configurator"))
         .arg("--version")
         .output()
         .unwrap();
-    let said = String::from_utf8(program.stdout).unwrap();
+    let printed = String::from_utf8(program.stdout).unwrap();
     assert_eq!(
-        said,
+        printed,
         format!("configurator {}\n", env!("CARGO_PKG_VERSION"))
     );
 }

@@ -207,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn text_survives_as_it_came() {
+    fn text_is_preserved_unchanged() {
         check(
             r#"{"b": 9007199254740993, "a": 1.10, "b": 2}"#,
             expect![[r#"{"b": 9007199254740993, "a": 1.10, "b": 2}"#]],

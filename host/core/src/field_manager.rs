@@ -101,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn managers_tell_scopes_and_purposes_apart() {
+    fn managers_distinguish_scopes_and_purposes() {
         let (team, cluster) = (key("team-a", "status"), key("", "team-a"));
         assert_eq!(of_requests(&team), "cfgr/team-a/status");
         assert_eq!(of_status(&cluster), "ccfgr/team-a/status");

@@ -216,9 +216,9 @@ impl Parking {
         {
             return false;
         }
-        let wishes = alike.iter().filter_map(|one| one.retry_after);
-        let wish = wishes.max().unwrap_or_default().min(max_retry_after);
-        health.probe = Some(now.after(wait.max(wish)));
+        let delays = alike.iter().filter_map(|one| one.retry_after);
+        let requested = delays.max().unwrap_or_default().min(max_retry_after);
+        health.probe = Some(now.after(wait.max(requested)));
         // Ignore any probe in flight, because it started before these refusals were known.
         health.is_probing = false;
         health.unavailable = Some(Unavailable::Refusing);
@@ -285,7 +285,7 @@ impl Parking {
                 was_unavailable
             }
             Err(retry_after) => {
-                let wait = retry_after.map_or(wait, |wish| wish.min(max_retry_after));
+                let wait = retry_after.map_or(wait, |requested| requested.min(max_retry_after));
                 health.probe = Some(now.after(wait));
                 health.unavailable.replace(Unavailable::Down) != Some(Unavailable::Down)
             }

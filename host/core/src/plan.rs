@@ -377,11 +377,11 @@ impl Failure {
     /// delay is capped.
     #[must_use]
     pub fn retry_after(&self, policy: &RetryPolicy) -> Option<Duration> {
-        let wish = self.fault.retry_after?;
+        let requested = self.fault.retry_after?;
         let is_of_handler = self.request_name.is_empty() && self.is_of_module;
         Some(match is_of_handler {
-            true => wish,
-            false => wish.min(policy.max_retry_after),
+            true => requested,
+            false => requested.min(policy.max_retry_after),
         })
     }
 
@@ -412,8 +412,8 @@ pub fn conclude(
     let mut charged: BTreeMap<ObjectRef, Failure> = BTreeMap::new();
     for (step, result) in plan.steps.iter().zip(&results) {
         let Some(fault) = &result.error else { continue };
-        let is_seen_by_nobody = step.on_error == OnError::CatchError && is_last;
-        let counts = is_uncaught(step, result) || is_seen_by_nobody;
+        let is_unobserved = step.on_error == OnError::CatchError && is_last;
+        let counts = is_uncaught(step, result) || is_unobserved;
         if !counts || fault.kind == FaultKind::NotSent {
             continue;
         }

@@ -154,20 +154,20 @@ enum AwaitedObjects {
     None,
     /// Members of the run's set. [`Queue::on_members`] resumes the run.
     Members,
-    /// Objects that the run polls. `in_vain` is true if polling has shown no progress for a while.
+    /// Objects that the run polls. `is_stalled` is true if polling has shown no progress for a while.
     Polled {
-        in_vain: bool,
+        is_stalled: bool,
     },
 }
 
 impl<R> PausedRun<R> {
     /// Returns whether only an external change can let the run progress.
     fn is_settled(&self) -> bool {
-        self.reads_in_vain() || self.awaits == AwaitedObjects::Members && self.timer.is_none()
+        self.has_stalled_poll() || self.awaits == AwaitedObjects::Members && self.timer.is_none()
     }
 
-    const fn reads_in_vain(&self) -> bool {
-        matches!(self.awaits, AwaitedObjects::Polled { in_vain: true })
+    const fn has_stalled_poll(&self) -> bool {
+        matches!(self.awaits, AwaitedObjects::Polled { is_stalled: true })
     }
 }
 
@@ -198,7 +198,7 @@ pub struct Queue<R> {
     is_listed: bool,
     unsettled: BTreeSet<ObjectRef>,
     is_bootstrapped: bool,
-    bootstrap_given_up: usize,
+    bootstrap_failures: usize,
     is_draining: bool,
     pace: Option<Arc<dyn Pace>>,
     /// The reserved start time of the next run, if any.
@@ -229,7 +229,7 @@ impl<R> Queue<R> {
             is_listed: false,
             unsettled: BTreeSet::new(),
             is_bootstrapped: false,
-            bootstrap_given_up: 0,
+            bootstrap_failures: 0,
             is_draining: false,
             pace: None,
             reserved_start: None,
@@ -258,8 +258,8 @@ impl<R> Queue<R> {
 
     /// Returns whether any run has polled its objects without progress so often that it has reached the longest polling interval.
     #[must_use]
-    pub fn reads_in_vain(&self) -> bool {
-        self.paused.values().any(PausedRun::reads_in_vain)
+    pub fn has_stalled_poll(&self) -> bool {
+        self.paused.values().any(PausedRun::has_stalled_poll)
     }
 
     /// Returns whether no run is in progress.
@@ -380,7 +380,10 @@ impl<R> Queue<R> {
                 self.abandon(key, now);
             }
             Work::Delayed(_) => {
-                let is_retried = slot.live.as_ref().is_some_and(|live| !live.vain.is_empty());
+                let is_retried = slot
+                    .live
+                    .as_ref()
+                    .is_some_and(|live| !live.retry_state.is_empty());
                 let is_spaced = slot
                     .live
                     .as_ref()
@@ -430,15 +433,15 @@ impl<R> Queue<R> {
         if self.is_listed && !self.is_bootstrapped && self.unsettled.is_empty() {
             self.is_bootstrapped = true;
             self.actions.push(Action::Bootstrapped {
-                given_up: self.bootstrap_given_up,
+                given_up: self.bootstrap_failures,
             });
         }
         std::mem::take(&mut self.actions)
     }
 
-    fn settle(&mut self, key: &ObjectRef, given_up: bool) {
-        if self.unsettled.remove(key) && given_up {
-            self.bootstrap_given_up += 1;
+    fn settle(&mut self, key: &ObjectRef, has_failed: bool) {
+        if self.unsettled.remove(key) && has_failed {
+            self.bootstrap_failures += 1;
         }
     }
 
@@ -447,7 +450,7 @@ impl<R> Queue<R> {
             slot.live.is_none()
                 && slot.gone.is_empty()
                 && slot.work == Work::Idle
-                && !slot.is_given_up
+                && !slot.is_failed
         }) {
             self.slots.remove(key);
         }

@@ -55,11 +55,11 @@ pub struct Verdict {
 /// requested replaces the backoff. After a refusal, the longer of the two applies, because refusals are retried without limit.
 #[must_use]
 pub fn decide(failure: Failure, tries: Tries, policy: &RetryPolicy, jitter: u64) -> Verdict {
-    let wish = failure.retry_after(policy);
+    let requested = failure.retry_after(policy);
     if failure.reaction == Reaction::Park {
         let refusals = tries.refusals.saturating_add(1);
         let own = policy.delay(refusals, jitter);
-        let after = wish.map_or(own, |wish| wish.max(own));
+        let after = requested.map_or(own, |requested| requested.max(own));
         return Verdict {
             decision: Decision::Park { after },
             failure,
@@ -67,7 +67,7 @@ pub fn decide(failure: Failure, tries: Tries, policy: &RetryPolicy, jitter: u64)
         };
     }
     let failures = tries.failures.saturating_add(1);
-    let after = wish.unwrap_or_else(|| policy.delay(failures, jitter));
+    let after = requested.unwrap_or_else(|| policy.delay(failures, jitter));
     let is_exhausted = failures >= policy.max_attempts;
     let decision = match failure.reaction {
         Reaction::Resend if !is_exhausted => Decision::Resend { after },

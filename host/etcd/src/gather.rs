@@ -290,7 +290,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_nobody_waits_for_is_not_sent() {
+    async fn an_abandoned_request_is_not_sent() {
         let server = Server::new(0);
         let [first, second, third] = server.waiting([0, 2, 4]).await;
         drop(third);

@@ -413,7 +413,7 @@ mod tests {
     const LONG: Duration = Duration::from_secs(3600);
 
     #[tokio::test(start_paused = true)]
-    async fn a_server_that_accepts_and_says_nothing_is_unavailable() {
+    async fn a_server_that_accepts_and_never_responds_is_unavailable() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let endpoint = format!("https://{}", listener.local_addr().unwrap());
         let store = EtcdConfigStore::new(EtcdOptions {

@@ -101,13 +101,13 @@ impl Snapshot {
                     if is_dropped(layer, writes) {
                         return None;
                     }
-                    let witness = self
+                    let evidence = self
                         .stored
                         .range(layer.clone()..)
                         .map(|(key, _)| key)
                         .take_while(|key| key.starts_with(layer))
                         .find(|key| !is_deleted(key, writes));
-                    Some(match witness {
+                    Some(match evidence {
                         Some(key) => {
                             let key = format!("{prefix}{key}");
                             Compare::create_revision(key, CompareOp::Greater, 0)

@@ -122,13 +122,13 @@ impl Caller {
     pub(crate) async fn attempt(&self, work: &Work<'_>, start: Start) -> Result<CallReport, Need> {
         let is_kept = matches!(start, Start::Kept(_));
         let report = self.call(work, start).await?;
-        let is_spoilt = matches!(
+        let has_crashed = matches!(
             report.result,
             Err(CallFault::Trap { .. } | CallFault::Memory { .. } | CallFault::Stack { .. })
         );
         // State left by earlier calls must not cause a failure. A handler is a pure function, so it is safe to call it again in a new
         // instance.
-        match is_kept && is_spoilt {
+        match is_kept && has_crashed {
             true => Err(Need::New),
             false => Ok(report),
         }

@@ -113,9 +113,9 @@ mod tests {
     #[track_caller]
     fn check(text: &str, expected: &str) {
         let bytes = wat::parse_str(text).unwrap();
-        let told = super::check(&bytes, &LIMITS)
+        let actual = super::check(&bytes, &LIMITS)
             .map_or_else(|error| error.to_string(), |()| "fits".into());
-        assert_eq!(told, expected);
+        assert_eq!(actual, expected);
     }
 
     /// Returns a core module whose functions have these numbers of one-byte instructions.

@@ -459,7 +459,7 @@ fn no_more_than_ten_updaters_are_kept() {
 }
 
 #[test]
-fn malformed_configurations_say_where() {
+fn malformed_configurations_report_the_location() {
     let pod = schema("", "v1", "Pod");
     let table = [
         (

@@ -295,8 +295,8 @@ impl<'a> World<'a> {
         if self.scenario.workloads {
             self.settle_workloads(running).await?;
         }
-        let reads_in_vain = running.report.borrow().reads_in_vain();
-        if reads_in_vain {
+        let has_stalled_poll = running.report.borrow().has_stalled_poll();
+        if has_stalled_poll {
             tokio::time::sleep(LONGEST_WAIT).await;
             self.settle_once(running).await?;
         }

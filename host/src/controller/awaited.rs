@@ -101,7 +101,7 @@ impl Awaited {
             machines.insert(machine.clone());
             // The watch does not repeat earlier events, so check the version that it already reported.
             if let Some(version) = watch.version(&object.name)
-                && let Some(seen) = sought.news(version)
+                && let Some(seen) = sought.notification(version)
             {
                 self.woken.push((machine.clone(), seen));
             }
@@ -134,13 +134,13 @@ impl Awaited {
             if let Some(woken) = self.woken.pop() {
                 return Poll::Ready(woken);
             }
-            let mut is_news = false;
+            let mut has_event = false;
             for (kind, watch) in &mut self.watches {
                 let Poll::Ready(Some(event)) = Pin::new(&mut watch.events).poll_next(context)
                 else {
                     continue;
                 };
-                is_news = true;
+                has_event = true;
                 for name in watch.on(kind, event) {
                     let version = watch.version(&name).unwrap_or_default();
                     let object = kind.object(&name);
@@ -148,12 +148,13 @@ impl Awaited {
                         let all = self.machines.get(machine).into_iter().flatten();
                         // Several leaves of the machine may wait for this object, each with its own last seen version.
                         let mut its = all.filter(|sought| sought.object == object);
-                        let news = its.find_map(|sought| sought.news(version));
-                        self.woken.extend(news.map(|seen| (machine.clone(), seen)));
+                        let unseen = its.find_map(|sought| sought.notification(version));
+                        self.woken
+                            .extend(unseen.map(|seen| (machine.clone(), seen)));
                     }
                 }
             }
-            if !is_news {
+            if !has_event {
                 return Poll::Pending;
             }
         }
@@ -162,7 +163,7 @@ impl Awaited {
 
 impl Sought {
     /// Returns the notification for this version, or `None` if the machine has already seen it.
-    fn news(&self, version: &str) -> Option<Seen> {
+    fn notification(&self, version: &str) -> Option<Seen> {
         (self.seen.as_deref() != Some(version)).then(|| Seen {
             object: self.object.clone(),
             version: version.to_owned(),
@@ -208,12 +209,12 @@ impl Watch {
             }
         };
         let is_awaited = self.machines.contains_key(&name);
-        let news = is_awaited.then(|| name.clone());
+        let changed = is_awaited.then(|| name.clone());
         match version {
             Some(version) => self.versions.insert(name, version),
             None => self.versions.remove(&name),
         };
-        news.into_iter().collect()
+        changed.into_iter().collect()
     }
 }
 

@@ -142,7 +142,7 @@ pub(super) async fn stored_objects(
 ) -> Result<BTreeSet<(ObjectRef, String)>, Fault> {
     let mut stored: BTreeSet<(ObjectRef, String)> = BTreeSet::new();
     if let Some(machine) = &context.machine {
-        stored.extend(machine.store.books().objects().await?);
+        stored.extend(machine.store.records().objects().await?);
     }
     stored.extend(context.effects.objects().await?);
     Ok(stored)
@@ -160,7 +160,7 @@ async fn remove_stored(
     }
     let fences = Permit::fences_of(permit);
     if let Some(machine) = &context.machine {
-        machine.store.books().forget(uid, fences).await?;
+        machine.store.records().forget(uid, fences).await?;
     }
     context.effects.forget(uid, fences).await
 }

@@ -53,7 +53,7 @@ use crate::shards::Permit;
 use crate::watched::is_marked_cancelled;
 
 /// How long the config store may lag behind the newest state revision while steps run back to back.
-const BOOK_AFTER: Duration = Duration::from_secs(1);
+const RECORD_AFTER: Duration = Duration::from_secs(1);
 
 /// The suffix of a remedy's results key. It cannot occur in a node name.
 const REMEDY: &str = "\0";
@@ -155,7 +155,7 @@ struct MachineRun {
     is_being_deleted: bool,
     /// True if the phase's upkeep has started since the last event on the object.
     is_kept_up: bool,
-    book_due: Timestamp,
+    record_due: Timestamp,
     checkpoint: Checkpoint,
     /// Objects that changed while entries were in progress. Those entries may still start to wait for them.
     changed: Vec<Seen>,
@@ -297,7 +297,7 @@ impl MachineRun {
         let interval = mode.map_or(Duration::ZERO, |mode| mode.checkpoint_interval);
         let mut run = Self {
             checkpoint: Checkpoint::new(interval, context.clock.now()),
-            book_due: context.clock.now().after(BOOK_AFTER),
+            record_due: context.clock.now().after(RECORD_AFTER),
             context,
             machine: own.store.machine(),
             own,
@@ -409,7 +409,7 @@ impl MachineRun {
                 return Ok(());
             }
         }
-        self.try_to_book().await;
+        self.try_to_record().await;
         if self.keep_up()? {
             return Ok(());
         }

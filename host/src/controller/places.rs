@@ -49,10 +49,10 @@ type Grant = Shared<oneshot::Receiver<()>>;
 pub(crate) struct PlaceUser(Arc<Place>);
 
 /// The worker's mailbox for place events.
-pub(crate) type Lending = Mailbox<PlaceNews>;
+pub(crate) type Lending = Mailbox<PlaceEvent>;
 
 /// A change to the place of a run.
-pub(crate) enum PlaceNews {
+pub(crate) enum PlaceEvent {
     /// Other runs may use the place.
     Lent(Ticket),
     /// The run needs a place again. It continues when the sender is used or dropped.
@@ -98,7 +98,7 @@ impl Place {
         };
         if has_it && state.active == 0 && state.lenders > 0 {
             state.held = PlaceState::Lent;
-            self.lending.post(PlaceNews::Lent(self.ticket));
+            self.lending.post(PlaceEvent::Lent(self.ticket));
         }
     }
 
@@ -106,7 +106,7 @@ impl Place {
     fn take_back(&self, state: &mut State) {
         if !matches!(state.held, PlaceState::Yes) {
             state.held = PlaceState::Yes;
-            self.lending.post(PlaceNews::TakenBack(self.ticket));
+            self.lending.post(PlaceEvent::TakenBack(self.ticket));
         }
     }
 
@@ -119,7 +119,7 @@ impl Place {
                 let (grant, granted) = oneshot::channel();
                 let granted = granted.shared();
                 state.held = PlaceState::Reclaimed(granted.clone());
-                self.lending.post(PlaceNews::Reclaimed(self.ticket, grant));
+                self.lending.post(PlaceEvent::Reclaimed(self.ticket, grant));
                 Some(granted)
             }
         }
@@ -249,18 +249,18 @@ mod tests {
     }
 
     /// Returns the names of the posted events, and the grants that runs wait for. Dropping the grants lets the runs continue.
-    fn news(lending: &Lending) -> (Vec<&'static str>, Vec<oneshot::Sender<()>>) {
+    fn take_events(lending: &Lending) -> (Vec<&'static str>, Vec<oneshot::Sender<()>>) {
         let mut grants = Vec::new();
         let mut names = Vec::new();
-        for news in lending.take() {
-            names.push(match news {
-                PlaceNews::Lent(_) => "lent",
-                PlaceNews::TakenBack(_) => {
+        for event in lending.take() {
+            names.push(match event {
+                PlaceEvent::Lent(_) => "lent",
+                PlaceEvent::TakenBack(_) => {
                     // The worker does the same.
                     grants.clear();
                     "taken back"
                 }
-                PlaceNews::Reclaimed(_, grant) => {
+                PlaceEvent::Reclaimed(_, grant) => {
                     grants.push(grant);
                     "reclaimed"
                 }
@@ -273,7 +273,7 @@ mod tests {
     async fn requests_with_small_answers_keep_their_place() {
         let (place, lending) = place();
         place.enter().send(ready(()), pending()).await;
-        assert_eq!(news(&lending).0, [""; 0]);
+        assert_eq!(take_events(&lending).0, [""; 0]);
     }
 
     #[tokio::test]
@@ -283,10 +283,10 @@ mod tests {
         let answered = Notify::new();
         let mut sending = Box::pin(user.send(answered.notified(), ready(())));
         assert!(sending.as_mut().now_or_never().is_none());
-        assert_eq!(news(&lending).0, ["lent"]);
+        assert_eq!(take_events(&lending).0, ["lent"]);
         answered.notify_one();
         sending.await;
-        assert_eq!(news(&lending).0, ["taken back"]);
+        assert_eq!(take_events(&lending).0, ["taken back"]);
     }
 
     #[tokio::test]
@@ -301,7 +301,7 @@ mod tests {
                 lent = lending.next() => lent,
                 () = &mut call => panic!("it has not returned"),
             };
-            assert!(matches!(lent[..], [PlaceNews::Lent(_)]));
+            assert!(matches!(lent[..], [PlaceEvent::Lent(_)]));
             returns.notify_one();
             let is_over = call.as_mut().now_or_never().is_some();
             assert_eq!(is_over, has_reserve);
@@ -310,7 +310,7 @@ mod tests {
             } else {
                 "reclaimed"
             };
-            let (names, grants) = news(&lending);
+            let (names, grants) = take_events(&lending);
             assert_eq!(names, [expected]);
             drop(grants);
             assert!(has_reserve || call.now_or_never().is_some());
@@ -355,7 +355,7 @@ mod tests {
                 }
             }
         }
-        let (names, grants) = news(&lending);
+        let (names, grants) = take_events(&lending);
         assert_eq!(names, expected);
         let waits = waits.into_iter().enumerate();
         let mut waiting: Vec<_> = waits

@@ -38,7 +38,7 @@ use super::report::Reporter;
 use super::rights::{Reviewed, RightsReview, Verdict, wait_for_rights};
 use super::status::ObservedState;
 use super::status_reporter::{HostStatuses, StatusReporter};
-use super::sweep::{remove_records, retire_books};
+use super::sweep::{remove_records, retire_records};
 use super::worker::WorkerHandle;
 use crate::declaration::{self, FlowSet};
 use crate::events::{HostEvent, Subject};
@@ -206,12 +206,12 @@ impl Reconciler {
         let shards = self.shared.shards.as_ref();
         let mut changes = shards.map(|shards| shards.changes());
         let end = loop {
-            let news = match self.next(&mut changes).await {
-                Ok(news) => news.or_else(|| self.due()),
+            let event = match self.next(&mut changes).await {
+                Ok(event) => event.or_else(|| self.due()),
                 Err(end) => break end,
             };
-            if let Some(news) = news {
-                Box::pin(self.on(news)).await;
+            if let Some(event) = event {
+                Box::pin(self.on(event)).await;
             }
         };
         match end {
@@ -284,9 +284,9 @@ impl Reconciler {
     /// pinned and running as the canary.
     fn take_rollback_request(&mut self, resource: &resource::Configurator) -> bool {
         let asked = resource.annotations().get(ROLLBACK_ANNOTATION).cloned();
-        let is_news = asked.is_some() && asked != self.requested_rollback;
+        let is_new = asked.is_some() && asked != self.requested_rollback;
         self.requested_rollback = asked;
-        is_news && resource.metadata.deletion_timestamp.is_none()
+        is_new && resource.metadata.deletion_timestamp.is_none()
     }
 
     /// Reports the rights that the cluster denies. Once a missing right is granted, retries the objects that waited for it.
@@ -299,7 +299,7 @@ impl Reconciler {
             worker.retry();
         }
         if let Some(verdict @ Verdict::Refused { .. }) = self.rights.verdict()
-            && reviewed.is_news
+            && reviewed.has_changed
         {
             let resource = self.desired.borrow().clone();
             let (_, _, message) = verdict.condition();
@@ -322,7 +322,7 @@ impl Reconciler {
         let removing = async {
             remove_records(&self.shared, &uid).await?;
             match is_machine {
-                true => retire_books(&self.shared, &key).await,
+                true => retire_records(&self.shared, &key).await,
                 false => Ok(()),
             }
         };

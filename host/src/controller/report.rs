@@ -31,7 +31,7 @@ pub struct ReconcilerReport {
     pub is_settled: bool,
     /// True if runs have been polling for a while for objects that are still not ready. See
     /// [`LONGEST_WAIT`](configurator_core::run::LONGEST_WAIT).
-    pub reads_in_vain: bool,
+    pub has_stalled_poll: bool,
 }
 
 impl HostReport {
@@ -58,10 +58,10 @@ impl HostReport {
 
     /// Returns whether runs have been polling for a while for objects that are still not ready.
     #[must_use]
-    pub fn reads_in_vain(&self) -> bool {
+    pub fn has_stalled_poll(&self) -> bool {
         self.reconcilers
             .values()
-            .any(|reconciler| reconciler.reads_in_vain)
+            .any(|reconciler| reconciler.has_stalled_poll)
     }
 }
 
@@ -110,7 +110,7 @@ mod tests {
     const SETTLED: ReconcilerReport = ReconcilerReport {
         is_bootstrapped: true,
         is_settled: true,
-        reads_in_vain: false,
+        has_stalled_poll: false,
     };
 
     #[test]

@@ -136,7 +136,7 @@ pub struct Reviewed {
     /// True if a previously denied right is now granted.
     pub has_granted: bool,
     /// True if the verdict has changed.
-    pub is_news: bool,
+    pub has_changed: bool,
 }
 
 /// The Configurator whose rights are reviewed.
@@ -167,7 +167,7 @@ pub struct RightsReview {
     /// The time when the last review ended.
     last: Timestamp,
     /// The number of objects known to have failed permanently because of a missing right.
-    given_up: usize,
+    failed_objects: usize,
 }
 
 impl RightsReview {
@@ -186,7 +186,7 @@ impl RightsReview {
             due: None,
             is_outdated: false,
             last: Timestamp::default(),
-            given_up: 0,
+            failed_objects: 0,
         }
     }
 
@@ -199,7 +199,7 @@ impl RightsReview {
         });
         self.under_way = None;
         self.due = Some(self.clock.now());
-        self.given_up = 0;
+        self.failed_objects = 0;
     }
 
     /// Stops the reviews, because the Configurator no longer runs.
@@ -225,8 +225,8 @@ impl RightsReview {
         let refused = || report.failures.iter().filter(|failed| is_refusal(failed));
         // A run names its own status write `status`.
         subject.writes_statuses |= refused().any(|failed| failed.request == "status");
-        let given_up = refused().count();
-        let is_more = given_up > std::mem::replace(&mut self.given_up, given_up);
+        let failed_objects = refused().count();
+        let is_more = failed_objects > std::mem::replace(&mut self.failed_objects, failed_objects);
         if is_more && let Some(due) = self.due {
             let soon = self.last.after(REFUSED_AGAIN).max(self.clock.now());
             self.due = Some(due.min(soon));
@@ -294,11 +294,11 @@ impl RightsReview {
         self.due = Some(self.last.after(wait));
         let has_granted = self.refused.iter().any(|right| !refused.contains(right));
         self.refused = refused;
-        let is_news = self.verdict.as_ref() != Some(&verdict);
+        let has_changed = self.verdict.as_ref() != Some(&verdict);
         self.verdict = Some(verdict);
         Reviewed {
             has_granted,
-            is_news,
+            has_changed,
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The config store records (the books) for the machine states of one Configurator's objects. They hold an [`Entry`] for each object, the
+//! The config store records for the machine states of one Configurator's objects. They hold an [`Entry`] for each object, the
 //! states that are too large for their object, and the trees that flows started with.
 //!
 //! The records are keyed by the Configurator's name, so that a recreated Configurator continues its machines. When a Configurator is
@@ -27,14 +27,14 @@ const STATES: &str = "states/";
 const TREES: &str = "trees/";
 const RETIRED: &str = "retired/";
 
-/// The record of one object's state. It determines which states are accepted: the recorded (booked) state, and later states that name it as
+/// The record of one object's state. It determines which states are accepted: the recorded state, and later states that name it as
 /// their base.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Entry {
     #[serde(default, skip_serializing_if = "String::is_empty")]
     namespace: String,
     name: String,
-    /// The newest booked revision.
+    /// The newest recorded revision.
     revision: u64,
     /// The seal of the state with that revision, or a random value if no state was stored yet.
     seal: String,
@@ -82,7 +82,7 @@ impl Entry {
         Self { text, ..self }
     }
 
-    /// Returns the newest booked revision, or 0 if no state was stored yet.
+    /// Returns the newest recorded revision, or 0 if no state was stored yet.
     pub(crate) const fn revision(&self) -> u64 {
         self.revision
     }
@@ -216,7 +216,7 @@ impl StateRecords {
     ///
     /// # Errors
     /// Fails if the config store cannot be written.
-    pub(crate) async fn book(
+    pub(crate) async fn record_revision(
         &self,
         uid: &str,
         known: Option<&Entry>,

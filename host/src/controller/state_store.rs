@@ -4,13 +4,14 @@
 //! `2.<revision>.<base>.<seal>.<engine>`. The revision counts the writes. The seal covers the base, the object's uid, the revision, the
 //! phase, the nodes and the engine part, so the host detects changes by other writers.
 //!
-//! A seal alone does not prevent restoring an old state, or copying a state to another Configurator. The config store therefore has an entry
-//! for each object and Configurator (`revisions/<name of the Configurator>/<uid>`). The entry holds the revision and the seal of one stored
-//! state, the *booked* state. The base of a state is the seal of the state that was booked when it was stored. The host accepts the booked
-//! state, and later states that have it as their base. A new entry starts with a random value instead of a seal, so a state of another
-//! Configurator never has a matching base. Each booking invalidates all states that were stored earlier or concurrently.
+//! A seal alone does not prevent restoring an old state, or copying a state to another Configurator. The config store therefore has an
+//! entry for each object and Configurator (`revisions/<name of the Configurator>/<uid>`). The entry holds the revision and the seal of one
+//! stored state, the *recorded* state. The base of a state is the seal of the state that was recorded when it was stored. The host accepts
+//! the recorded state, and later states that have it as their base. A new entry starts with a random value instead of a seal, so a state of
+//! another Configurator never has a matching base. Each update of the record invalidates all states that were stored earlier or
+//! concurrently.
 //!
-//! Not every step is booked. A step that must not be repeated is booked before it executes.
+//! Not every step is recorded. A step that must not be repeated is recorded before it executes.
 //!
 //! A state larger than [`MAX_IN_OBJECT`] bytes is kept in the config store, under `states/<name of the Configurator>/<uid>/<revision>`. The
 //! object or ConfigMap then holds only the phase and a memento without the engine part.
@@ -59,7 +60,7 @@ pub(crate) struct StateStore {
     kept: OnceCell<()>,
     place: StatePlace,
     configurator: ObjectRef,
-    books: StateRecords,
+    records: StateRecords,
     key: Arc<HostKey>,
 }
 
@@ -80,7 +81,7 @@ pub(crate) struct StateHandle {
     /// A memento whose write received no response.
     attempted: Option<String>,
     /// The entry in the config store.
-    booked: Option<Entry>,
+    recorded: Option<Entry>,
     /// True if the stored state is untrusted, so that no new state may use it as its base.
     needs_new_base: bool,
 }
@@ -137,7 +138,7 @@ impl StateStore {
             kept: OnceCell::new(),
             place: mode.place.clone(),
             configurator: configurator.key.clone(),
-            books: StateRecords::new(config, &configurator.key),
+            records: StateRecords::new(config, &configurator.key),
             key,
         })
     }
@@ -151,29 +152,32 @@ impl StateStore {
         let Some(object) = self.object(key, uid).await? else {
             return Ok(Found::Gone);
         };
-        let carried = self.carried(key, uid, &object).await?;
-        let booked = self.books.entry(uid).await?;
+        let stored_parts = self.read_parts(key, uid, &object).await?;
+        let recorded = self.records.entry(uid).await?;
         let mut held = Box::new(StateHandle {
             key: key.clone(),
             uid: uid.to_owned(),
             object,
-            version: carried.version.clone(),
-            revision: booked.as_ref().map_or(0, Entry::revision),
-            stored: carried.memento.clone(),
+            version: stored_parts.version.clone(),
+            revision: recorded.as_ref().map_or(0, Entry::revision),
+            stored: stored_parts.memento.clone(),
             seal: String::new(),
             attempted: None,
-            booked,
+            recorded,
             needs_new_base: false,
         });
         let untrusted = |mut held: Box<StateHandle>, why: &str| {
             held.needs_new_base = true;
             Ok(Found::Untrusted(held, why.to_owned()))
         };
-        let Some(text) = carried.memento else {
-            let is_begun = carried
+        let Some(text) = stored_parts.memento else {
+            let is_begun = stored_parts
                 .phase
                 .is_some_and(|phase| phase != self.machine().initial && !phase.is_empty());
-            return match (held.revision, is_begun || has_nodes(carried.nodes.as_ref())) {
+            return match (
+                held.revision,
+                is_begun || has_nodes(stored_parts.nodes.as_ref()),
+            ) {
                 (0, false) => Ok(Found::State(held, Box::default())),
                 (0, true) => untrusted(held, "it has a phase or nodes that no host has written"),
                 _ => untrusted(held, "its memento was removed"),
@@ -185,14 +189,14 @@ impl StateStore {
                 "its memento was not written by a host of this version",
             );
         };
-        let phase = carried.phase.unwrap_or_default();
+        let phase = stored_parts.phase.unwrap_or_default();
         let (nodes, engine) = match engine {
-            "" => match self.books.moved(uid, revision).await? {
+            "" => match self.records.moved(uid, revision).await? {
                 Some(moved) => moved,
                 None => return untrusted(held, "the config store does not have the rest of it"),
             },
             engine => (
-                carried.nodes.unwrap_or_else(|| json!({})),
+                stored_parts.nodes.unwrap_or_else(|| json!({})),
                 engine.to_owned(),
             ),
         };
@@ -217,7 +221,7 @@ impl StateStore {
         if !is_sealed {
             return untrusted(held, CHANGED);
         }
-        if let Err(why) = follows(held.booked.as_ref(), revision, base, seal) {
+        if let Err(why) = follows(held.recorded.as_ref(), revision, base, seal) {
             return untrusted(held, &why);
         }
         let machine = self.machine();
@@ -246,7 +250,7 @@ impl StateStore {
 
     /// Loads a tree of an earlier declaration. Returns `false` if the tree is missing or differs from what a host stored.
     async fn recall(&self, digest: &str) -> Result<bool, Fault> {
-        let tree = self.books.tree(digest).await?;
+        let tree = self.records.tree(digest).await?;
         let Some(tree) = tree.and_then(|tree| Node::restored(digest, &tree)) else {
             return Ok(false);
         };
@@ -261,7 +265,7 @@ impl StateStore {
         let trees = machine
             .kept()
             .map(|(_, digest, tree)| (digest, tree.to_string()));
-        self.books.keep_trees(trees, fences).await
+        self.records.keep_trees(trees, fences).await
     }
 
     /// Stores the state. On success, updates `held` to match the stored state.
@@ -286,8 +290,8 @@ impl StateStore {
             .get_or_try_init(|| self.keep_trees(fences))
             .await?;
         let (memento, bare) = Memento::of(&self.machine(), state).map_err(deep)?;
-        let base = match &held.booked {
-            Some(booked) if !held.needs_new_base => booked.clone(),
+        let base = match &held.recorded {
+            Some(recorded) if !held.needs_new_base => recorded.clone(),
             _ => self.begin(held, fences).await?,
         };
         let number = revision.to_string();
@@ -306,7 +310,7 @@ impl StateStore {
         let size = nodes_size(&memento.nodes) + memento.engine.size();
         let is_moved = size > MAX_IN_OBJECT;
         let (nodes, text) = if is_moved {
-            self.books
+            self.records
                 .move_out(&held.uid, revision, &memento, fences)
                 .await?;
             (json!({}), prefix)
@@ -316,7 +320,7 @@ impl StateStore {
         let saved = self.write(held, &memento.phase, nodes, &text).await?;
         if saved == Saved::Stored {
             if is_moved && held.revision > 0 {
-                self.books
+                self.records
                     .drop_moved(&held.uid, held.revision, fences)
                     .await;
             }
@@ -328,7 +332,7 @@ impl StateStore {
         Ok(saved)
     }
 
-    /// Stores a state whose place is the config store, and books it, all in one transaction.
+    /// Stores a state whose place is the config store, and records it, all in one transaction.
     async fn save_here(
         &self,
         held: &mut StateHandle,
@@ -338,34 +342,34 @@ impl StateStore {
         fences: &[Fence],
     ) -> Result<Saved, Fault> {
         let revision = held.revision + 1;
-        let Some(known) = &held.booked else {
+        let Some(known) = &held.recorded else {
             return Ok(Saved::Foreign);
         };
         let entry = known.follow(revision, &seal);
         let pointer = json!({"phase": memento.phase, "memento": text});
         let mut writes = vec![
-            self.books.moving(&held.uid, revision, memento),
-            self.books.pointing(&held.uid, &pointer),
+            self.records.moving(&held.uid, revision, memento),
+            self.records.pointing(&held.uid, &pointer),
         ];
         if held.revision > 0 {
-            writes.push(self.books.dropping(&held.uid, held.revision));
+            writes.push(self.records.dropping(&held.uid, held.revision));
         }
         held.attempted = Some(text.clone());
-        let booked = self
-            .books
-            .book(&held.uid, Some(known), &entry, writes, fences);
-        if !booked.await? {
+        let is_written =
+            self.records
+                .record_revision(&held.uid, Some(known), &entry, writes, fences);
+        if !is_written.await? {
             return Ok(Saved::Foreign);
         }
         held.revision = revision;
         held.seal = seal;
         held.stored = Some(text);
         held.attempted = None;
-        held.booked = Some(entry);
+        held.recorded = Some(entry);
         Ok(Saved::Stored)
     }
 
-    /// Books a new entry for a state that has no stored predecessor. From then on, the host detects a removal of the state.
+    /// Records a new entry for a state that has no stored predecessor. From then on, the host detects a removal of the state.
     async fn begin(&self, held: &mut StateHandle, fences: &[Fence]) -> Result<Entry, Fault> {
         let entry = Entry::begin(&held.key, held.revision)?;
         self.replace(held, entry.clone(), fences).await?;
@@ -373,18 +377,22 @@ impl StateStore {
         Ok(entry)
     }
 
-    /// Books the stored state.
+    /// Records the stored state.
     ///
     /// # Errors
-    /// Fails if the config store cannot be written, or if another writer has booked a state of the object.
-    pub(crate) async fn book(&self, held: &mut StateHandle, fences: &[Fence]) -> Result<(), Fault> {
-        let Some(booked) = &held.booked else {
+    /// Fails if the config store cannot be written, or if another writer has recorded a state of the object.
+    pub(crate) async fn record_revision(
+        &self,
+        held: &mut StateHandle,
+        fences: &[Fence],
+    ) -> Result<(), Fault> {
+        let Some(recorded) = &held.recorded else {
             return Ok(());
         };
-        if booked.revision() == held.revision {
+        if recorded.revision() == held.revision {
             return Ok(());
         }
-        let entry = booked.follow(held.revision, &held.seal);
+        let entry = recorded.follow(held.revision, &held.seal);
         self.replace(held, entry, fences).await
     }
 
@@ -394,24 +402,24 @@ impl StateStore {
         entry: Entry,
         fences: &[Fence],
     ) -> Result<(), Fault> {
-        let known = held.booked.as_ref();
-        let booked = self
-            .books
-            .book(&held.uid, known, &entry, Vec::new(), fences);
-        if !booked.await? {
+        let known = held.recorded.as_ref();
+        let is_written = self
+            .records
+            .record_revision(&held.uid, known, &entry, Vec::new(), fences);
+        if !is_written.await? {
             let message = format!(
                 "another writer has recorded a state of {} meanwhile; it is read again",
                 held.key
             );
             return Err(Fault::new(FaultKind::ResourceConflict, message));
         }
-        held.booked = Some(entry);
+        held.recorded = Some(entry);
         Ok(())
     }
 
     /// Returns the records in the config store.
-    pub(crate) const fn books(&self) -> &StateRecords {
-        &self.books
+    pub(crate) const fn records(&self) -> &StateRecords {
+        &self.records
     }
 
     /// Returns the current object, or `None` if it was deleted.

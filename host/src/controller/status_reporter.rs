@@ -79,7 +79,7 @@ impl StatusReporter {
     /// writes it. Otherwise always true.
     pub(super) fn is_status_writer(&self) -> bool {
         let claim = self.claim.as_ref();
-        claim.is_none_or(|claim| claim.speaks_for(&self.uid))
+        claim.is_none_or(|claim| claim.holds_shard_of(&self.uid))
     }
 
     /// Returns the status entries of the other live hosts.

@@ -163,11 +163,11 @@ impl Supervisor {
         }
         let flows = &self.flows;
         self.shared.flows.send_if_modified(|known| {
-            let is_news = known.as_deref() != Some(flows);
-            if is_news {
+            let has_changed = known.as_deref() != Some(flows);
+            if has_changed {
                 *known = Some(Arc::new(flows.clone()));
             }
-            is_news
+            has_changed
         });
     }
 
@@ -341,23 +341,23 @@ impl Supervisor {
         match self.kept.get(&key) {
             Some(kept) if kept.uid == uid => {
                 kept.hosts.send_if_modified(|known| {
-                    let is_news = *known != hosts;
-                    if is_news {
+                    let has_changed = *known != hosts;
+                    if has_changed {
                         *known = hosts;
                     }
-                    is_news
+                    has_changed
                 });
                 // Ignore changes that affect only the status, such as the host's own writes.
                 kept.desired.send_if_modified(|known| {
-                    let is_news = known.meta().generation != resource.meta().generation
+                    let has_changed = known.meta().generation != resource.meta().generation
                         || known.meta().deletion_timestamp != resource.meta().deletion_timestamp
                         || [RETRY_ANNOTATION, ROLLBACK_ANNOTATION].iter().any(|name| {
                             known.annotations().get(*name) != resource.annotations().get(*name)
                         });
-                    if is_news {
+                    if has_changed {
                         *known = resource;
                     }
-                    is_news
+                    has_changed
                 });
             }
             _ => {

@@ -1,6 +1,6 @@
 //! Removes the host's records of deleted Configurators.
 //!
-//! The ledger and the causes of HTTP requests are keyed by the Configurator's uid and are removed with it. The state records (the books) are
+//! The ledger and the causes of HTTP requests are keyed by the Configurator's uid and are removed with it. The state records are
 //! keyed by its name and outlive it, like the states in the objects. A recreated Configurator therefore continues its machines, and still
 //! rejects states older than the recorded ones. If it is not recreated in time, the state records are removed, and every state that they
 //! covered is rejected from then on.
@@ -48,7 +48,7 @@ pub(super) async fn remove_records(shared: &Shared, uid: &str) -> Result<(), Fau
 ///
 /// # Errors
 /// Fails if the config store cannot be written.
-pub(super) async fn retire_books(shared: &Shared, key: &ObjectRef) -> Result<(), Fault> {
+pub(super) async fn retire_records(shared: &Shared, key: &ObjectRef) -> Result<(), Fault> {
     retire(shared, &segment_of(key)).await
 }
 
@@ -57,11 +57,11 @@ async fn retire(shared: &Shared, owner: &str) -> Result<(), Fault> {
         return Ok(());
     };
     let fences = Permit::fences_of(permit.as_ref());
-    let books = StateRecords::of_owner(shared.config_store.clone(), owner);
+    let records = StateRecords::of_owner(shared.config_store.clone(), owner);
     let now = shared.clock.now();
-    books.retire(now, fences).await?;
+    records.retire(now, fences).await?;
     match shared.state_retention.is_zero() {
-        true => books.close(now, fences).await,
+        true => records.close(now, fences).await,
         false => Ok(()),
     }
 }
@@ -104,14 +104,14 @@ pub(super) async fn sweep(shared: Arc<Shared>, is_thorough: bool) {
                 continue;
             };
             let fences = Permit::fences_of(permit.as_ref());
-            let books = StateRecords::of_owner(shared.config_store.clone(), owner);
+            let records = StateRecords::of_owner(shared.config_store.clone(), owner);
             match (there.owners.contains(owner), retired.get(owner)) {
                 (true, None) => {}
-                (true, Some(_)) => books.resume(fences).await?,
+                (true, Some(_)) => records.resume(fences).await?,
                 (false, None) => retire(&shared, owner).await?,
                 (false, Some(since)) => {
                     if shared.clock.now() >= since.after(shared.state_retention) {
-                        books.close(*since, fences).await?;
+                        records.close(*since, fences).await?;
                     }
                 }
             }

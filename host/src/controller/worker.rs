@@ -289,8 +289,8 @@ impl Worker {
                 self.orders = orders(&self.parts);
             }
             // Report a run before it has any effect.
-            let is_news = self.has_reported_settled && !self.queue.is_quiet();
-            if is_news || now >= self.report_due {
+            let has_new_work = self.has_reported_settled && !self.queue.is_quiet();
+            if has_new_work || now >= self.report_due {
                 self.report();
                 self.report_due = now.after(REPORT_INTERVAL);
                 self.is_unreported = false;
@@ -304,8 +304,8 @@ impl Worker {
                     break;
                 }
             }
-            if let Some(news) = self.next(is_draining).await {
-                Box::pin(self.on(news)).await;
+            if let Some(event) = self.next(is_draining).await {
+                Box::pin(self.on(event)).await;
                 self.is_unreported = true;
             }
         }
@@ -366,7 +366,7 @@ impl Worker {
         let actions = match mode.map(|mode| mode.machine.has_upkeep()) {
             None | Some(true) => self.queue.renew(is_changed, now),
             Some(false) => {
-                let mut actions = self.queue.retry_given_up(now);
+                let mut actions = self.queue.retry_failed(now);
                 actions.extend(self.queue.renew_waiting(is_changed, now));
                 actions
             }

@@ -231,8 +231,8 @@ mod tests {
         let spec: ConfiguratorPolicySpec = serde_json::from_value(spec).unwrap();
         let checked =
             selector(&spec.namespace_selector).and_then(|_| Policy::check("teams", &spec));
-        let told = checked.map_or_else(|error| error.to_string(), |_| "valid".to_owned());
-        expected.assert_eq(&told);
+        let actual = checked.map_or_else(|error| error.to_string(), |_| "valid".to_owned());
+        expected.assert_eq(&actual);
     }
 
     #[test]

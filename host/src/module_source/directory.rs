@@ -162,11 +162,11 @@ mod tests {
             ..ModuleSpec::default()
         };
         let fetched = directory.fetch(&module, &ModulePolicies::default()).await;
-        let told = fetched.map_or_else(
+        let actual = fetched.map_or_else(
             |error| error.to_string(),
             |fetched| format!("{} bytes", fetched.bytes.len()),
         );
-        assert!(told.contains(expected), "{told}");
+        assert!(actual.contains(expected), "{actual}");
     }
 
     #[tokio::test]

@@ -51,7 +51,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn no_more_run_than_there_are_threads_even_if_nobody_waits_for_them() {
+    async fn the_thread_limit_holds_even_for_abandoned_work() {
         let threads = FileThreads::default();
         let (begun, began) = mpsc::channel();
         let (go_on, held) = mpsc::channel::<()>();

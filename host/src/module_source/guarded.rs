@@ -77,7 +77,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_source_that_panics_is_away() {
+    async fn a_source_that_panics_is_unavailable() {
         let source = Guarded(Arc::new(Broken));
         let module = ModuleSpec::default();
         let policies = ModulePolicies::default();

@@ -131,8 +131,8 @@ impl MachinePreview<'_> {
             Action::Enter(entry) => return self.enter(*entry).await.map(Some),
             Action::Check { token, index } => {
                 // After an active phase, a check would see the old status and restart the same work.
-                let is_so = self.results.is_empty() && self.check(token, index).await?;
-                return Ok(Some(Event::Checked { token, is_so }));
+                let passed = self.results.is_empty() && self.check(token, index).await?;
+                return Ok(Some(Event::Checked { token, passed }));
             }
             Action::Notify(Notice::PhaseEntered { from, .. }) => {
                 if let Some(tree) = self.machine.tree(&from) {

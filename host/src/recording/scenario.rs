@@ -41,7 +41,7 @@ struct World {
     /// The items already read or written. A later read of them reflects the run's own changes.
     seen: BTreeSet<String>,
     /// The number of times each request occurred, by request name and object.
-    came: BTreeMap<(String, String), u32>,
+    occurrences: BTreeMap<(String, String), u32>,
 }
 
 impl Recording {
@@ -180,10 +180,10 @@ impl World {
         if fault.is_some_and(|fault| fault.kind == FaultKind::NotSent) {
             return;
         }
-        let came = (request.name.clone(), object.to_owned());
-        let came = self.came.entry(came).or_default();
-        let after = *came;
-        *came += 1;
+        let counter_key = (request.name.clone(), object.to_owned());
+        let count = self.occurrences.entry(counter_key).or_default();
+        let after = *count;
+        *count += 1;
         if let Some(fault) = fault {
             // A missing resource is simply absent from the scenario too.
             if fault.kind == FaultKind::ResourceNotFound {
@@ -403,14 +403,14 @@ mod tests {
             error: fault,
             http_response: None,
         };
-        let away = Fault::new(FaultKind::HttpUnavailable, "away")
+        let unavailable = Fault::new(FaultKind::HttpUnavailable, "away")
             .with_status(503)
             .with_retry_after(Some(std::time::Duration::from_secs(90)));
         let mut world = World::default();
         let faults = [
             None,
             Some(Fault::new(FaultKind::NotSent, "not sent")),
-            Some(away),
+            Some(unavailable),
             Some(Fault::new(FaultKind::ResourceGeneric, "strange")),
         ];
         for fault in faults {

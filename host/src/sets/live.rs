@@ -236,10 +236,10 @@ impl LiveSet {
         let Some(object) = object else {
             self.seen.remove(key);
             let known = self.members.get_mut(key);
-            let is_news = known.observation.found != Found::Absent;
+            let has_changed = known.observation.found != Found::Absent;
             known.observation.found = Found::Absent;
-            self.completed.take_if(|_| is_news);
-            return is_news;
+            self.completed.take_if(|_| has_changed);
+            return has_changed;
         };
         let before = self.seen.get(key);
         let mut seen = Seen::of(object, before, read_for);
@@ -287,17 +287,17 @@ impl LiveSet {
             unready_since,
         };
         let found = Found::Present(Box::new(present));
-        let is_news = !is_same(&known.observation.found, &found);
-        if is_news {
+        let has_changed = !is_same(&known.observation.found, &found);
+        if has_changed {
             known.observation.rejection = None;
         }
         known.observation.found = found;
-        self.completed.take_if(|_| is_news);
+        self.completed.take_if(|_| has_changed);
         self.seen.insert(key.clone(), seen);
         if let Some(contested) = self.contested(key) {
             self.members.get_mut(key).observation.rejection = Some(contested);
         }
-        is_news
+        has_changed
     }
 
     /// Records a correction of a drifted member. Returns whether it starts a fight, after which further corrections back off.

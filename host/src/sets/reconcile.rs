@@ -119,8 +119,8 @@ impl<'a> SetRun<'a> {
         self.outcome(self.try_reconcile(owner, request, checked).await)
     }
 
-    pub(super) fn outcome(self, came: Result<SetOutcome, Fault>) -> SetOutcome {
-        came.unwrap_or_else(|fault| SetOutcome::Failed(self.failure(fault)))
+    pub(super) fn outcome(self, result: Result<SetOutcome, Fault>) -> SetOutcome {
+        result.unwrap_or_else(|fault| SetOutcome::Failed(self.failure(fault)))
     }
 
     pub(super) fn failure(self, fault: Fault) -> Failure {

@@ -87,8 +87,8 @@ pub(crate) struct WatchedKind {
 /// Collects the events of members whose set is in a run.
 #[derive(Default)]
 pub(super) struct Inbox {
-    news: Mutex<PendingEvents>,
-    told: Notify,
+    pending: Mutex<PendingEvents>,
+    notify: Notify,
 }
 
 /// The events that the run has not processed yet.
@@ -126,58 +126,58 @@ pub(crate) enum MemberObservation {
 impl Inbox {
     /// Applies the collected events, and returns whether anything changed that a plan depends on.
     pub(super) fn take_in(&self, set: &mut LiveSet, now: Timestamp) -> bool {
-        let mut news = self.news();
+        let mut pending = self.pending();
         let PendingEvents {
             members, deferred, ..
-        } = &mut *news;
+        } = &mut *pending;
         members.extend(deferred.extract_if(|key, _| !set.is_creating(key)));
-        drop(news);
+        drop(pending);
         self.take_in_new(set, now)
     }
 
     /// Works like [`take_in`](Self::take_in), but leaves the deferred events for the next plan.
     pub(super) fn take_in_new(&self, set: &mut LiveSet, now: Timestamp) -> bool {
-        let mut news = self.news();
+        let mut pending = self.pending();
         let PendingEvents {
             members,
             listings,
             deferred,
-        } = &mut *news;
+        } = &mut *pending;
         deferred.extend(members.extract_if(|key, shown| {
             matches!(shown, MemberObservation::Watched(_)) && set.is_creating(key)
         }));
         let (members, listings) = (std::mem::take(members), std::mem::take(listings));
-        drop(news);
-        let mut is_news = false;
+        drop(pending);
+        let mut has_changed = false;
         for listing in listings {
-            is_news |= listing.take_in(set, now);
+            has_changed |= listing.take_in(set, now);
         }
         for (key, shown) in members {
-            is_news |= show(set, &key, &shown, now);
+            has_changed |= show(set, &key, &shown, now);
         }
-        is_news
+        has_changed
     }
 
     /// Waits until an event arrives.
     pub(super) async fn notified(&self) {
-        self.told.notified().await;
+        self.notify.notified().await;
     }
 
     fn put(&self, key: MemberKey, shown: MemberObservation) {
-        let mut news = self.news();
-        news.deferred.remove(&key);
-        news.members.insert(key, shown);
-        drop(news);
-        self.told.notify_one();
+        let mut pending = self.pending();
+        pending.deferred.remove(&key);
+        pending.members.insert(key, shown);
+        drop(pending);
+        self.notify.notify_one();
     }
 
     fn list(&self, listing: Arc<Listing>) {
-        self.news().listings.push(listing);
-        self.told.notify_one();
+        self.pending().listings.push(listing);
+        self.notify.notify_one();
     }
 
-    fn news(&self) -> MutexGuard<'_, PendingEvents> {
-        self.news.lock().unwrap_or_else(PoisonError::into_inner)
+    fn pending(&self) -> MutexGuard<'_, PendingEvents> {
+        self.pending.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -195,11 +195,11 @@ impl Listing {
             .filter(|(key, member)| member.uid.is_some() && is_missing(key))
             .map(|(key, _)| key.clone())
             .collect();
-        let mut is_news = false;
+        let mut has_changed = false;
         for key in missing {
-            is_news |= show(set, &key, &MemberObservation::Unselected, now);
+            has_changed |= show(set, &key, &MemberObservation::Unselected, now);
         }
-        is_news
+        has_changed
     }
 }
 
@@ -342,11 +342,11 @@ impl Sets {
     pub(super) fn put(&self, mut set: Box<LiveSet>, inbox: &Inbox, now: Timestamp) -> bool {
         let mut known = self.known();
         // No event can arrive while the lock is held.
-        let is_news = inbox.take_in(&mut set, now);
+        let has_changed = inbox.take_in(&mut set, now);
         if let Some(slot) = known.sets.get_mut(&set.stored.owner.uid) {
             slot.set = Place::AtRest(set);
         }
-        is_news
+        has_changed
     }
 
     /// Forgets the set of an owner. It is read again when it is needed.
@@ -412,7 +412,7 @@ impl Sets {
         let uid = known.owners.get(id)?.clone();
         let slot = known.sets.get_mut(&uid)?;
         let is_reported = self.reports_every_change && matches!(key, MemberKey::Kubernetes { .. });
-        let is_news = match &mut slot.set {
+        let has_changed = match &mut slot.set {
             Place::InRun(inbox) => {
                 inbox.put(key, shown);
                 false
@@ -420,7 +420,7 @@ impl Sets {
             Place::AtRest(set) => show(set, &key, &shown, now),
             Place::Idle(set) => set.show(&self.hasher, &key, &shown),
         };
-        (is_news || is_reported).then(|| slot.owner.clone())
+        (has_changed || is_reported).then(|| slot.owner.clone())
     }
 
     /// Applies a watch's listing of all objects of a kind that carry the set label. Returns the owners of missing members.

@@ -298,13 +298,13 @@ impl SetRun<'_> {
             Some(conflict) => conflict.split(FIELDS_OF_OTHERS).nth(1).unwrap_or(conflict),
         };
         tracing::info!(configurator = %self.run.configurator().key, object = %owner.key, member = %key, "a member had drifted and was corrected");
-        let tell = |reason: &'static str, message: String| {
+        let emit_event = |reason: &'static str, message: String| {
             self.publisher.publish(HostEvent {
                 action: key.to_string(),
                 ..HostEvent::warning(self.subject(owner), reason, self.redactor.redact(&message))
             });
         };
-        tell(
+        emit_event(
             "DriftRepaired",
             format!("{key} was changed by others and is corrected:{conflicts}"),
         );
@@ -316,7 +316,7 @@ impl SetRun<'_> {
                 }
                 Some(_) => "have the others leave it alone, or remove the entry",
             };
-            tell(
+            emit_event(
                 "DriftContested",
                 format!(
                     "{key} is changed by others again and again, and is corrected less and less often from now on; {advice}:{conflicts}"

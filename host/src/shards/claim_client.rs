@@ -303,9 +303,9 @@ impl ClaimClient {
             let transitions = transitions.and_then(|number| u32::try_from(number).ok());
             let raise = async {
                 let store = self.store.as_ref();
-                let standing = CurrentFence::read(store, &fence_name(group, shard)).await?;
-                let fence = standing.next(self.shards.identity(), transitions.unwrap_or_default());
-                fence.raise(store, &standing).await
+                let current = CurrentFence::read(store, &fence_name(group, shard)).await?;
+                let fence = current.next(self.shards.identity(), transitions.unwrap_or_default());
+                fence.raise(store, &current).await
             };
             if !raise.await.map_err(ClaimFault::Store)? {
                 // A host of that group has raised the fence meanwhile.

@@ -93,8 +93,8 @@ impl ConfiguratorClaim {
     }
 
     /// Returns whether this host is responsible for the object or Configurator with this uid.
-    pub(crate) fn speaks_for(&self, uid: &str) -> bool {
-        self.is_held() && self.shards.speaks_for(uid)
+    pub(crate) fn holds_shard_of(&self, uid: &str) -> bool {
+        self.is_held() && self.shards.holds_shard_of(uid)
     }
 
     /// Subscribes to changes of the shards and of claims.

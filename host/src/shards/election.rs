@@ -47,7 +47,7 @@ pub(crate) struct Election {
     ending: BTreeSet<u16>,
     listing_asked: QueryMarker,
     /// The fence of each shard, as it was read before the shard was claimed.
-    standing: BTreeMap<u16, CurrentFence>,
+    previous_fences: BTreeMap<u16, CurrentFence>,
     /// The task that each shard waits for before it starts runs, such as raising its fence.
     unfenced: BTreeMap<u16, AbortHandle>,
     /// The shards whose Lease was rolled back, each with the time until which another host may still work in it. They are not released
@@ -86,7 +86,7 @@ struct Written {
     /// `None` if the Lease was deleted.
     lease: Option<api::Lease>,
     /// The previous fence, if a shard was claimed.
-    standing: Option<CurrentFence>,
+    previous_fence: Option<CurrentFence>,
 }
 
 /// The reason why a Lease was not written.
@@ -131,7 +131,7 @@ impl Election {
             under_way: FuturesUnordered::new(),
             listing: Vec::new(),
             ending: BTreeSet::new(),
-            standing: BTreeMap::new(),
+            previous_fences: BTreeMap::new(),
             unfenced: BTreeMap::new(),
             unsettled: BTreeMap::new(),
             publisher,
@@ -236,7 +236,7 @@ impl Election {
             } => match outcome {
                 Ok(Written {
                     lease: written,
-                    standing,
+                    previous_fence,
                 }) => {
                     let is_mine = written
                         .as_ref()
@@ -244,8 +244,8 @@ impl Election {
                         == Some(self.shards.identity());
                     if let (LeaseId::Shard(shard), true) = (&lease, is_mine) {
                         self.shards.note_renewal(*shard, sent);
-                        if let Some(standing) = standing {
-                            self.standing.insert(*shard, standing);
+                        if let Some(previous_fence) = previous_fence {
+                            self.previous_fences.insert(*shard, previous_fence);
                         }
                     }
                     let written = written.and_then(|written| Some(self.read(&written)?.1));
@@ -375,7 +375,7 @@ impl Election {
                 };
                 self.write(lease, async move {
                     // Read the fence before the claim. It is replaced after the claim.
-                    let standing = match fence {
+                    let previous_fence = match fence {
                         Some(fence) => {
                             let read = CurrentFence::read(store.as_ref(), &fence).await;
                             Some(read.map_err(WriteError::Store)?)
@@ -383,7 +383,7 @@ impl Election {
                         None => None,
                     };
                     let lease = if let Some(seen) = seen {
-                        let is_takeover = standing.is_some();
+                        let is_takeover = previous_fence.is_some();
                         if is_takeover && state_of(&leases.get(&name).await?) != seen {
                             return Err(WriteError::Changed);
                         }
@@ -396,7 +396,7 @@ impl Election {
                     };
                     Ok(Written {
                         lease: Some(lease),
-                        standing,
+                        previous_fence,
                     })
                 });
             }
@@ -412,7 +412,7 @@ impl Election {
                     let lease = leases.patch(&name, &params, &Patch::Merge(&body)).await?;
                     Ok(Written {
                         lease: Some(lease),
-                        standing: None,
+                        previous_fence: None,
                     })
                 });
             }
@@ -423,7 +423,7 @@ impl Election {
                     leases::delete(&leases, &name, Some(version)).await?;
                     Ok(Written {
                         lease: None,
-                        standing: None,
+                        previous_fence: None,
                     })
                 });
             }
@@ -462,12 +462,12 @@ impl Election {
         let shards = self.shards.clone();
         let store = self.store.clone();
         let clock = self.clock.clone();
-        let mut standing = self.standing.remove(&shard);
+        let mut previous_fence = self.previous_fences.remove(&shard);
         let raise = async move {
             let mut failures = 0;
             loop {
                 let raising = async {
-                    let known = match standing.take() {
+                    let known = match previous_fence.take() {
                         Some(known) => known,
                         None => {
                             let asked = Instant::now();

@@ -133,7 +133,7 @@ pub(crate) struct Elsewhere;
 
 #[derive(Debug)]
 struct Shard {
-    standing: ShardOwnership,
+    ownership: ShardOwnership,
     /// The send time of the last successful renewal, on two clocks, because one of them stops while the system is suspended.
     renewed: (Instant, Timestamp),
     fence: Fence,
@@ -171,7 +171,7 @@ impl Shards {
         let identity = format!("{}-{:08x}", sharding.host, chance >> 32);
         let now = (Instant::now(), clock.now());
         let shard = |_| Shard {
-            standing: ShardOwnership::Elsewhere,
+            ownership: ShardOwnership::Elsewhere,
             renewed: now,
             fence: Fence::default(),
             under_way: 0,
@@ -210,18 +210,18 @@ impl Shards {
     pub(crate) fn held(&self) -> BTreeSet<u16> {
         (0..)
             .zip(self.shards().iter())
-            .filter(|(_, shard)| shard.standing == ShardOwnership::Held)
+            .filter(|(_, shard)| shard.ownership == ShardOwnership::Held)
             .map(|(number, _)| number)
             .collect()
     }
 
     /// Returns whether this host holds the shard of this uid.
-    pub(crate) fn speaks_for(&self, uid: &str) -> bool {
+    pub(crate) fn holds_shard_of(&self, uid: &str) -> bool {
         let number = usize::from(self.of(uid));
         let shards = self.shards();
         shards
             .get(number)
-            .is_some_and(|shard| shard.standing == ShardOwnership::Held)
+            .is_some_and(|shard| shard.ownership == ShardOwnership::Held)
     }
 
     /// Returns the live hosts, as far as this host knows.
@@ -265,7 +265,7 @@ impl Shards {
         let shards = self.shards();
         shards
             .iter()
-            .any(|shard| shard.standing == ShardOwnership::Held)
+            .any(|shard| shard.ownership == ShardOwnership::Held)
     }
 
     /// Starts a new tenure, so that the claims of all Configurators are checked again.
@@ -331,12 +331,12 @@ impl Shards {
         let mut shards = self.shards();
         // A draining shard does not count: it may have been released, and its Lease claimed again by now.
         let is_here =
-            |shard: &Shard| shard.standing == ShardOwnership::Held && !self.left(shard).is_zero();
+            |shard: &Shard| shard.ownership == ShardOwnership::Held && !self.left(shard).is_zero();
         if !shards.iter().any(is_here) {
             self.tenure.fetch_add(1, Ordering::SeqCst);
         }
         if let Some(shard) = shards.get_mut(usize::from(number)) {
-            shard.standing = ShardOwnership::Held;
+            shard.ownership = ShardOwnership::Held;
             shard.fence = fence;
             shard.lost = CancellationToken::new();
         }
@@ -347,8 +347,8 @@ impl Shards {
     /// Marks the shard as draining, so that no new runs start.
     fn drain(&self, number: u16) {
         self.change(number, |shard| {
-            if shard.standing == ShardOwnership::Held {
-                shard.standing = ShardOwnership::Draining;
+            if shard.ownership == ShardOwnership::Held {
+                shard.ownership = ShardOwnership::Draining;
             }
         });
         self.changed.send_replace(());
@@ -358,7 +358,7 @@ impl Shards {
     /// Marks the shard as lost, and aborts its work in progress.
     fn lose(&self, number: u16) {
         self.change(number, |shard| {
-            shard.standing = ShardOwnership::Elsewhere;
+            shard.ownership = ShardOwnership::Elsewhere;
             shard.lost.cancel();
         });
         self.changed.send_replace(());
@@ -370,7 +370,7 @@ impl Shards {
         let shards = self.shards();
         shards
             .get(usize::from(number))
-            .is_none_or(|shard| shard.standing != ShardOwnership::Held && shard.under_way == 0)
+            .is_none_or(|shard| shard.ownership != ShardOwnership::Held && shard.under_way == 0)
     }
 
     /// Returns the time left on the shard's lease.

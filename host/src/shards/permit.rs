@@ -64,7 +64,7 @@ impl Claim {
         }
         let is_held = |number: &u16| {
             let shard = shards.get(usize::from(*number));
-            shard.is_some_and(|shard| shard.standing == ShardOwnership::Held)
+            shard.is_some_and(|shard| shard.ownership == ShardOwnership::Held)
         };
         if !self.numbers.iter().all(is_held) {
             return None;
@@ -152,7 +152,7 @@ impl Drop for Permit {
         for number in numbers {
             if let Some(shard) = known.get_mut(usize::from(*number)) {
                 shard.under_way = shard.under_way.saturating_sub(1);
-                is_quiet |= shard.under_way == 0 && shard.standing != ShardOwnership::Held;
+                is_quiet |= shard.under_way == 0 && shard.ownership != ShardOwnership::Held;
             }
         }
         drop(known);

@@ -156,11 +156,11 @@ impl KubernetesSink {
 
     /// Parses the error details of an unsuccessful response.
     async fn read_status(&self, body: Pieces, owner: Owner) -> StatusBody {
-        let told = self.background.run_for(body.size(), owner, move || {
+        let status_body = self.background.run_for(body.size(), owner, move || {
             let text = body.into_text().ok()?;
             serde_json::from_str(&text).ok()
         });
-        told.await.ok().flatten().unwrap_or_default()
+        status_body.await.ok().flatten().unwrap_or_default()
     }
 
     async fn ask_version(&self) -> Result<(), Fault> {
@@ -173,12 +173,13 @@ impl KubernetesSink {
         if parts.status.is_success() {
             return Ok(());
         }
-        let told = self.read_status(body, Owner::default()).await;
-        let fault = classify(WHAT, false, parts.status, &parts.headers, &told);
+        let status_body = self.read_status(body, Owner::default()).await;
+        let fault = classify(WHAT, false, parts.status, &parts.headers, &status_body);
         // A `Retry-After` on a normal request applies only to that request. On a probe, it applies to the whole server.
         let status = parts.status;
-        self.throttle
-            .note(status.as_u16(), fault.retry_after, || told.describe(status));
+        self.throttle.note(status.as_u16(), fault.retry_after, || {
+            status_body.describe(status)
+        });
         Err(fault)
     }
 }

@@ -11,7 +11,7 @@ use tokio::time::Instant;
 /// The time until which requests to a server are held back, and the reason.
 #[derive(Debug)]
 pub struct Throttle {
-    wish: Mutex<Option<RetryAfter>>,
+    pause: Mutex<Option<RetryAfter>>,
     max_wait: Duration,
 }
 
@@ -26,7 +26,7 @@ impl Throttle {
     #[must_use]
     pub const fn new(max_wait: Duration) -> Self {
         Self {
-            wish: Mutex::new(None),
+            pause: Mutex::new(None),
             max_wait,
         }
     }
@@ -38,19 +38,19 @@ impl Throttle {
             return;
         };
         let until = Instant::now() + wait.min(self.max_wait);
-        let mut wish = self.wish.lock().unwrap_or_else(PoisonError::into_inner);
-        if wish.as_ref().is_none_or(|wish| wish.until <= until) {
-            *wish = Some(RetryAfter { until, why: why() });
+        let mut pause = self.pause.lock().unwrap_or_else(PoisonError::into_inner);
+        if pause.as_ref().is_none_or(|pause| pause.until <= until) {
+            *pause = Some(RetryAfter { until, why: why() });
         }
     }
 
     /// Returns the remaining wait and its reason.
     pub fn left(&self) -> Option<(Duration, String)> {
-        let wish = self.wish.lock().unwrap_or_else(PoisonError::into_inner);
-        let wish = wish.as_ref()?;
-        let left = wish.until.saturating_duration_since(Instant::now());
+        let pause = self.pause.lock().unwrap_or_else(PoisonError::into_inner);
+        let pause = pause.as_ref()?;
+        let left = pause.until.saturating_duration_since(Instant::now());
         // The host's clocks count whole milliseconds. Add one, so that no caller retries too early.
-        (!left.is_zero()).then(|| (left + Duration::from_millis(1), wish.why.clone()))
+        (!left.is_zero()).then(|| (left + Duration::from_millis(1), pause.why.clone()))
     }
 }
 
@@ -59,7 +59,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn the_longest_wish_counts_up_to_its_cap_and_ends() {
+    async fn the_longest_retry_after_applies_up_to_its_cap_and_expires() {
         let throttle = Throttle::new(Duration::from_secs(5));
         let seconds = |seconds| Some(Duration::from_secs(seconds));
         throttle.note(429, None, || "no wish".into());

@@ -128,8 +128,8 @@ impl Client {
                         Err(failure) => failures.push(failure),
                     }
                 }
-                Ok(reply) if !reply.is_success() && reply.trouble().is_of_the_node() => {
-                    failures.push(reply.trouble());
+                Ok(reply) if !reply.is_success() && reply.to_failure().is_of_the_node() => {
+                    failures.push(reply.to_failure());
                 }
                 Ok(reply) => {
                     *self.preferred() = Some(node);
@@ -158,7 +158,7 @@ impl Client {
             match self.send_to(&node, health).await {
                 // The codes for an active node, a standby (which redirects to the active node), and a performance standby.
                 Ok(reply) if matches!(reply.status, 200 | 429 | 473) => return Ok(()),
-                Ok(reply) => failures.push(reply.trouble()),
+                Ok(reply) => failures.push(reply.to_failure()),
                 Err(failure) => failures.push(failure),
             }
         }
@@ -263,7 +263,7 @@ impl Client {
             token: request.token.cloned(),
         };
         let read = self.receive(&mut response, &mut reply).await;
-        throttle.note(status, retry_after, || reply.trouble().text);
+        throttle.note(status, retry_after, || reply.to_failure().text);
         read.map(|()| reply)
     }
 

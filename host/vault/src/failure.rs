@@ -84,8 +84,8 @@ impl VaultFailure {
     pub fn is_of_the_node(&self) -> bool {
         match self.cause {
             Cause::Connect | Cause::Throttled | Cause::Redirect => true,
-            Cause::Status(status, said) => {
-                matches!(status, 472 | 501 | 503) || said == ErrorHint::NoActiveNode
+            Cause::Status(status, hint) => {
+                matches!(status, 472 | 501 | 503) || hint == ErrorHint::NoActiveNode
             }
             Cause::Timeout | Cause::Broken | Cause::TooLong | Cause::Unreadable => false,
         }
@@ -130,7 +130,7 @@ fn kind_of(step: Step, cause: Cause) -> FaultKind {
         ) => FaultKind::SecretstoreUnavailable,
         (Step::Login, Cause::TooLong | Cause::Status(_, _)) => FaultKind::SecretstoreUnavailable,
         (Step::Request, Cause::TooLong) => FaultKind::ResourceGeneric,
-        (Step::Request, Cause::Status(status, said)) => match (status, said) {
+        (Step::Request, Cause::Status(status, hint)) => match (status, hint) {
             (
                 _,
                 ErrorHint::Upgrading

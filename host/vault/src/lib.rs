@@ -172,7 +172,7 @@ impl VaultSecretStore {
         let reply = self
             .ask(what, &Method::GET, &self.path("data", name), None)
             .await?;
-        let failed = |trouble: VaultFailure| trouble.fault(Step::Request, what);
+        let failed = |failure: VaultFailure| failure.fault(Step::Request, what);
         match reply.status {
             200 => {
                 let stored: Data<Stored<'_>> = reply.read().map_err(failed)?;
@@ -215,7 +215,7 @@ impl VaultSecretStore {
     async fn check_mount(&self, what: &str, name: &str) -> Result<(), Fault> {
         let path = format!("sys/internal/ui/mounts/{}", plain(&self.mount));
         let reply = self.ask(what, &Method::GET, &path, None).await?;
-        let failed = |trouble: VaultFailure| trouble.fault(Step::Request, what);
+        let failed = |failure: VaultFailure| failure.fault(Step::Request, what);
         if reply.status == 403 {
             // Vault returns 403 both for a missing mount and for a mount on which the token has no permissions.
             let reply = self
@@ -290,7 +290,7 @@ impl VaultSecretStore {
             // This response comes from version 1, which has been mounted here since the check.
             return Err(self.no_versions(what));
         }
-        let failed = |trouble: VaultFailure| trouble.fault(Step::Request, what);
+        let failed = |failure: VaultFailure| failure.fault(Step::Request, what);
         if reply.is_success() {
             let written: Data<Metadata> = reply.read().map_err(failed)?;
             return match written.data {
@@ -299,7 +299,7 @@ impl VaultSecretStore {
             };
         }
         match reply.error_hint() {
-            ErrorHint::CheckAndSet => Ok(Written::Conflict(failed(reply.trouble()))),
+            ErrorHint::CheckAndSet => Ok(Written::Conflict(failed(reply.to_failure()))),
             ErrorHint::NoHandler => Err(self.no_mount(what)),
             ErrorHint::Upgrading
             | ErrorHint::NoActiveNode
@@ -316,7 +316,7 @@ impl VaultSecretStore {
             200 => {
                 let listed: Data<Keys> = reply
                     .read()
-                    .map_err(|trouble: VaultFailure| trouble.fault(Step::Request, what))?;
+                    .map_err(|failure: VaultFailure| failure.fault(Step::Request, what))?;
                 Ok(listed.data.map(|listed| listed.keys).unwrap_or_default())
             }
             404 if reply.error_hint() == ErrorHint::NoHandler => Err(self.no_mount(what)),
@@ -348,7 +348,7 @@ impl VaultSecretStore {
                 body,
             };
             let reply = self.client.send(request).await;
-            reply.map_err(|trouble| trouble.fault(Step::Request, what))
+            reply.map_err(|failure| failure.fault(Step::Request, what))
         };
         let reply = send(&session).await?;
         if reply.status != 403 || self.sessions.is_known(&session).await? {
@@ -457,7 +457,7 @@ impl SecretStore for VaultSecretStore {
 
     async fn probe(&self) -> Result<(), Fault> {
         const WHAT: &str = "the secret store";
-        let failed = |trouble: VaultFailure| trouble.fault(Step::Login, WHAT);
+        let failed = |failure: VaultFailure| failure.fault(Step::Login, WHAT);
         self.client.probe().await.map_err(failed)?;
         // The health check does not cover the login, the active node or the storage backend.
         let session = self.sessions.current().await?;
@@ -485,7 +485,7 @@ fn unavailable(message: String) -> Fault {
 
 /// Returns the fault for an unsuccessful response.
 fn refusal(what: &str, reply: &Reply) -> Fault {
-    let mut fault = reply.trouble().fault(Step::Request, what);
+    let mut fault = reply.to_failure().fault(Step::Request, what);
     if reply.status == 403 {
         fault.message += "; a policy of the host's token has to allow it";
     }

@@ -221,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn little_has_to_be_said_and_no_secret_is_shown() {
+    fn few_options_are_required_and_no_secret_is_shown() {
         check(
             r#"{"address": "https://a:8200, https://b:8200", "auth": {"method": "token", "token": "hvs.x"}}"#,
             expect![[r#"

@@ -162,8 +162,8 @@ impl Sessions {
         match self.look_up(&session.token).await {
             Ok(reply) if reply.is_success() => Ok(true),
             Ok(reply) if reply.status == 403 => Ok(false),
-            Ok(reply) => Err(reply.trouble().fault(Step::Login, "look up the token")),
-            Err(trouble) => Err(trouble.fault(Step::Login, "look up the token")),
+            Ok(reply) => Err(reply.to_failure().fault(Step::Login, "look up the token")),
+            Err(failure) => Err(failure.fault(Step::Login, "look up the token")),
         }
     }
 
@@ -238,13 +238,13 @@ impl Sessions {
     async fn take(&self, secret: SecretText) -> Result<(HeaderValue, Grant), Fault> {
         const WHAT: &str = "the token for Vault";
         let token = header(&secret, WHAT)?;
-        let failed = |trouble: &VaultFailure| trouble.fault(Step::Login, WHAT);
+        let failed = |failure: &VaultFailure| failure.fault(Step::Login, WHAT);
         let reply = self
             .look_up(&token)
             .await
-            .map_err(|trouble| failed(&trouble))?;
+            .map_err(|failure| failed(&failure))?;
         if !reply.is_success() {
-            let mut fault = failed(&reply.trouble());
+            let mut fault = failed(&reply.to_failure());
             if reply.status == 403 {
                 fault.retry_after.get_or_insert(REFUSED_WAIT);
                 // The refusal concerns the host's own login, not the request.
@@ -253,7 +253,7 @@ impl Sessions {
             }
             return Err(fault);
         }
-        let looked_up: LookedUp = reply.read().map_err(|trouble| failed(&trouble))?;
+        let looked_up: LookedUp = reply.read().map_err(|failure| failed(&failure))?;
         Ok((token, looked_up.data))
     }
 
@@ -265,8 +265,8 @@ impl Sessions {
         body: &str,
     ) -> Result<(HeaderValue, Grant), Fault> {
         let what = format!("the login at Vault's auth/{mount}");
-        let failed = |trouble: &VaultFailure| {
-            let mut fault = trouble.fault(Step::Login, &what);
+        let failed = |failure: &VaultFailure| {
+            let mut fault = failure.fault(Step::Login, &what);
             fault.message = fault.message.replace(secret.reveal(), "…");
             fault
         };
@@ -280,9 +280,9 @@ impl Sessions {
             .client
             .send(request)
             .await
-            .map_err(|trouble| failed(&trouble))?;
+            .map_err(|failure| failed(&failure))?;
         if !reply.is_success() {
-            let mut fault = failed(&reply.trouble());
+            let mut fault = failed(&reply.to_failure());
             // Vault responds with 500 to some invalid credentials.
             if matches!(reply.status, 400..=404 | 500) {
                 fault.retry_after.get_or_insert(REFUSED_WAIT);
@@ -294,7 +294,7 @@ impl Sessions {
         }
         let grant = reply
             .read::<LoggedIn>()
-            .map_err(|trouble| failed(&trouble))?
+            .map_err(|failure| failed(&failure))?
             .auth;
         let token = grant
             .client_token
@@ -347,8 +347,8 @@ impl Sessions {
             {
                 return self.on_refused_renewal(session, &reply).await;
             }
-            Ok(reply) => Err(reply.trouble()),
-            Err(trouble) => Err(trouble),
+            Ok(reply) => Err(reply.to_failure()),
+            Err(failure) => Err(failure),
         };
         let Some(known) = session.lease else { return };
         let lease = match answer {
@@ -359,11 +359,11 @@ impl Sessions {
                 );
                 self.lease(&auth, known.whole, asked, session.number)
             }
-            Err(trouble) => {
-                let fault = trouble.fault(Step::Login, "renew the token");
+            Err(failure) => {
+                let fault = failure.fault(Step::Login, "renew the token");
                 let now = self.clock.now();
                 let wait = (known.ends.since(now) / 4)
-                    .max(trouble.retry_after.unwrap_or(MIN_WAIT))
+                    .max(failure.retry_after.unwrap_or(MIN_WAIT))
                     .max(MIN_WAIT);
                 tracing::warn!(%fault, ?wait, "the login at Vault was not renewed; retrying");
                 Some(Lease {
@@ -377,7 +377,7 @@ impl Sessions {
 
     /// Handles a refused renewal. Discards the session if its token has expired, and otherwise uses it until it does.
     async fn on_refused_renewal(&self, session: &Session, refusal: &Reply) {
-        let fault = refusal.trouble().fault(Step::Login, "renew the token");
+        let fault = refusal.to_failure().fault(Step::Login, "renew the token");
         if self.is_known(session).await.unwrap_or(true) {
             tracing::warn!(%fault, "the login at Vault cannot be renewed; the host logs in again after it expires");
             let lease = session.lease.map(|lease| Lease {

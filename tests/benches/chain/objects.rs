@@ -141,8 +141,8 @@ async fn start(plane: &ControlPlane, name: &str, event: &str) -> Result<f64> {
 async fn start_world(plane: &ControlPlane, name: &str, event: &str) -> Result<(f64, World)> {
     let world = World::start_on(plane.about().servers().await?, |builder| builder).await?;
     // A Configurator without objects loads the module and opens the connections first.
-    let nobody = json!({"matchLabels": {"nobody": "has-this"}});
-    watch(&world, &format!("{name}-warm"), nobody, event).await?;
+    let empty_selection = json!({"matchLabels": {"nobody": "has-this"}});
+    watch(&world, &format!("{name}-warm"), empty_selection, event).await?;
     let took = watch(&world, name, json!({}), event).await?;
     Ok((took.as_secs_f64(), world))
 }

@@ -9,8 +9,8 @@ use anyhow::{Context as _, Result};
 use configurator_core::request::ObjectRef;
 use configurator_core::run::Run;
 use configurator_host::observer::{Notice, RunEnd, RunObserver};
+use configurator_tests::fake_module_source::FakeModuleSource;
 use configurator_tests::guests::{self, digest, variant};
-use configurator_tests::shelf::FakeModuleSource;
 use configurator_tests::world::{PATIENCE, Place, World};
 use serde_json::{Value, json};
 use tokio::sync::{oneshot, watch};
@@ -121,13 +121,15 @@ pub async fn measure() -> Result<()> {
             other => folder.join(other),
         };
         let module = std::fs::read(folder.join("workload_config.wasm"))?;
-        let shelf = FakeModuleSource::with(module.clone());
+        let module_source = FakeModuleSource::with(module.clone());
         let watcher = Watcher {
             awaited: Arc::default(),
             swapped: watch::Sender::new(String::new()),
         };
         let world = World::start_at(&Place::default(), |builder| {
-            builder.modules(shelf.clone()).observer(watcher.clone())
+            builder
+                .modules(module_source.clone())
+                .observer(watcher.clone())
         })
         .await?;
         world
@@ -147,7 +149,7 @@ pub async fn measure() -> Result<()> {
             let module = [&*module, b"\x00\x0a\x01t", &minute.to_le_bytes()].concat();
             for number in 0..SWAPS {
                 let next = variant(&module, number);
-                shelf.put(Ok(next.clone()));
+                module_source.put(Ok(next.clone()));
                 until_runs(&watcher, &digest(&next)).await?;
             }
             Ok(())

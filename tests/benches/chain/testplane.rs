@@ -17,8 +17,8 @@ const TESTS: usize = 1_000;
 /// The number of runs in virtual time. Each takes only seconds, so a single one would measure the machine's noise.
 const RUNS: usize = 7;
 /// Chainsaw runs this many tests with each value of `--parallel`, and then all with the best.
-const TRIAL: usize = 200;
-/// The values to compare. All are below [`TRIAL`], because starting all tests at once is fast for a short suite and slow for a long one.
+const SAMPLE: usize = 200;
+/// The values to compare. All are below [`SAMPLE`], because starting all tests at once is fast for a short suite and slow for a long one.
 const PARALLEL: [usize; 3] = [25, 50, 100];
 
 /// The cost in seconds, excluding the startup time measured with a single test.
@@ -30,8 +30,8 @@ struct Cost {
 
 pub async fn measure(chainsaw: &str, figures: &mut Vec<(String, f64)>) -> Result<()> {
     let folder = tempfile::tempdir()?;
-    let [one, trial, all] = [1, TRIAL, TESTS].map(|count| folder.path().join(count.to_string()));
-    for (suite, count) in [(&one, 1), (&trial, TRIAL), (&all, TESTS)] {
+    let [one, sample, all] = [1, SAMPLE, TESTS].map(|count| folder.path().join(count.to_string()));
+    for (suite, count) in [(&one, 1), (&sample, SAMPLE), (&all, TESTS)] {
         write_suite(suite, count)?;
     }
     let ours = |suite: &Path| {
@@ -83,16 +83,16 @@ pub async fn measure(chainsaw: &str, figures: &mut Vec<(String, f64)>) -> Result
         })
     };
     let start = theirs(&one, 1)?;
-    let mut trials = Vec::new();
+    let mut timings = Vec::new();
     for parallel in PARALLEL {
-        let wall = theirs(&trial, parallel)?.wall;
+        let wall = theirs(&sample, parallel)?.wall;
         row(
-            &format!("{TRIAL} tests in chainsaw, --parallel {parallel}"),
+            &format!("{SAMPLE} tests in chainsaw, --parallel {parallel}"),
             &format!("{wall:.1} s"),
         );
-        trials.push((wall, parallel));
+        timings.push((wall, parallel));
     }
-    let (_, best) = trials
+    let (_, best) = timings
         .into_iter()
         .min_by(|a, b| a.0.total_cmp(&b.0))
         .context("no trial")?;

@@ -203,17 +203,17 @@ fn sort_causes(status: &mut Map<String, Value>) {
     else {
         return;
     };
-    let mut told: Vec<String> = Vec::new();
+    let mut distinct: Vec<String> = Vec::new();
     for cause in causes.iter().map(key) {
-        if !told.contains(&cause) {
-            told.push(cause);
+        if !distinct.contains(&cause) {
+            distinct.push(cause);
         }
     }
     causes.sort_by_cached_key(key);
-    let list = format!("[{}]", told.join(", "));
-    told.sort();
+    let list = format!("[{}]", distinct.join(", "));
+    distinct.sort();
     if let Some(Value::String(message)) = status.get_mut("message") {
-        *message = message.replace(&list, &format!("[{}]", told.join(", ")));
+        *message = message.replace(&list, &format!("[{}]", distinct.join(", ")));
     }
 }
 

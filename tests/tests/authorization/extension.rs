@@ -107,19 +107,25 @@ async fn an_extension_receives_only_requests_that_a_rule_allows() {
             Ok(authorized) => sink.execute(&authorized, &scope(&mut chance)).await,
             Err(fault) => Err(fault),
         };
-        let came = std::mem::take(&mut *arrived.lock().unwrap());
-        let told = || format!("case {number}: {operation:#?}\n{rules:#?}\n{answer:#?}\n{came:?}");
-        assert_eq!(answer.is_ok(), is_allowed, "{}", told());
+        let received = std::mem::take(&mut *arrived.lock().unwrap());
+        let describe_case =
+            || format!("case {number}: {operation:#?}\n{rules:#?}\n{answer:#?}\n{received:?}");
+        assert_eq!(answer.is_ok(), is_allowed, "{}", describe_case());
         match is_allowed {
             true => {
-                let [(name, came)] = &came[..] else {
-                    panic!("{}", told());
+                let [(name, received)] = &received[..] else {
+                    panic!("{}", describe_case());
                 };
-                assert_eq!((*name, came), (&*request.extension, &request), "{}", told());
+                assert_eq!(
+                    (*name, received),
+                    (&*request.extension, &request),
+                    "{}",
+                    describe_case()
+                );
                 sent += 1;
             }
             false => {
-                assert!(came.is_empty(), "{}", told());
+                assert!(received.is_empty(), "{}", describe_case());
                 refused += 1;
             }
         }

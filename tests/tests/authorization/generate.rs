@@ -192,16 +192,16 @@ fn object(chance: &mut Rng, request: &mut KubernetesRequest) -> BodyFacts {
         group => format!("{group}/{}", request.version),
     };
     let mut facts = BodyFacts::default();
-    let mut says = |own: &str| match chance.below(48) {
+    let mut declared = |own: &str| match chance.below(48) {
         0..16 => None,
         16 => Some("other".to_owned()),
         17 => Some(String::new()),
         _ => Some(own.to_owned()),
     };
-    facts.api_version = says(&api_version);
-    facts.kind = says(&request.kind);
-    facts.name = says(&request.name);
-    facts.namespace = says(&request.namespace);
+    facts.api_version = declared(&api_version);
+    facts.kind = declared(&request.kind);
+    facts.name = declared(&request.name);
+    facts.namespace = declared(&request.namespace);
     if request.verb == KubernetesVerb::Create && chance.one_in(8) {
         request.name.clear();
         facts.name = None;

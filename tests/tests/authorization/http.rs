@@ -175,19 +175,20 @@ async fn an_endpoint_receives_only_requests_that_a_rule_allows() {
             Ok(authorized) => sink.execute(&authorized, &scope(&mut chance)).await,
             Err(fault) => Err(fault),
         };
-        let came = std::mem::take(&mut *arrived.lock().unwrap());
-        let told = || format!("case {number}: {operation:#?}\n{rules:#?}\n{answer:#?}\n{came:?}");
-        assert_eq!(answer.is_ok(), is_allowed, "{}", told());
+        let received = std::mem::take(&mut *arrived.lock().unwrap());
+        let describe_case =
+            || format!("case {number}: {operation:#?}\n{rules:#?}\n{answer:#?}\n{received:?}");
+        assert_eq!(answer.is_ok(), is_allowed, "{}", describe_case());
         if is_allowed {
             assert_eq!(
-                came,
+                received,
                 [(host.unwrap(), method.to_owned(), body)],
                 "{}",
-                told()
+                describe_case()
             );
             sent += 1;
         } else {
-            assert!(came.is_empty(), "{}", told());
+            assert!(received.is_empty(), "{}", describe_case());
             refused += 1;
         }
     }

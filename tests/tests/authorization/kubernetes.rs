@@ -36,7 +36,7 @@ async fn the_api_server_receives_only_requests_that_a_rule_allows() {
             Some(None) => false,
             Some(Some(late)) => late.may_read || !early.may_read,
         });
-        let told = || {
+        let describe_case = || {
             format!(
                 "case {number}: {:#?}\nbody {:?}\nrules {rules:#?}\nscope {scope:?}\nwanted {wanted:#?}\narrived {arrived:#?}\nanswer {answer:#?}",
                 case.request, case.body
@@ -47,16 +47,16 @@ async fn the_api_server_receives_only_requests_that_a_rule_allows() {
                 assert!(
                     arrived.is_empty(),
                     "sent, although it should not be\n{}",
-                    told()
+                    describe_case()
                 );
-                assert!(answer.is_err(), "answered\n{}", told());
+                assert!(answer.is_err(), "answered\n{}", describe_case());
                 refused += 1;
             }
             Some(wanted) => {
                 let checked = compare(&case, wanted, &scope, &arrived);
-                assert_eq!(checked, Ok(()), "{}", told());
+                assert_eq!(checked, Ok(()), "{}", describe_case());
                 let shows = shows_content(&answer);
-                assert!(wanted.may_read || !shows, "shown\n{}", told());
+                assert!(wanted.may_read || !shows, "shown\n{}", describe_case());
                 hidden += u32::from(!wanted.may_read && wanted.is_sent);
                 sent += 1;
             }

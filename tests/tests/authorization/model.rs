@@ -149,9 +149,10 @@ fn agrees(request: &KubernetesRequest, body: &BodyFacts, is_generated: bool) -> 
         KubernetesVerb::Get | KubernetesVerb::List | KubernetesVerb::Delete => true,
         KubernetesVerb::Patch if request.patch_type == PatchType::Json => !body.touches_identity,
         KubernetesVerb::Patch => {
-            let same = |said: &Option<String>, own: &str| {
-                said.as_deref()
-                    .is_none_or(|said| said == own && !own.is_empty())
+            let same = |declared: &Option<String>, own: &str| {
+                declared
+                    .as_deref()
+                    .is_none_or(|declared| declared == own && !own.is_empty())
             };
             !body.is_ambiguous
                 && (!is_object || same(&body.api_version, &api_version))
@@ -161,9 +162,10 @@ fn agrees(request: &KubernetesRequest, body: &BodyFacts, is_generated: bool) -> 
                 && body.generate_name.is_none()
         }
         KubernetesVerb::Create | KubernetesVerb::Replace | KubernetesVerb::Apply => {
-            let fits = |said: &Option<String>, own: &str| {
-                said.as_deref()
-                    .is_none_or(|said| said == own || said.is_empty())
+            let fits = |declared: &Option<String>, own: &str| {
+                declared
+                    .as_deref()
+                    .is_none_or(|declared| declared == own || declared.is_empty())
             };
             !body.is_ambiguous
                 && (!is_object || fits(&body.api_version, &api_version))

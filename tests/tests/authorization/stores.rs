@@ -312,10 +312,11 @@ async fn the_config_store_receives_only_requests_that_a_rule_allows() {
         });
         let answer = execute(&sink, &request, &rules, &scope).await;
         let asked = std::mem::take(&mut *store.0.lock().unwrap());
-        let told = || format!("case {number}: {operations:#?}\n{rules:#?}\n{answer:#?}\n{asked:?}");
-        assert_eq!(answer.is_ok(), is_allowed, "{}", told());
+        let describe_case =
+            || format!("case {number}: {operations:#?}\n{rules:#?}\n{answer:#?}\n{asked:?}");
+        assert_eq!(answer.is_ok(), is_allowed, "{}", describe_case());
         let Ok(answer) = &answer else {
-            assert!(asked.is_empty(), "{}", told());
+            assert!(asked.is_empty(), "{}", describe_case());
             refused += 1;
             continue;
         };
@@ -327,11 +328,11 @@ async fn the_config_store_receives_only_requests_that_a_rule_allows() {
             .iter()
             .map(|it| prefix.clone() + &key(it, "shop").unwrap())
             .collect();
-        assert_eq!(asked, keys, "{}", told());
+        assert_eq!(asked, keys, "{}", describe_case());
         for (operation, object) in operations.iter().zip(&answer.query_objects) {
             let is_shown = object.as_str().contains(CONTENT);
             let is_visible = rules.show(ConfigVerb::Get, by(operation));
-            assert_eq!(is_shown, is_visible, "{}", told());
+            assert_eq!(is_shown, is_visible, "{}", describe_case());
         }
         sent += 1;
     }
@@ -397,12 +398,12 @@ async fn the_secret_store_receives_only_requests_that_a_rule_allows() {
         });
         let answer = execute(&sink, &request, &rules, &scope).await;
         let asked = std::mem::take(&mut *store.0.lock().unwrap());
-        let told =
+        let describe_case =
             || format!("case {number}: {verb:?} {name:?}\n{rules:#?}\n{answer:#?}\n{asked:?}");
         let is_allowed = rules.allow(verb, SecretVerb::Get, by);
-        assert_eq!(answer.is_ok(), is_allowed, "{}", told());
+        assert_eq!(answer.is_ok(), is_allowed, "{}", describe_case());
         let Ok(answer) = &answer else {
-            assert!(asked.is_empty(), "{}", told());
+            assert!(asked.is_empty(), "{}", describe_case());
             refused += 1;
             continue;
         };
@@ -410,7 +411,7 @@ async fn the_secret_store_receives_only_requests_that_a_rule_allows() {
             None => scope.partition.secret(&name),
             Some(named) => format!("namespaces/{named}/now/{name}"),
         };
-        assert_eq!(asked, [expected], "{}", told());
+        assert_eq!(asked, [expected], "{}", describe_case());
         let is_shown = answer
             .query_objects
             .iter()
@@ -420,7 +421,7 @@ async fn the_secret_store_receives_only_requests_that_a_rule_allows() {
             is_shown,
             has_content && rules.show(SecretVerb::Get, by),
             "{}",
-            told()
+            describe_case()
         );
         sent += 1;
     }

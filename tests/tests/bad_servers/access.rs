@@ -58,22 +58,22 @@ impl Host {
 
     /// Waits until the body of `/readyz` contains `part`, and returns the body.
     async fn until_readiness(&self, part: &str, patience: Duration) -> Result<String> {
-        let mut told = String::new();
+        let mut message = String::new();
         let waiting = until(part, patience, async || {
-            told = self.readiness().await?;
-            Ok(told.contains(part))
+            message = self.readiness().await?;
+            Ok(message.contains(part))
         })
         .await;
-        waiting.with_context(|| format!("{told}; complaints: {}", self.running.stderr()))?;
+        waiting.with_context(|| format!("{message}; complaints: {}", self.running.stderr()))?;
         // The port differs between runs.
-        let told = match told.split_once("https://127.0.0.1:") {
+        let message = match message.split_once("https://127.0.0.1:") {
             Some((before, after)) => {
                 let after = after.trim_start_matches(|part: char| part.is_ascii_digit());
                 format!("{before}URL{after}")
             }
-            None => told,
+            None => message,
         };
-        Ok(told)
+        Ok(message)
     }
 
     /// Checks that the host recovers by itself and then stops on SIGTERM.
@@ -114,10 +114,10 @@ async fn an_api_that_cannot_be_reached_is_waited_for() -> Result<()> {
     let admin = json!({"token": cluster.about.kubernetes.token});
     let kubeconfig = cluster.kubeconfig(&url, &cluster.about.ca, admin);
     let host = Host::start(tempfile::tempdir()?, &kubeconfig)?;
-    let told = host
+    let message = host
         .until_readiness("Connection refused", patience())
         .await?;
-    expect!["not ready: waiting for the cluster: URL/: ServiceError: client error (Connect): tcp connect error: Connection refused (os error 111)"].assert_eq(&told);
+    expect!["not ready: waiting for the cluster: URL/: ServiceError: client error (Connect): tcp connect error: Connection refused (os error 111)"].assert_eq(&message);
     host.complains("Connection refused")?;
     // A waiting host can be stopped.
     let another = Host::start(tempfile::tempdir()?, &kubeconfig)?;
@@ -131,8 +131,8 @@ async fn an_api_that_cannot_be_reached_is_waited_for() -> Result<()> {
     let program = Program::new("run")
         .args("--until-settled --kubeconfig")
         .arg(file);
-    let told = tokio::task::spawn_blocking(move || program.fails()).await??;
-    assert!(told.contains("Connection refused"), "{told}");
+    let message = tokio::task::spawn_blocking(move || program.fails()).await??;
+    assert!(message.contains("Connection refused"), "{message}");
     open(port, &cluster.about).await?;
     host.recovers(patience()).await
 }
@@ -147,12 +147,12 @@ async fn an_untrusted_or_expired_certificate_is_reported_until_it_is_replaced() 
     let admin = json!({"token": cluster.about.kubernetes.token});
     let kubeconfig = cluster.kubeconfig(&front.url, &trusted.file, admin);
     let host = Host::start(folder, &kubeconfig)?;
-    let told = host.until_readiness("UnknownIssuer", patience()).await?;
-    expect!["not ready: waiting for the cluster: URL/: ServiceError: client error (Connect): invalid peer certificate: UnknownIssuer"].assert_eq(&told);
+    let message = host.until_readiness("UnknownIssuer", patience()).await?;
+    expect!["not ready: waiting for the cluster: URL/: ServiceError: client error (Connect): invalid peer certificate: UnknownIssuer"].assert_eq(&message);
     host.complains("UnknownIssuer")?;
     front.certificate(trusted.server(2001)?);
-    let told = host.until_readiness("expired", patience()).await?;
-    assert!(told.contains("invalid peer certificate"), "{told}");
+    let message = host.until_readiness("expired", patience()).await?;
+    assert!(message.contains("invalid peer certificate"), "{message}");
     host.complains("expired")?;
     front.certificate(trusted.server(2999)?);
     host.recovers(patience()).await
@@ -167,8 +167,8 @@ async fn a_token_that_is_not_known_is_read_again_from_its_file() -> Result<()> {
     let user = json!({"tokenFile": file});
     let kubeconfig = cluster.kubeconfig(&kubernetes.url, &cluster.about.ca, user);
     let host = Host::start(folder, &kubeconfig)?;
-    let told = host.until_readiness("Unauthorized", patience()).await?;
-    expect!["not ready: waiting for the cluster: URL/: Unauthorized: the server rejected the request as unauthenticated; check the credentials of this host"].assert_eq(&told);
+    let message = host.until_readiness("Unauthorized", patience()).await?;
+    expect!["not ready: waiting for the cluster: URL/: Unauthorized: the server rejected the request as unauthenticated; check the credentials of this host"].assert_eq(&message);
     host.complains("Unauthorized")?;
     std::fs::write(&file, &kubernetes.token)?;
     host.recovers(TOKEN_IS_READ_AGAIN).await
@@ -182,20 +182,20 @@ async fn a_host_without_permissions_reports_it_until_they_are_granted() -> Resul
     let user = json!({"token": token});
     let kubeconfig = cluster.kubeconfig(&kubernetes.url, &cluster.about.ca, user);
     let host = Host::start(tempfile::tempdir()?, &kubeconfig)?;
-    let told = host.until_readiness("forbidden", patience()).await?;
-    expect![[r#"not ready: waiting for the cluster: URL/: cannot apply the CustomResourceDefinition of the Configurator: customresourcedefinitions.apiextensions.k8s.io "configurators.configurator.dev" is forbidden: User "system:serviceaccount:default:newcomer" cannot patch resource "customresourcedefinitions" in API group "apiextensions.k8s.io" at the cluster scope"#]].assert_eq(&told);
+    let message = host.until_readiness("forbidden", patience()).await?;
+    expect![[r#"not ready: waiting for the cluster: URL/: cannot apply the CustomResourceDefinition of the Configurator: customresourcedefinitions.apiextensions.k8s.io "configurators.configurator.dev" is forbidden: User "system:serviceaccount:default:newcomer" cannot patch resource "customresourcedefinitions" in API group "apiextensions.k8s.io" at the cluster scope"#]].assert_eq(&message);
     let rules = json!([
         {"apiGroups": ["apiextensions.k8s.io"], "resources": ["customresourcedefinitions"], "verbs": ["get"]},
     ]);
     cluster.grant("newcomer", "newcomer", rules).await?;
     // The CRD already exists, so the message names the next missing permission.
-    let told = host
+    let message = host
         .until_readiness(
             "clusterconfigurators.configurator.dev is forbidden",
             patience(),
         )
         .await?;
-    expect![[r#"not ready: waiting for the cluster: clusterconfigurators.configurator.dev is forbidden: User "system:serviceaccount:default:newcomer" cannot list resource "clusterconfigurators" in API group "configurator.dev" at the cluster scope"#]].assert_eq(&told);
+    expect![[r#"not ready: waiting for the cluster: clusterconfigurators.configurator.dev is forbidden: User "system:serviceaccount:default:newcomer" cannot list resource "clusterconfigurators" in API group "configurator.dev" at the cluster scope"#]].assert_eq(&message);
     let rules = json!([
         {"apiGroups": ["configurator.dev"], "resources": ["clusterconfigurators", "configurators"], "verbs": ["list", "watch"]},
     ]);

@@ -26,19 +26,19 @@ async fn a_kind_or_version_that_is_not_served_is_looked_for_again() -> Result<()
     let servers = cluster.servers(cluster.client.clone()).await?;
     let world = World::start_on(servers, |builder| builder).await?;
     cluster.apply(&idle("apps/v1beta9", "Deployment")).await?;
-    let told = cluster
+    let actual = cluster
         .until_condition("idle", "Ready", "False WatchedKindMissing")
         .await?;
-    expect!["False WatchedKindMissing: the API has no kind Deployment in apps/v1beta9; it is looked for again"].assert_eq(&told);
+    expect!["False WatchedKindMissing: the API has no kind Deployment in apps/v1beta9; it is looked for again"].assert_eq(&actual);
     cluster.apply(&idle("kinds.example.com/v1", "Late")).await?;
-    let told = cluster
+    let actual = cluster
         .until_condition(
             "idle",
             "Ready",
             "False WatchedKindMissing: the API has no kind Late",
         )
         .await?;
-    expect!["False WatchedKindMissing: the API has no kind Late in kinds.example.com/v1; it is looked for again"].assert_eq(&told);
+    expect!["False WatchedKindMissing: the API has no kind Late in kinds.example.com/v1; it is looked for again"].assert_eq(&actual);
     let definition = |versions: Value| {
         json!({
             "apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
@@ -60,8 +60,8 @@ async fn a_kind_or_version_that_is_not_served_is_looked_for_again() -> Result<()
     cluster
         .apply(&definition(json!([version("v1alpha1", true)])))
         .await?;
-    let told = cluster.condition("idle", "Ready").await?;
-    assert!(told.starts_with("False WatchedKindMissing"), "{told}");
+    let actual = cluster.condition("idle", "Ready").await?;
+    assert!(actual.starts_with("False WatchedKindMissing"), "{actual}");
     cluster
         .apply(&definition(json!([
             version("v1alpha1", true),

@@ -69,10 +69,10 @@ async fn missing_permissions_are_reported_and_failed_objects_are_retried_once_gr
             {"apiGroups": ["batch"], "resources": ["jobs", "cronjobs"], "subresources": ["sta*"], "namespaces": ["*"], "verbs": ["get", "patch"]},
         ])))
         .await?;
-    let told = cluster
+    let actual = cluster
         .until_condition("greeter", "Permitted", "False Refused")
         .await?;
-    expect!["False Refused: the cluster refuses 12 of the 17 rights that are needed: delete *.apps, get *.apps, list *.apps, patch *.apps, update *.apps, get cronjobs.batch/*, patch cronjobs.batch/*, get jobs.batch/*, patch jobs.batch/*, create configmaps hello in rights-shop, 2 more; `configurator rbac -f FILE` prints the roles that grant them"].assert_eq(&told);
+    expect!["False Refused: the cluster refuses 12 of the 17 rights that are needed: delete *.apps, get *.apps, list *.apps, patch *.apps, update *.apps, get cronjobs.batch/*, patch cronjobs.batch/*, get jobs.batch/*, patch jobs.batch/*, create configmaps hello in rights-shop, 2 more; `configurator rbac -f FILE` prints the roles that grant them"].assert_eq(&actual);
     let events: Api<Event> = Api::namespaced(cluster.client.clone(), "default");
     cluster
         .until("an Event about it", async || {
@@ -108,8 +108,8 @@ async fn missing_permissions_are_reported_and_failed_objects_are_retried_once_gr
             Ok(failures(&cluster.client, "greeter").await?.is_empty())
         })
         .await?;
-    let told = cluster.condition("greeter", "Permitted").await?;
-    assert!(told.starts_with("False Refused"), "{told}");
+    let actual = cluster.condition("greeter", "Permitted").await?;
+    assert!(actual.starts_with("False Refused"), "{actual}");
 
     let rest = json!([
         {"apiGroups": [""], "resources": ["pods/eviction"], "verbs": ["create"]},
@@ -117,10 +117,10 @@ async fn missing_permissions_are_reported_and_failed_objects_are_retried_once_gr
         {"apiGroups": ["batch"], "resources": ["*"], "verbs": ["*"]},
     ]);
     cluster.grant("greeter", "greeter-rest", rest).await?;
-    let told = cluster
+    let actual = cluster
         .until_condition("greeter", "Permitted", "True")
         .await?;
-    expect!["True AllAllowed: the cluster allows the 17 rights that are needed"].assert_eq(&told);
+    expect!["True AllAllowed: the cluster allows the 17 rights that are needed"].assert_eq(&actual);
     world.stop().await
 }
 
@@ -141,22 +141,22 @@ async fn a_denied_watch_starts_once_granted_and_status_permission_is_checked_aft
             json!({}),
         ))
         .await?;
-    let told = cluster
+    let actual = cluster
         .until_condition("teller", "Ready", "False WatchFailed")
         .await?;
-    expect![[r#"False WatchFailed: pods is forbidden: User "system:serviceaccount:default:teller" cannot watch resource "pods" in API group "" in the namespace "rights-tales""#]].assert_eq(&told);
-    let told = cluster
+    expect![[r#"False WatchFailed: pods is forbidden: User "system:serviceaccount:default:teller" cannot watch resource "pods" in API group "" in the namespace "rights-tales""#]].assert_eq(&actual);
+    let actual = cluster
         .until_condition("teller", "Permitted", "False")
         .await?;
-    expect!["False Refused: the cluster refuses 2 of the 5 rights that are needed: list pods in rights-tales, watch pods in rights-tales; `configurator rbac -f FILE` prints the roles that grant them"].assert_eq(&told);
+    expect!["False Refused: the cluster refuses 2 of the 5 rights that are needed: list pods in rights-tales, watch pods in rights-tales; `configurator rbac -f FILE` prints the roles that grant them"].assert_eq(&actual);
     cluster.grant("teller", "teller", own("pods")).await?;
     cluster
         .until_condition("teller", "Ready", "True Running")
         .await?;
-    let told = cluster
+    let actual = cluster
         .until_condition("teller", "Permitted", "True")
         .await?;
-    expect!["True AllAllowed: the cluster allows the 5 rights that are needed"].assert_eq(&told);
+    expect!["True AllAllowed: the cluster allows the 5 rights that are needed"].assert_eq(&actual);
     cluster
         .apply(&json!({
             "apiVersion": "v1", "kind": "Pod",
@@ -164,10 +164,10 @@ async fn a_denied_watch_starts_once_granted_and_status_permission_is_checked_aft
             "spec": {"containers": [{"name": "c", "image": "c"}]},
         }))
         .await?;
-    let told = cluster
+    let actual = cluster
         .until_condition("teller", "Permitted", "False")
         .await?;
-    expect!["False Refused: the cluster refuses 1 of the 6 rights that are needed: patch pods/status in rights-tales; `configurator rbac -f FILE` prints the roles that grant them"].assert_eq(&told);
+    expect!["False Refused: the cluster refuses 1 of the 6 rights that are needed: patch pods/status in rights-tales; `configurator rbac -f FILE` prints the roles that grant them"].assert_eq(&actual);
     let right = json!([{"apiGroups": [""], "resources": ["pods/status"], "verbs": ["patch"]}]);
     cluster.grant("teller", "teller-status", right).await?;
     let pods: Api<Pod> = Api::namespaced(cluster.client.clone(), "rights-tales");
@@ -217,8 +217,9 @@ async fn a_failed_permission_review_does_not_block_runs() -> Result<()> {
         )
         .await?;
     world.apply(&greeter(json!([greeting_rule()]))).await?;
-    let told = until_condition(&world.client, "greeter", "Permitted", "Unknown CannotAsk").await?;
-    expect!["Unknown CannotAsk: the cluster cannot be asked what it allows; it is asked again: 404 page not found"].assert_eq(&told);
+    let actual =
+        until_condition(&world.client, "greeter", "Permitted", "Unknown CannotAsk").await?;
+    expect!["Unknown CannotAsk: the cluster cannot be asked what it allows; it is asked again: 404 page not found"].assert_eq(&actual);
     let maps = world.objects("v1", "ConfigMap", "rights-shop").await?;
     world
         .until("the greeting", || async {
@@ -226,20 +227,20 @@ async fn a_failed_permission_review_does_not_block_runs() -> Result<()> {
         })
         .await?;
     know.send_replace(true);
-    let told = until_condition(&world.client, "greeter", "Permitted", "True").await?;
-    expect!["True AllAllowed: the cluster allows the 7 rights that are needed"].assert_eq(&told);
+    let actual = until_condition(&world.client, "greeter", "Permitted", "True").await?;
+    expect!["True AllAllowed: the cluster allows the 7 rights that are needed"].assert_eq(&actual);
     // If very many permissions are needed, the host reviews only some.
     let resources: Vec<String> = (0..300).map(|number| format!("r{number}")).collect();
     let rule = json!({"apiGroups": ["example.com"], "resources": resources, "namespaces": ["*"], "verbs": ["get"]});
     world
         .apply(&greeter(json!([greeting_rule(), rule])))
         .await?;
-    let mut told = String::new();
+    let mut actual = String::new();
     until("the many rights", PATIENCE, async || {
-        told = condition(&world.client, "greeter", "Permitted").await?;
-        Ok(told.contains("256"))
+        actual = condition(&world.client, "greeter", "Permitted").await?;
+        Ok(actual.contains("256"))
     })
     .await?;
-    expect!["True AllAllowed: the cluster allows the 256 rights that it was asked for; 51 more are needed"].assert_eq(&told);
+    expect!["True AllAllowed: the cluster allows the 256 rights that it was asked for; 51 more are needed"].assert_eq(&actual);
     world.stop().await
 }

@@ -41,19 +41,19 @@ async fn fields_of_the_wrong_type_fail_permanently_and_park_no_runs() -> Result<
     let check = async |script: Value, expected: Expect| -> Result<()> {
         cluster.apply(&writing(script)).await?;
         let all: Api<ClusterConfigurator> = Api::all(cluster.client.clone());
-        let mut told = String::new();
+        let mut actual = String::new();
         cluster
             .until("it is given up", async || {
                 let found = all.get("writing").await?;
                 let status = found.status.unwrap_or_default();
                 let is_new = status.observed_generation == found.metadata.generation;
                 for failed in status.failures.iter().filter(|_| is_new) {
-                    told = format!("{}: {}", failed.kind, failed.message);
+                    actual = format!("{}: {}", failed.kind, failed.message);
                 }
-                Ok(!told.is_empty())
+                Ok(!actual.is_empty())
             })
             .await?;
-        expected.assert_eq(&told);
+        expected.assert_eq(&actual);
         let degraded = cluster
             .until_condition("writing", "Degraded", "True ObjectsFailed")
             .await?;
@@ -75,12 +75,12 @@ async fn changes_of_another(client: &Client) -> Result<String> {
     let mut merge = json!({"metadata": {"uid": uid, "labels": {"a": "b"}}});
     let whole = json!({"apiVersion": "v1", "kind": "Pod",
         "metadata": {"name": "written", "uid": uid}, "status": {"message": "seen"}});
-    let mut told = String::new();
+    let mut actual = String::new();
     let mut note = |what: &str, answer: Result<DynamicObject, kube::Error>| match answer {
         Err(kube::Error::Api(status)) => {
-            told += &format!("{what}: {} {}\n", status.code, is_uid_mismatch(&status));
+            actual += &format!("{what}: {} {}\n", status.code, is_uid_mismatch(&status));
         }
-        answer => told += &format!("{what}: {answer:?}\n"),
+        answer => actual += &format!("{what}: {answer:?}\n"),
     };
     let plain = PatchParams::default();
     let answer = pods.patch("written", &plain, &Patch::Merge(&merge)).await;
@@ -99,7 +99,7 @@ async fn changes_of_another(client: &Client) -> Result<String> {
         "spec": {"containers": [{"name": "c", "image": "c"}]}});
     let answer = pods.patch("absent", &apply, &Patch::Apply(&absent)).await;
     note("apply to what is absent", answer);
-    Ok(told)
+    Ok(actual)
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -129,11 +129,11 @@ async fn the_chart_refuses_replicas_without_shared_stores() {
         file("deploy/helm/configurator").display()
     );
     let refused = |values: &str| {
-        let told = cluster.helm_fails(&render, values);
-        let why = told.rsplit_once("): ").map(|(_, why)| why);
+        let stderr = cluster.helm_fails(&render, values);
+        let why = stderr.rsplit_once("): ").map(|(_, why)| why);
         why.and_then(|why| why.lines().next())
             .map(str::to_owned)
-            .unwrap_or(told)
+            .unwrap_or(stderr)
     };
     expect![
         "sharding needs a shared config store; set etcd.endpoints, or replicas: 1 and shards: 0"
@@ -203,11 +203,12 @@ async fn the_chart_mounts_a_policy_and_a_volume_for_recordings() {
 
 #[track_caller]
 fn refusal(cluster: &Cluster, chart: &Path, values: &str) -> String {
-    let told = cluster.helm_fails(
+    let stderr = cluster.helm_fails(
         &format!("template shop {} --values -", chart.display()),
         values,
     );
-    told.lines()
+    stderr
+        .lines()
         .filter(|line| line.starts_with("- "))
         .collect::<Vec<_>>()
         .join("\n")

@@ -37,7 +37,7 @@ impl Cluster {
     #[track_caller]
     pub fn kubectl(&self, arguments: &str, input: &str) -> String {
         self.kubectl_as(&self.about.kubernetes.kubeconfig, arguments, input)
-            .unwrap_or_else(|told| panic!("kubectl {arguments}: {told}"))
+            .unwrap_or_else(|stderr| panic!("kubectl {arguments}: {stderr}"))
     }
 
     /// Runs kubectl with this kubeconfig and returns its output or its error.
@@ -63,8 +63,8 @@ impl Cluster {
         // Controllers may be writing their fields during the comparison.
         until("nothing would change", PATIENCE, || {
             let diff = "diff --server-side -f -";
-            let told = self.kubectl_as(&self.about.kubernetes.kubeconfig, diff, manifests);
-            anyhow::Ok((told.as_deref() == Ok("")).then_some(()))
+            let result = self.kubectl_as(&self.about.kubernetes.kubeconfig, diff, manifests);
+            anyhow::Ok((result.as_deref() == Ok("")).then_some(()))
         })
         .unwrap();
         applied
@@ -74,7 +74,7 @@ impl Cluster {
     #[track_caller]
     pub fn helm(&self, arguments: &str, values: &str) -> String {
         self.try_helm(arguments, values)
-            .unwrap_or_else(|told| panic!("helm {arguments}: {told}"))
+            .unwrap_or_else(|stderr| panic!("helm {arguments}: {stderr}"))
     }
 
     /// Runs Helm, expecting failure, and returns its error.

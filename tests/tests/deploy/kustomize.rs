@@ -33,14 +33,14 @@ fn the_base_settings_are_valid() {
 /// Checks that the program accepts the settings and fails only because it is not running in a Pod.
 #[track_caller]
 pub fn check_settings(settings: &std::path::Path) {
-    let told = Program::new("run")
+    let stderr = Program::new("run")
         .arg("--config")
         .arg(settings)
         .fails()
         .unwrap();
     assert!(
-        told.contains("not running in a Pod with a service account"),
-        "{told}"
+        stderr.contains("not running in a Pod with a service account"),
+        "{stderr}"
     );
 }
 

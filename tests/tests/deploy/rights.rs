@@ -95,13 +95,13 @@ fn in_short(object: &Value) -> Vec<String> {
 #[track_caller]
 fn refuses(text: &str, expected: Expect) {
     let file = written(text);
-    let told = Program::new("rbac")
+    let stderr = Program::new("rbac")
         .arg("-f")
         .arg(file.path())
         .fails()
         .unwrap();
     let path = file.path().display().to_string();
-    expected.assert_eq(&told.replace(&path, "FILE"));
+    expected.assert_eq(&stderr.replace(&path, "FILE"));
 }
 
 #[test]

@@ -17,13 +17,13 @@ async fn outage(name: &str, server: &str, [end, begin]: [ServerAction; 2]) -> Re
     let (scene, plane) = Scene::on_own(name, directly).await?;
     scene.begin().await?;
     plane.command(end, server).await?;
-    let away = match server {
+    let outage = match server {
         // The API server still responds, so its probe succeeds.
         "etcd" => scene.delays_outlast_every_backoff().await,
         _ => scene.outlasts_every_backoff("kubernetes").await,
     };
     plane.command(begin, server).await?;
-    away?;
+    outage?;
     scene.until_api_answers().await?;
     scene.go_on().await?;
     scene.converges(UNDER_WAY).await

@@ -48,7 +48,7 @@ pub const TOO_MANY: Rule = Rule::Refuse {
 };
 
 /// Errors from a proxy in front of a server, or from a failing server.
-const IN_TROUBLE: Rule = Rule::Refuse {
+const SERVER_ERRORS: Rule = Rule::Refuse {
     percent: 30,
     statuses: &[500, 502, 503],
     retry_after: None,
@@ -69,11 +69,11 @@ async fn vault_responds_with_too_many_requests() -> Result<()> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_api_responds_with_server_errors() -> Result<()> {
     let scene = Scene::on_shared("api-5xx", Options::default()).await?;
-    refuse(&scene, &[&scene.kubernetes], IN_TROUBLE).await
+    refuse(&scene, &[&scene.kubernetes], SERVER_ERRORS).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn vault_responds_with_server_errors() -> Result<()> {
     let scene = Scene::on_shared("vault-5xx", Options::default()).await?;
-    refuse(&scene, &[&scene.vault], IN_TROUBLE).await
+    refuse(&scene, &[&scene.vault], SERVER_ERRORS).await
 }

@@ -21,11 +21,11 @@ async fn outage(
         plane.command(end, server).await?;
     }
     scene.go_on().await?;
-    let away = scene.outlasts_every_backoff(sink).await;
+    let outage = scene.outlasts_every_backoff(sink).await;
     for server in servers {
         plane.command(begin, server).await?;
     }
-    away?;
+    outage?;
     if servers.contains(&"vault") && begin == ServerAction::Start {
         plane.unseal().await?;
     }

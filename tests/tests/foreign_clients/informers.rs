@@ -10,28 +10,28 @@ use crate::program::Program;
 
 /// Returns the events that an informer delivered, one per line, excluding redeliveries.
 fn transcript(program: &Program, informer: &str) -> String {
-    let said = program.said();
-    let of = |verb: &'static str| move |said: &Value| said[verb] == informer;
+    let printed = program.printed();
+    let of = |verb: &'static str| move |document: &Value| document[verb] == informer;
     let mut lines = Vec::new();
-    for said in &said {
-        let text = |field: &str| said[field].as_str().unwrap_or_default().to_owned();
-        if of("synced")(said) {
-            lines.push(format!("synced: {}", said["objects"]));
-        } else if of("added")(said) {
-            let when = if said["initial"] == true {
+    for document in &printed {
+        let text = |field: &str| document[field].as_str().unwrap_or_default().to_owned();
+        if of("synced")(document) {
+            lines.push(format!("synced: {}", document["objects"]));
+        } else if of("added")(document) {
+            let when = if document["initial"] == true {
                 ", at first"
             } else {
                 ""
             };
             lines.push(format!("added {}: {}{when}", text("name"), text("value")));
-        } else if of("updated")(said) {
+        } else if of("updated")(document) {
             let (before, after) = (text("before"), text("value"));
             lines.push(format!("updated {}: {before} -> {after}", text("name")));
-        } else if of("deleted")(said) && said["missed"] == true {
+        } else if of("deleted")(document) && document["missed"] == true {
             let name = text("name");
             let name = name.split('/').next_back().unwrap_or_default();
             lines.push(format!("deleted {name}: unknown"));
-        } else if of("deleted")(said) {
+        } else if of("deleted")(document) {
             lines.push(format!("deleted {}: {}", text("name"), text("value")));
         }
     }
@@ -47,10 +47,10 @@ fn transcript(program: &Program, informer: &str) -> String {
 /// Waits until an informer has delivered `count` changes.
 #[track_caller]
 fn changes(program: &Program, informer: &str, count: usize) {
-    program.until(count, informer, |said| {
+    program.until(count, informer, |document| {
         ["added", "updated", "deleted"]
             .iter()
-            .any(|verb| said[verb] == informer)
+            .any(|verb| document[verb] == informer)
     });
 }
 
@@ -65,7 +65,7 @@ async fn check(mut cluster: Cluster) {
     cluster.create(widget("rose", "red")).await;
 
     let mut program = Program::start(&cluster, "informer", &["-resync", "1s"]);
-    program.until(3, "synced", |said| !said["synced"].is_null());
+    program.until(3, "synced", |document| !document["synced"].is_null());
     changes(&program, "configmaps", 1);
     changes(&program, "widgets", 2);
     changes(&program, "red", 1);
@@ -101,15 +101,15 @@ async fn check(mut cluster: Cluster) {
     changes(&program, "red", 3);
 
     // Listers respond from the informers' caches.
-    let answer = program.ask("configmaps watched=now", |said| {
-        said["listed"] == "configmaps"
+    let answer = program.ask("configmaps watched=now", |document| {
+        document["listed"] == "configmaps"
     });
     assert_eq!(answer["values"], json!({"plain": "1"}));
-    let answer = program.ask("widgets red", |said| said["listed"] == "widgets");
+    let answer = program.ask("widgets red", |document| document["listed"] == "widgets");
     assert_eq!(answer["names"], json!(["sky"]));
     for name in ["plain", "sky", "rose"] {
-        program.until(2, "a resync", |said| {
-            !said["again"].is_null() && said["name"] == name
+        program.until(2, "a resync", |document| {
+            !document["again"].is_null() && document["name"] == name
         });
     }
 
@@ -129,7 +129,9 @@ async fn check(mut cluster: Cluster) {
     cluster.delete(&all, "sky").await;
     changes(&program, "widgets", 6);
     changes(&program, "red", 5);
-    let answer = program.ask("configmaps watched", |said| said["listed"] == "configmaps");
+    let answer = program.ask("configmaps watched", |document| {
+        document["listed"] == "configmaps"
+    });
     assert_eq!(answer["names"], json!(["third"]));
 
     expect![[r#"
@@ -167,17 +169,20 @@ async fn check(mut cluster: Cluster) {
 #[track_caller]
 fn is_calm(program: Program) {
     let ended = program.end();
-    let broken = ended.said.iter().filter(|said| !said["broken"].is_null());
-    let broken = broken.map(|said| said["error"].as_str().unwrap().to_owned());
+    let broken = ended
+        .printed
+        .iter()
+        .filter(|document| !document["broken"].is_null());
+    let broken = broken.map(|document| document["error"].as_str().unwrap().to_owned());
     for complaint in broken.chain(ended.complaints()) {
-        let is_away = [
+        let outage_messages = [
             "connection refused",
             "EOF",
             "connection reset",
             "too old resource version",
         ];
         assert!(
-            is_away.iter().any(|part| complaint.contains(part)),
+            outage_messages.iter().any(|part| complaint.contains(part)),
             "{complaint}"
         );
     }
@@ -202,7 +207,7 @@ async fn informers_find_changes_made_while_they_were_disconnected() {
             .await;
     }
     let program = Program::start(&cluster, "informer", &[]);
-    program.until(3, "synced", |said| !said["synced"].is_null());
+    program.until(3, "synced", |document| !document["synced"].is_null());
     changes(&program, "configmaps", 3);
     cluster
         .restart_after(async |client| {
@@ -218,8 +223,8 @@ async fn informers_find_changes_made_while_they_were_disconnected() {
         })
         .await;
     changes(&program, "configmaps", 6);
-    let said = transcript(&program, "configmaps");
-    let mut lines: Vec<&str> = said.lines().collect();
+    let actual = transcript(&program, "configmaps");
+    let mut lines: Vec<&str> = actual.lines().collect();
     lines.sort_unstable();
     expect![[r#"
         added changed: 1, at first

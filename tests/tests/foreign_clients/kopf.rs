@@ -35,11 +35,11 @@ async fn check(cluster: Cluster) {
     cluster.create(widget("first", "red")).await;
     let operator = start(&cluster);
     let has = |what: Value| {
-        operator.until(1, &what.to_string(), |said| {
+        operator.until(1, &what.to_string(), |document| {
             what.as_object()
                 .unwrap()
                 .iter()
-                .all(|(key, value)| said[key] == *value)
+                .all(|(key, value)| document[key] == *value)
         });
     };
     has(json!({"did": "create", "widget": "first", "color": "red"}));
@@ -114,7 +114,7 @@ async fn check(cluster: Cluster) {
         ended.complaints(),
         ["Handler 'create' failed temporarily: not yet"; 2]
     );
-    assert_eq!(ended.said.last().unwrap(), &json!({"did": "stop"}));
+    assert_eq!(ended.printed.last().unwrap(), &json!({"did": "stop"}));
     // The operator has stopped, so remove its finalizer manually.
     merge(&widgets, "first", json!({"metadata": {"finalizers": null}})).await;
     widgets

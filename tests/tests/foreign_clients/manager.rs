@@ -15,19 +15,19 @@ impl Program {
     /// Waits until the manager has done `what` to the Widget `count` times.
     #[track_caller]
     fn has_done(&self, count: usize, what: &str, widget: &str) {
-        self.until(count, &format!("{what} {widget}"), |said| {
-            said["did"] == what && said["widget"] == widget
+        self.until(count, &format!("{what} {widget}"), |document| {
+            document["did"] == what && document["widget"] == widget
         });
     }
 
     /// Waits until the manager has written a status with this number of matching Widgets.
     #[track_caller]
     fn has_counted(&self, widget: &str, generation: u64, alike: u64) {
-        self.until(1, &format!("status of {widget}"), |said| {
-            said["did"] == "status"
-                && said["widget"] == widget
-                && said["generation"] == generation
-                && said["alike"] == alike
+        self.until(1, &format!("status of {widget}"), |document| {
+            document["did"] == "status"
+                && document["widget"] == widget
+                && document["generation"] == generation
+                && document["alike"] == alike
         });
     }
 }
@@ -47,10 +47,10 @@ async fn check(cluster: Cluster) {
 
     // The first manager is the leader, and the second is on standby.
     let leader = Program::start(&cluster, "manager", &[]);
-    leader.until(1, "to lead", |said| said["did"] == "lead");
+    leader.until(1, "to lead", |document| document["did"] == "lead");
     leader.has_counted("first", 1, 1);
     let waiting = Program::start(&cluster, "manager", &[]);
-    waiting.until(1, "to start", |said| said["did"] == "start");
+    waiting.until(1, "to start", |document| document["did"] == "start");
 
     // The status of one object depends on other objects, through a cache index.
     cluster.create(widget("second", "red")).await;
@@ -96,7 +96,7 @@ async fn check(cluster: Cluster) {
 
     // The first manager releases its Lease when it stops, and the second takes over.
     let first = leader.end();
-    waiting.until(1, "to lead", |said| said["did"] == "lead");
+    waiting.until(1, "to lead", |document| document["did"] == "lead");
     cluster.create(widget("third", "green")).await;
     waiting.has_counted("third", 1, 2);
     cluster.delete(&widgets, "first").await;
@@ -165,9 +165,9 @@ async fn check(cluster: Cluster) {
 #[track_caller]
 fn is_calm(ended: &Ended) {
     let errors: Vec<_> = ended
-        .said
+        .printed
         .iter()
-        .filter(|said| !said["error"].is_null())
+        .filter(|document| !document["error"].is_null())
         .collect();
     assert!(errors.is_empty(), "{errors:?}");
     // A manager that stops releases its Lease and cancels in-flight requests, and may log errors about that.
@@ -232,7 +232,7 @@ async fn events(cluster: &Cluster, api: &str, about: &str, note: &str) -> BTreeS
     let events = cluster.list(api, "Event").await;
     // A manager that stops reports that it stopped leading only if it has time.
     let is_last_word = |event: &&Value| text(&event[note]).ends_with(" stopped leading");
-    let told = events
+    let summaries = events
         .iter()
         .filter(|event| !is_last_word(event))
         .map(|event| {
@@ -250,7 +250,7 @@ async fn events(cluster: &Cluster, api: &str, about: &str, note: &str) -> BTreeS
                 text(&event["reason"])
             )
         });
-    told.collect()
+    summaries.collect()
 }
 
 /// Returns the field managers of an object.

@@ -47,22 +47,22 @@ async fn check(cluster: Cluster, informer: fn(&Cluster) -> Command) {
         .create(config_map("first", watched.clone(), "1"))
         .await;
     let informer = Program::of(informer(&cluster));
-    let told = |count: usize| informer.until(count, "events", |_| true);
-    told(1);
+    let until_events = |count: usize| informer.until(count, "events", |_| true);
+    until_events(1);
     cluster.create(config_map("second", watched, "1")).await;
     cluster.create(config_map("other", json!({}), "1")).await;
-    told(2);
+    until_events(2);
     merge(&maps, "first", json!({"data": {"value": "2"}})).await;
-    told(3);
+    until_events(3);
     // An object that stops matching the selector is reported as deleted.
     let unlabelled = json!({"metadata": {"labels": {"watched": "no"}}});
     merge(&maps, "first", unlabelled).await;
-    told(4);
+    until_events(4);
     maps.delete("second", &DeleteParams::default())
         .await
         .unwrap();
-    told(5);
-    let lines: Vec<String> = informer.said().iter().map(Value::to_string).collect();
+    until_events(5);
+    let lines: Vec<String> = informer.printed().iter().map(Value::to_string).collect();
     expect![[r#"
         {"data":{"value":"1"},"did":"ADDED","name":"first"}
         {"data":{"value":"1"},"did":"ADDED","name":"second"}

@@ -42,26 +42,38 @@ impl Program {
     }
 
     /// Returns the documents printed so far.
-    pub fn said(&self) -> Vec<Value> {
+    pub fn printed(&self) -> Vec<Value> {
         documents(&self.running.stdout())
     }
 
     /// Waits until the client has printed `count` documents for which `holds` returns true.
     #[track_caller]
     pub fn until(&self, count: usize, what: &str, holds: impl Fn(&Value) -> bool) {
-        let enough =
-            |text: &str| documents(text).iter().filter(|said| holds(said)).count() >= count;
+        let enough = |text: &str| {
+            documents(text)
+                .iter()
+                .filter(|document| holds(document))
+                .count()
+                >= count
+        };
         self.running.until_stdout(what, enough).unwrap();
     }
 
     /// Sends a query and returns the next document for which `is_answer` returns true.
     #[track_caller]
     pub fn ask(&mut self, question: &str, is_answer: impl Fn(&Value) -> bool) -> Value {
-        let before = self.said().iter().filter(|said| is_answer(said)).count();
+        let before = self
+            .printed()
+            .iter()
+            .filter(|document| is_answer(document))
+            .count();
         let questions = self.questions.as_mut().unwrap();
         writeln!(questions, "{question}").unwrap();
         self.until(before + 1, question, &is_answer);
-        let mut answers = self.said().into_iter().filter(|said| is_answer(said));
+        let mut answers = self
+            .printed()
+            .into_iter()
+            .filter(|document| is_answer(document));
         answers.nth(before).unwrap()
     }
 
@@ -85,7 +97,7 @@ impl Program {
         let log = self.running.stderr();
         assert!(status.success(), "{status}: {log}");
         Ended {
-            said: self.said(),
+            printed: self.printed(),
             log,
         }
     }
@@ -94,7 +106,7 @@ impl Program {
 /// A client that has ended.
 pub struct Ended {
     /// The documents that the client printed.
-    pub said: Vec<Value>,
+    pub printed: Vec<Value>,
     log: String,
 }
 

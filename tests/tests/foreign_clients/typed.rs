@@ -14,8 +14,8 @@ async fn check(cluster: Cluster, expected: &Expect) {
     sky["metadata"]["labels"] = json!({"watched": "yes"});
     cluster.create(sky).await;
     let program = Program::start(&cluster, "typed", &[]);
-    program.until(1, "the last step", |said| said["did"] == "schemas");
-    let lines: Vec<String> = program.said().iter().map(Value::to_string).collect();
+    program.until(1, "the last step", |document| document["did"] == "schemas");
+    let lines: Vec<String> = program.printed().iter().map(Value::to_string).collect();
     expected.assert_eq(&lines.join("\n"));
     program.end();
 }

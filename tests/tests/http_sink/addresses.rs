@@ -308,11 +308,11 @@ async fn a_name_that_resolves_to_a_forbidden_address_is_refused_without_revealin
         names.set("both.example.com", &["1.1.1.1", address]);
         for name in ["hooks.shop.svc", "hooks.example.com", "both.example.com"] {
             let answer = send(&sink, get(format!("http://{name}{port}/"))).await;
-            let told = shown(answer).replace(&port, ":PORT");
+            let actual = shown(answer).replace(&port, ":PORT");
             let expected = format!(
                 "ResourcePermission: {name}:PORT: not permitted by the operator (setting http_inner_hosts); the log of the runtime has the reason"
             );
-            assert_eq!(told, expected, "{address}");
+            assert_eq!(actual, expected, "{address}");
         }
     }
     names.set("hooks.example.com", &["10.0.0.7"]);
@@ -320,8 +320,8 @@ async fn a_name_that_resolves_to_a_forbidden_address_is_refused_without_revealin
     assert!(!shown(answer).contains("10.0.0.7"));
     names.set("hooks.example.com", &[]);
     let answer = send(&sink, get(format!("http://hooks.example.com{port}/"))).await;
-    let told = shown(answer).replace(&port, ":PORT");
-    expect!["HttpUnavailable: hooks.example.com:PORT: the name has no address"].assert_eq(&told);
+    let actual = shown(answer).replace(&port, ":PORT");
+    expect!["HttpUnavailable: hooks.example.com:PORT: the name has no address"].assert_eq(&actual);
     assert_eq!(server.connections(), 0);
 }
 

@@ -271,9 +271,9 @@ async fn a_server_that_is_too_slow_is_an_outage() {
         let server = Server::new(manner).await;
         let request = post(server.url("/a?key=s3cret"), "s3cret");
         let fault = send_as(&server.sink(), request, &scope).await.unwrap_err();
-        let said = fault.to_string().replace(&server.host, "HOST");
+        let actual = fault.to_string().replace(&server.host, "HOST");
         assert_eq!(
-            said,
+            actual,
             "HttpUnavailable: POST http://HOST: no answer within 200ms"
         );
     }

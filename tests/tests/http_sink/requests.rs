@@ -296,11 +296,11 @@ fn the_plan_checks_method_and_host_before_the_sink_is_asked() {
             },
         };
         let plan = Plan::of(requests, &Kept::new(), rules).unwrap();
-        let said = match plan.refused(time::Timestamp::from_millis(0)) {
+        let actual = match plan.refused(time::Timestamp::from_millis(0)) {
             None => "sent".to_owned(),
             Some(results) => results[0].error.as_ref().unwrap().to_string(),
         };
-        table += &format!("{method} {url}\n    {said}\n");
+        table += &format!("{method} {url}\n    {actual}\n");
     }
     expect![[r#"
         POST https://hooks.example.com/x

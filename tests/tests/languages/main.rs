@@ -40,14 +40,14 @@ fn check(language: &str) {
     let cases = cases();
     let mut text = transcript::described(module.description());
     for case in &cases {
-        let told = transcript::called(&runtime, &module, case);
+        let actual = transcript::called(&runtime, &module, case);
         assert_eq!(
-            told,
+            actual,
             transcript::called(&runtime, &module, case),
             "{}: the same input has given two outputs",
             case.name
         );
-        text.push_str(&told);
+        text.push_str(&actual);
     }
     expect_file![guests::workspace().join("tests/modules/conformance/golden.txt")].assert_eq(&text);
     transcript::check_chance(&runtime, &module);

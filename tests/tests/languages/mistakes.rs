@@ -10,7 +10,7 @@ use expect_test::{Expect, expect};
 use tempfile::TempDir;
 
 /// Runs the program in this folder, expecting failure, and returns its output with local paths masked.
-fn said(program: Program, folder: &Path) -> Result<String> {
+fn failure_output(program: Program, folder: &Path) -> Result<String> {
     let text = program.folder(folder).fails()?;
     let folder = folder.canonicalize()?.display().to_string();
     let cache = guests::cache()?.display().to_string();
@@ -24,7 +24,7 @@ fn said(program: Program, folder: &Path) -> Result<String> {
 }
 
 fn check(program: Program, folder: &TempDir, expected: Expect) -> Result<()> {
-    expected.assert_eq(&said(program, folder.path())?);
+    expected.assert_eq(&failure_output(program, folder.path())?);
     Ok(())
 }
 

@@ -64,7 +64,7 @@ pub fn called(runtime: &GuestRuntime, module: &Arc<Module>, case: &Case) -> Stri
                     writeln!(text, "as written {name} = {}", value.as_str()).unwrap();
                 }
             }
-            told(&mut text, output);
+            write_output(&mut text, output);
         }
         Err(CallFault::Handler(error)) if case.handler != "panic" => {
             writeln!(text, "{error:?}").unwrap();
@@ -82,7 +82,7 @@ pub fn called(runtime: &GuestRuntime, module: &Arc<Module>, case: &Case) -> Stri
 }
 
 /// Renders an output, omitting fields that have their default value.
-fn told(text: &mut String, output: HandlerOutput) {
+fn write_output(text: &mut String, output: HandlerOutput) {
     let HandlerOutput {
         requests,
         pass_through_args,

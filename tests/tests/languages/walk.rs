@@ -45,8 +45,8 @@ impl Walk {
         }
         fs::create_dir_all(&above)?;
         let new = Program::new("new").args(way.language).arg("greeter");
-        let said = new.folder(&above).succeeds()?;
-        ensure!(said.contains("cd greeter"), "{said}");
+        let stdout = new.folder(&above).succeeds()?;
+        ensure!(stdout.contains("cd greeter"), "{stdout}");
         let folder = above.join("greeter");
         let handler = folder.join(way.handler);
         let text = fs::read_to_string(&handler)?;
@@ -142,13 +142,13 @@ fn check(way: &Way) -> Result<()> {
     let built = walk.program("build").succeeds()?;
     ensure!(built.contains("✓ greeter"), "{built}");
     let inspected = walk.program("inspect").arg("greeter.wasm").succeeds()?;
-    for said in [
+    for expected in [
         "name    greeter\n",
         &format!("version {}", way.version),
         "source  ",
         &format!("configurator-sdk{} 0.1.0", way.sdk()),
     ] {
-        ensure!(inspected.contains(said), "{said}: {inspected}");
+        ensure!(inspected.contains(expected), "{expected}: {inspected}");
     }
     ensure!(!inspected.contains("-dirty"), "{inspected}");
     let played = walk.program("simulate").arg(".").succeeds()?;
@@ -177,10 +177,10 @@ fn check(way: &Way) -> Result<()> {
     walk.save(&format!("{}{}\n", walk.text, way.broken))?;
     let complaints = dev.until_stderr_within("the previous build keeps running", BUILD)?;
     ensure!(complaints.contains(way.complaint), "{complaints}");
-    let told = walk.program("build").fails()?;
+    let error_output = walk.program("build").fails()?;
     ensure!(
-        told.contains(way.complaint) && told.contains("` failed ("),
-        "{told}"
+        error_output.contains(way.complaint) && error_output.contains("` failed ("),
+        "{error_output}"
     );
     walk.kubectl("create namespace bakery")?;
     until_greeted("hello, bakery")?;

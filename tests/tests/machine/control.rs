@@ -49,8 +49,8 @@ async fn a_step_waits_for_a_signal() -> Result<()> {
     assert_eq!(things.command("Signal", go).await?, "done");
     things.until_phase("Done").await?;
     expect![[r#"signal go {"by":"ann"}"#]].assert_eq(&things.key("pause").await?.unwrap());
-    let told = things.command("Cancel", json!({})).await?;
-    expect!["refused: nothing is in progress"].assert_eq(&told);
+    let outcome = things.command("Cancel", json!({})).await?;
+    expect!["refused: nothing is in progress"].assert_eq(&outcome);
     things.world.stop().await
 }
 
@@ -75,10 +75,10 @@ async fn a_flow_can_be_resumed_at_its_first_step_and_restarted() -> Result<()> {
     things.command("Cancel", json!({})).await?;
     things.until_phase("Interrupted").await?;
     things.drop_key("before").await?;
-    let told = things
+    let outcome = things
         .command("Resume", json!({"from": "FirstStep"}))
         .await?;
-    assert_eq!(told, "done");
+    assert_eq!(outcome, "done");
     things.until_key("before").await?;
     things.drop_key("before").await?;
     assert_eq!(things.command("Restart", json!({})).await?, "done");

@@ -103,7 +103,7 @@ async fn a_step_that_lasts_too_long_has_failed() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_send_once_request_with_a_lost_response_has_an_unknown_outcome() -> Result<()> {
-    let gate = Gate::new(Pass::Away);
+    let gate = Gate::new(Pass::Unavailable);
     let before = gate.clone();
     let world = World::start_at(&Place::default(), |builder| {
         builder.decorate_sinks(move |sinks| before.before_configstore(sinks))
@@ -132,7 +132,7 @@ async fn a_send_once_request_with_a_lost_response_has_an_unknown_outcome() -> Re
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_step_waits_for_an_unavailable_sink() -> Result<()> {
-    let gate = Gate::new(Pass::Away);
+    let gate = Gate::new(Pass::Unavailable);
     let before = gate.clone();
     let world = World::start_at(&Place::default(), |builder| {
         builder.decorate_sinks(move |sinks| before.before_configstore(sinks))

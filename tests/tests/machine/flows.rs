@@ -73,7 +73,7 @@ async fn restoring_a_flow_clears_the_reported_problem() -> Result<()> {
         .objects("configurator.dev/v1alpha1", "ClusterConfigurator", "")
         .await?;
     // Waits for the condition about the module. No module ran before.
-    let until_said = async |reason: &str| {
+    let until_reason = async |reason: &str| {
         things
             .world
             .until(reason, async || {
@@ -95,12 +95,12 @@ async fn restoring_a_flow_clears_the_reported_problem() -> Result<()> {
             {"name": "Done", "terminal": true},
         ]})))
         .await?;
-    until_said("Loaded").await?;
+    until_reason("Loaded").await?;
     for _ in 0..2 {
         things.world.apply(&flow("of-no-module")).await?;
-        until_said("HandlerMissing").await?;
+        until_reason("HandlerMissing").await?;
         things.world.apply(&flow("root")).await?;
-        until_said("Loaded").await?;
+        until_reason("Loaded").await?;
     }
     things.world.apply(&thing("one", json!({}))).await?;
     things.until_phase("Done").await?;
@@ -246,7 +246,7 @@ async fn a_flow_with_a_tampered_tree_is_not_run() -> Result<()> {
         .apply(&waits_and_then(put("later", "1")))
         .await?;
     things.until_generation().await?;
-    let why = things.until_given_up().await?;
+    let why = things.until_failed().await?;
     expect![[r#"the stored state is not trusted, so nothing is done: its phase "Work" began under an earlier declaration, whose tree 397e616645da4c7b35af7aad2b76235c the config store does not have as a host has stored it. A Command with verb Restart starts again at the initial phase"#]].assert_eq(&why);
     things.world.stop().await
 }
@@ -281,12 +281,12 @@ impl RunObserver for Journal {
     fn machine_noticed(&self, _: &ObjectRef, object: &ObjectRef, notice: &MachineNotice) {
         let notice = format!("{object}: {notice:?}");
         // Omit the duration and the Command's identity.
-        let told = notice
+        let summary = notice
             .split(", took:")
             .next()
-            .and_then(|told| told.split(" { uid").next());
-        let told = told.unwrap_or_default().to_owned();
-        self.0.lock().unwrap().push(told);
+            .and_then(|summary| summary.split(" { uid").next());
+        let summary = summary.unwrap_or_default().to_owned();
+        self.0.lock().unwrap().push(summary);
     }
 }
 

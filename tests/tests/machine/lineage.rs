@@ -40,10 +40,10 @@ fn go() -> Value {
 
 /// Returns the reason the Configurator refuses to continue with the object.
 async fn refusal(things: &Things) -> Result<String> {
-    let told = things.command("Signal", go());
+    let outcome = things.command("Signal", go());
     tokio::select! {
-        told = told => panic!("it goes on: {told:?}"),
-        why = things.until_given_up() => why,
+        outcome = outcome => panic!("it goes on: {outcome:?}"),
+        why = things.until_failed() => why,
     }
 }
 
@@ -121,10 +121,10 @@ async fn a_state_does_not_move_between_configurators() -> Result<()> {
     things
         .merge_status(json!({"status": {"other": moved}}))
         .await?;
-    let told = others.command("one", "Signal", go());
+    let outcome = others.command("one", "Signal", go());
     let why = tokio::select! {
-        told = told => panic!("it goes on: {told:?}"),
-        why = things.until_given_up_by("others") => why?,
+        outcome = outcome => panic!("it goes on: {outcome:?}"),
+        why = things.until_failed_in("others") => why?,
     };
     expect!["the stored state is not trusted, so nothing is done: it does not follow revision 2, the newest on record: it is a state of another Configurator, or one that was replaced. A Command with verb Restart starts again at the initial phase"].assert_eq(&why);
     things.world.stop().await

@@ -8,13 +8,13 @@
     reason = "tests"
 )]
 
-mod books;
 mod checkpoints;
 mod control;
 mod failures;
 mod flows;
 mod lineage;
 mod phases;
+mod records;
 mod requesters;
 mod restarts;
 mod stores;

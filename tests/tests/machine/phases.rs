@@ -164,8 +164,8 @@ async fn status_updates_of_handlers_are_merged() -> Result<()> {
     .await?;
     things.until_phase("Done").await?;
     let thing = things.get("one").await?;
-    let said = |field: &str| thing["status"][field].to_string();
-    expect![[r#"{"a":1,"b":2,"both":"c"}"#]].assert_eq(&said("made"));
-    expect!["null"].assert_eq(&said("gone"));
+    let status_field = |field: &str| thing["status"][field].to_string();
+    expect![[r#"{"a":1,"b":2,"both":"c"}"#]].assert_eq(&status_field("made"));
+    expect!["null"].assert_eq(&status_field("gone"));
     things.world.stop().await
 }

@@ -77,8 +77,8 @@ impl Things {
             .map(|name| format!("/state/{name}"))
             .collect();
         let pointer = format!("/status{pointer}");
-        let is_so = |thing: &Value| thing.pointer(&pointer).is_some_and(&holds);
-        self.machine().await?.until("one", path, is_so).await
+        let is_met = |thing: &Value| thing.pointer(&pointer).is_some_and(&holds);
+        self.machine().await?.until("one", path, is_met).await
     }
 
     /// Renders the phase and the state of each node, one per line.
@@ -120,14 +120,14 @@ impl Things {
     }
 
     /// Waits until the Configurator's status has a failure, and returns its message.
-    pub async fn until_given_up(&self) -> Result<String> {
-        self.until_given_up_by("things").await
+    pub async fn until_failed(&self) -> Result<String> {
+        self.until_failed_in("things").await
     }
 
-    /// Like `until_given_up`, for the named Configurator.
-    pub async fn until_given_up_by(&self, configurator: &str) -> Result<String> {
-        let is_given_up = || async { Ok(self.failure_of(configurator).await?.is_some()) };
-        self.world.until("it is given up", is_given_up).await?;
+    /// Like `until_failed`, for the named Configurator.
+    pub async fn until_failed_in(&self, configurator: &str) -> Result<String> {
+        let is_failed = || async { Ok(self.failure_of(configurator).await?.is_some()) };
+        self.world.until("it is given up", is_failed).await?;
         Ok(self.failure_of(configurator).await?.unwrap_or_default())
     }
 

@@ -35,12 +35,12 @@ async fn check(patch: impl FnOnce(&Value) -> Value, expected: Expect) -> Result<
         .merge_status(json!({"status": patch(&status)}))
         .await?;
     let go = json!({"signal": {"name": "go"}});
-    let told = things.command("Signal", go);
-    let told = tokio::select! {
-        _ = told => "it goes on".to_owned(),
-        why = things.until_given_up() => why?,
+    let outcome = things.command("Signal", go);
+    let outcome = tokio::select! {
+        _ = outcome => "it goes on".to_owned(),
+        why = things.until_failed() => why?,
     };
-    expected.assert_eq(&told);
+    expected.assert_eq(&outcome);
     assert_eq!(things.key("after").await?, None, "nothing is done");
     // A person restarts the machine.
     things.drop_key("before").await?;
@@ -140,7 +140,7 @@ async fn the_state_of_another_object_is_noticed() -> Result<()> {
     things.world.until("the other waits", two).await?;
     let other = things.get("two").await?["status"].clone();
     things.put_status(&other).await?;
-    let why = things.until_given_up().await?;
+    let why = things.until_failed().await?;
     expect!["the stored state is not trusted, so nothing is done: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"].assert_eq(&why);
     assert_eq!(things.key("after").await?, None, "nothing is done");
     things.world.stop().await
@@ -157,10 +157,10 @@ async fn an_older_state_that_is_put_back_is_noticed() -> Result<()> {
     things.world.settled(&["things"]).await?;
     things.drop_key("after").await?;
     things.put_status(&older).await?;
-    let told = things.command("Signal", json!({"signal": {"name": "go"}}));
+    let outcome = things.command("Signal", json!({"signal": {"name": "go"}}));
     let why = tokio::select! {
-        told = told => panic!("it goes on: {told:?}"),
-        why = things.until_given_up() => why?,
+        outcome = outcome => panic!("it goes on: {outcome:?}"),
+        why = things.until_failed() => why?,
     };
     expect!["the stored state is not trusted, so nothing is done: an older state was put back: revision 2, after 5 was stored. A Command with verb Restart starts again at the initial phase"].assert_eq(&why);
     assert_eq!(things.key("after").await?, None, "no step is done twice");

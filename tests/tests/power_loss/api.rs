@@ -21,9 +21,9 @@ const CONFIG_MAPS: &str = "/api/v1/namespaces/default/configmaps";
 
 #[test]
 fn the_api_is_durable_across_faults_and_power_losses_and_watchers_miss_nothing() {
-    let (count, witnesses) = play_all::<Api>(HISTORIES);
+    let (count, observers) = play_all::<Api>(HISTORIES);
     crate::assert_all_happened(&count);
-    let sum = |part: fn(&Watcher) -> usize| witnesses.iter().map(part).sum::<usize>();
+    let sum = |part: fn(&Watcher) -> usize| observers.iter().map(part).sum::<usize>();
     let (seen, resumed, expired) = (
         sum(|watcher| watcher.seen.len()),
         sum(|watcher| watcher.resumed),
@@ -251,7 +251,7 @@ impl Api {
 
 impl Subject for Api {
     type Model = Objects;
-    type Witness = Watcher;
+    type Observer = Watcher;
 
     async fn open(disk: &Disk) -> Result<Self, String> {
         let store = disk.store().map_err(|error| error.to_string())?;

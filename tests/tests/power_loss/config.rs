@@ -132,7 +132,7 @@ impl Config {
 
 impl Subject for Config {
     type Model = Keys;
-    type Witness = ();
+    type Observer = ();
 
     async fn open(disk: &Disk) -> Result<Self, String> {
         let store = disk.store().map_err(|error| error.to_string())?;

@@ -40,7 +40,7 @@ pub type CallOf<S> = Call<OperationOf<S>, AnswerOf<S>>;
 pub trait Subject: Sized {
     type Model: Model;
     /// An observer of the store that persists across process restarts.
-    type Witness: Default;
+    type Observer: Default;
 
     async fn open(disk: &Disk) -> Result<Self, String>;
 
@@ -55,13 +55,13 @@ pub trait Subject: Sized {
     async fn call(&self, operation: &OperationOf<Self>) -> Outcome<AnswerOf<Self>>;
 
     /// Lets the witness consume the pending changes.
-    async fn watch(&self, witness: &mut Self::Witness);
+    async fn watch(&self, observer: &mut Self::Observer);
 
     /// Notifies the witness that the process has ended.
-    fn disconnect(_witness: &mut Self::Witness) {}
+    fn disconnect(_observer: &mut Self::Observer) {}
 
     /// Checks that the witness has seen every change.
-    fn verify(_witness: &Self::Witness, _calls: &[CallOf<Self>]) -> Result<(), String> {
+    fn verify(_observer: &Self::Observer, _calls: &[CallOf<Self>]) -> Result<(), String> {
         Ok(())
     }
 }
@@ -77,7 +77,7 @@ pub struct Count {
 }
 
 /// Runs the requested number of histories, and returns their event counts and witnesses.
-pub fn play_all<S: Subject>(histories: u64) -> (Count, Vec<S::Witness>) {
+pub fn play_all<S: Subject>(histories: u64) -> (Count, Vec<S::Observer>) {
     let seed = match std::env::var("POWER_LOSS_SEED") {
         Ok(seed) => seed.parse().expect("POWER_LOSS_SEED is a number"),
         Err(_) => {
@@ -87,7 +87,7 @@ pub fn play_all<S: Subject>(histories: u64) -> (Count, Vec<S::Witness>) {
     };
     println!("POWER_LOSS_SEED={seed}");
     let mut count = Count::default();
-    let mut witnesses = Vec::new();
+    let mut observers = Vec::new();
     for number in 0..histories {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_time()
@@ -114,10 +114,10 @@ pub fn play_all<S: Subject>(histories: u64) -> (Count, Vec<S::Witness>) {
         count.unknown += total.unknown;
         count.power_losses += total.power_losses;
         count.kills += total.kills;
-        witnesses.push(history.witness);
+        observers.push(history.observer);
     }
     println!("{histories} histories: {count:?}");
-    (count, witnesses)
+    (count, observers)
 }
 
 /// Runs the same history once for each disk operation and each kind of fault. That operation fails, and a power loss follows. Returns the
@@ -153,7 +153,7 @@ struct History<S: Subject> {
     events: Vec<String>,
     time: Cell<u64>,
     count: Count,
-    witness: S::Witness,
+    observer: S::Observer,
 }
 
 impl<S: Subject> History<S> {
@@ -165,7 +165,7 @@ impl<S: Subject> History<S> {
             events: Vec::new(),
             time: Cell::new(0),
             count: Count::default(),
-            witness: S::Witness::default(),
+            observer: S::Observer::default(),
         }
     }
 
@@ -179,13 +179,13 @@ impl<S: Subject> History<S> {
             self.round(&subject).await;
             // A slow witness has not seen everything when the process ends.
             if self.dice.below(3) > 0 {
-                subject.watch(&mut self.witness).await;
+                subject.watch(&mut self.observer).await;
             }
             if self.disk.is_powered_off() || self.dice.below(4) == 0 {
                 self.crash();
                 drop(subject);
                 subject = self.open().await?;
-                subject.watch(&mut self.witness).await;
+                subject.watch(&mut self.observer).await;
             } else if self.dice.below(2) == 0 {
                 self.note("repair");
                 self.disk.repair();
@@ -198,11 +198,11 @@ impl<S: Subject> History<S> {
         if self.calls.last().is_none_or(|call| call.answer.is_none()) {
             return Err("a disk that works again cannot be read".to_owned());
         }
-        subject.watch(&mut self.witness).await;
+        subject.watch(&mut self.observer).await;
         if !is_linearizable::<S::Model>(&self.calls) {
             return Err("the calls are not linearizable".to_owned());
         }
-        S::verify(&self.witness, &self.calls)
+        S::verify(&self.observer, &self.calls)
     }
 
     /// Runs the history with a fault at this position. Returns whether the disk reached that operation.
@@ -217,12 +217,12 @@ impl<S: Subject> History<S> {
         self.end_process();
         drop(subject);
         let subject = S::open(&self.disk).await?;
-        subject.watch(&mut self.witness).await;
+        subject.watch(&mut self.observer).await;
         self.call_all(&subject, vec![S::read_all()]).await;
         if !is_linearizable::<S::Model>(&self.calls) {
             return Err("the calls are not linearizable".to_owned());
         }
-        S::verify(&self.witness, &self.calls)?;
+        S::verify(&self.observer, &self.calls)?;
         Ok(has_come)
     }
 
@@ -299,7 +299,7 @@ impl<S: Subject> History<S> {
         for call in &mut self.calls {
             call.ended = call.ended.min(now);
         }
-        S::disconnect(&mut self.witness);
+        S::disconnect(&mut self.observer);
     }
 
     /// Opens the store in a new process, which may hit a fault and crash.

@@ -191,7 +191,7 @@ impl Secrets {
 
 impl Subject for Secrets {
     type Model = Names;
-    type Witness = ();
+    type Observer = ();
 
     async fn open(disk: &Disk) -> Result<Self, String> {
         let store = disk.store().map_err(|error| error.to_string())?;

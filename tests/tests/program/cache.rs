@@ -192,8 +192,8 @@ fn a_folder_that_others_can_write_to_is_not_touched() -> Result<()> {
     let cache = Cache::new()?;
     fs::set_permissions(cache.path(), Permissions::from_mode(0o777))?;
     for words in ["list", "verify", "prune --all"] {
-        let said = cache.program(words).fails()?;
-        assert!(said.contains("is not safe to use"), "{words}: {said}");
+        let stderr = cache.program(words).fails()?;
+        assert!(stderr.contains("is not safe to use"), "{words}: {stderr}");
     }
     fs::set_permissions(cache.path(), Permissions::from_mode(0o700))?;
     cache.program("verify").succeeds()?;

@@ -76,8 +76,8 @@ fn a_manifest_that_hits_a_full_disk_is_reported_and_resumes_where_it_stopped() -
     "#]].assert_eq(&String::from_utf8(output.stderr)?);
     let output = limited(&place, 1200)?;
     assert_eq!(output.status.code(), Some(1), "{output:?}");
-    let said = String::from_utf8(output.stderr)?;
-    let error = said.lines().last().unwrap_or_default();
+    let error_output = String::from_utf8(output.stderr)?;
+    let error = error_output.lines().last().unwrap_or_default();
     let (before, rest) = error.split_once("web-").context("no Pod is named")?;
     let (number, after) = rest.split_once('"').context("no Pod is named")?;
     expect![[r#"error: cannot apply Pod "web-N" of shop.yaml: no space is left for data/cluster.redb: File too large (os error 27). Nothing was written; free some space and try again"#]].assert_eq(&format!("{before}web-N\"{after}"));

@@ -37,7 +37,7 @@ fn inspect_explains_why_a_file_is_an_invalid_module() -> Result<()> {
     place.write("text.wat", "(component)\n")?;
     let module = std::fs::read(place.path("modules/rust_hello.wasm"))?;
     std::fs::write(place.path("half.wasm"), &module[..module.len() / 2])?;
-    let mut said = String::new();
+    let mut error_output = String::new();
     for name in [
         "core.wasm",
         "script.wasm",
@@ -45,7 +45,7 @@ fn inspect_explains_why_a_file_is_an_invalid_module() -> Result<()> {
         "text.wat",
         "gone.wasm",
     ] {
-        said += &place.program("inspect", name).fails()?;
+        error_output += &place.program("inspect", name).fails()?;
     }
     expect![[r#"
         error: core.wasm is a core WebAssembly module, not a component. Make it one with `wasm-tools component new`
@@ -53,7 +53,7 @@ fn inspect_explains_why_a_file_is_an_invalid_module() -> Result<()> {
         error: empty.wasm is not a WebAssembly file: it is empty. A module is a component of the world configurator:handler/configurator@0.1.0
         error: text.wat is not a WebAssembly file: it seems to be WebAssembly text; convert it with `wasm-tools parse`. A module is a component of the world configurator:handler/configurator@0.1.0
         error: cannot read gone.wasm: No such file or directory (os error 2)
-    "#]].assert_eq(&said);
+    "#]].assert_eq(&error_output);
     let half = place.program("inspect", "half.wasm").fails()?;
     assert!(
         half.starts_with("error: half.wasm is not a valid component: "),
@@ -161,14 +161,14 @@ fn validate_reports_every_error_with_its_location() -> Result<()> {
     .assert_eq(&place.program("validate", "elsewhere.yaml").succeeds()?);
     place.write("configurator.yaml", &elsewhere)?;
     let folder = place.folder().canonicalize()?.display().to_string();
-    let told = place
+    let error_output = place
         .program("dev", ".")
         .fails()?
         .replace(&folder, "FOLDER");
     expect![[r#"
         error: FOLDER/configurator.yaml: spec.module must be `{file: …}` without a digest, because `dev` runs the module that it builds. Use a separate manifest for other module sources
     "#]]
-    .assert_eq(&told);
+    .assert_eq(&error_output);
     // One bad manifest among good ones.
     let both = place.program("validate", "pod-config.yaml wrong.yaml --modules modules");
     expect![[r#"
@@ -213,11 +213,11 @@ fn validate_checks_settings() -> Result<()> {
     "#]].assert_eq(&validate("--config settings.toml pod-config.yaml --modules modules").fails()?);
     place.write("settings.toml", "polcy = \"policy.yaml\"\n")?;
     let folder = place.folder().canonicalize()?.display().to_string();
-    let told = validate("--config settings.toml").fails()?;
+    let error_output = validate("--config settings.toml").fails()?;
     expect![[r#"
         ✗ settings.toml
           FOLDER/settings.toml: polcy: unknown setting; did you mean policy?
     "#]]
-    .assert_eq(&told.replace(&folder, "FOLDER"));
+    .assert_eq(&error_output.replace(&folder, "FOLDER"));
     Ok(())
 }

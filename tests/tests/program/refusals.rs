@@ -80,7 +80,7 @@ fn an_address_that_other_machines_reach_is_refused() -> Result<()> {
 
 /// Damages each store in turn and returns the program's errors.
 fn damaged(place: &Place, damage: impl Fn(&mut Vec<u8>)) -> Result<String> {
-    let mut said = String::new();
+    let mut error_output = String::new();
     for store in STORES {
         let file = place.path("data").join(store);
         let good = std::fs::read(&file)?;
@@ -92,11 +92,11 @@ fn damaged(place: &Place, damage: impl Fn(&mut Vec<u8>)) -> Result<String> {
             .output()?;
         assert_eq!(output.status.code(), Some(1), "{output:?}");
         assert!(output.stdout.is_empty(), "{output:?}");
-        said += &String::from_utf8(output.stderr)?;
+        error_output += &String::from_utf8(output.stderr)?;
         assert!(std::fs::read(&file)? == bad, "{store} was changed");
         std::fs::write(&file, &good)?;
     }
-    Ok(without_numbers(&said))
+    Ok(without_numbers(&error_output))
 }
 
 /// Masks numbers, because a file's size depends on what was stored before.
@@ -366,14 +366,14 @@ fn hosts_that_share_objects_need_all_servers_in_common() -> Result<()> {
             error: sharding.shards: sharding requires a shared secret store, but the embedded store belongs to one host. Each host would generate its own secrets and reject the states that other hosts sealed; set vault.addresses and vault.auth
         "#]],
     );
-    let told = with_etcd()
+    let error_output = with_etcd()
         .env("CONFIGURATOR_VAULT__ADDRESSES", "https://127.0.0.1:1")
         .env("CONFIGURATOR_VAULT__AUTH__METHOD", "token")
         .env("CONFIGURATOR_VAULT__AUTH__TOKEN", "t")
         .fails()?;
     assert!(
-        told.contains("not running in a Pod with a service account"),
-        "{told}"
+        error_output.contains("not running in a Pod with a service account"),
+        "{error_output}"
     );
     Ok(())
 }

@@ -135,18 +135,18 @@ fn an_unreadable_or_unplayable_scenario_does_not_block_others() -> Result<()> {
     let scenario = place.read("scenarios/a-pod-appears.yaml")?;
     let of_nothing = scenario.replace("kind: Namespace", "kind: Nomespace");
     place.write("scenarios/c-has-no-world.yaml", &of_nothing)?;
-    let told = ["", "--explore --seed 1 --calls 40"].map(|how| {
+    let outputs = ["", "--explore --seed 1 --calls 40"].map(|how| {
         let output = place.program("simulate", RUN).args(how).output().unwrap();
         assert_eq!(output.status.code(), Some(1), "{output:?}");
-        let told = timeless(&String::from_utf8(output.stdout).unwrap());
+        let text = timeless(&String::from_utf8(output.stdout).unwrap());
         // The exploration tests cover the details of what is explored.
-        let lines: Vec<&str> = told
+        let lines: Vec<&str> = text
             .lines()
             .filter(|line| !line.contains("--seed") && !line.contains("worlds with"))
             .collect();
         lines.join("\n")
     });
-    assert_eq!(told[0], told[1]);
+    assert_eq!(outputs[0], outputs[1]);
     expect![[r#"
         ✓ a-pod-appears TIME A Pod takes its configuration from Node, Namespace, workload and itself
         ✗ b-is-no-scenario TIME
@@ -159,7 +159,7 @@ fn an_unreadable_or_unplayable_scenario_does_not_block_others() -> Result<()> {
           scenarios/c-has-no-world.yaml: cannot apply Nomespace "shop": the API has no kind Nomespace in v1
         ✓ someone-else-was-faster TIME A conflict begins the run again from the root phase
         2 passed, 2 failed"#]]
-    .assert_eq(&told[0]);
+    .assert_eq(&outputs[0]);
     Ok(())
 }
 

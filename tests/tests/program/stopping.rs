@@ -58,7 +58,7 @@ fn until_settled_waits_for_a_long_run() -> Result<()> {
 
 #[test]
 fn a_signal_lets_runs_end() -> Result<()> {
-    let mut said = Vec::new();
+    let mut outputs = Vec::new();
     for name in ["TERM", "INT"] {
         let place = Place::new()?;
         let server = Server::start()?;
@@ -71,15 +71,15 @@ fn a_signal_lets_runs_end() -> Result<()> {
         assert_eq!(host.stderr(), "");
         let printed = timeless(&host.stdout());
         let (_, after) = printed.split_once("stopping").unwrap();
-        said.push(after.to_owned());
+        outputs.push(after.to_owned());
     }
-    assert_eq!(said[0], said[1]);
+    assert_eq!(outputs[0], outputs[1]);
     expect![[r#"
         ; a second signal stops immediately
         ✓ asking default Added root: 1 request TIME
         ● asking processed 1 object
     "#]]
-    .assert_eq(&said[0]);
+    .assert_eq(&outputs[0]);
     Ok(())
 }
 

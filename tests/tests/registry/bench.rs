@@ -132,7 +132,11 @@ pub async fn status(world: &World) -> Result<Value> {
 }
 
 /// Waits until the condition has this status and reason, and its message contains `message`.
-pub async fn told(world: &World, status_and_reason: (&str, &str), message: &str) -> Result<()> {
+pub async fn until_module_condition(
+    world: &World,
+    status_and_reason: (&str, &str),
+    message: &str,
+) -> Result<()> {
     let last = std::cell::RefCell::new(String::new());
     let seen = world
         .until("the status says so", async || {

@@ -7,7 +7,7 @@ use configurator_host::module_source::oci::RegistryOptions;
 use configurator_tests::guests::digest;
 use serde_json::{Value, json};
 
-use crate::bench::{Given, configurator, runs, told, variant, world};
+use crate::bench::{Given, configurator, runs, until_module_condition, variant, world};
 
 fn config_map(name: &str, data: Value) -> Value {
     let mut object = json!({
@@ -29,7 +29,7 @@ async fn a_module_is_loaded_from_the_binary_data_of_a_config_map() -> Result<()>
     world
         .apply(&configurator(&module("greeter", wanted.clone())))
         .await?;
-    told(
+    until_module_condition(
         &world,
         ("False", "ModuleNotFound"),
         "the ConfigMap shop/greeter is not there",
@@ -41,7 +41,7 @@ async fn a_module_is_loaded_from_the_binary_data_of_a_config_map() -> Result<()>
             json!({"data": {"module.wasm": "x"}}),
         ))
         .await?;
-    told(
+    until_module_condition(
         &world,
         ("False", "ModuleNotFound"),
         "a module is binaryData",
@@ -56,7 +56,7 @@ async fn a_module_is_loaded_from_the_binary_data_of_a_config_map() -> Result<()>
     world
         .apply(&configurator(&module("named", wanted.clone())))
         .await?;
-    told(&world, ("False", "ModuleNotFound"), "it has: other.wasm").await?;
+    until_module_condition(&world, ("False", "ModuleNotFound"), "it has: other.wasm").await?;
     let bytes = BASE64_STANDARD.encode(variant(1));
     world
         .apply(&config_map(
@@ -67,7 +67,7 @@ async fn a_module_is_loaded_from_the_binary_data_of_a_config_map() -> Result<()>
     world
         .apply(&configurator(&module("right", digest(&variant(2)))))
         .await?;
-    told(&world, ("False", "DigestMismatch"), &wanted).await?;
+    until_module_condition(&world, ("False", "DigestMismatch"), &wanted).await?;
     world.apply(&configurator(&module("right", wanted))).await?;
     runs(&world, &variant(1)).await?;
     world.stop().await
@@ -110,6 +110,6 @@ async fn a_policy_that_requires_signatures_refuses_config_map_modules() -> Resul
         .await?;
     let module = json!({"configMap": {"namespace": "shop", "name": "greeter"}, "digest": digest(&variant(1))});
     world.apply(&configurator(&module)).await?;
-    told(&world, ("False", "ModuleNotFound"), "has no signature").await?;
+    until_module_condition(&world, ("False", "ModuleNotFound"), "has no signature").await?;
     world.stop().await
 }

@@ -87,11 +87,11 @@ async fn an_internal_registry_needs_the_operators_permission() {
         plain_http: vec![address.clone()],
         ..RegistryOptions::default()
     };
-    let told = pulled(&address, Login::anonymous(), &options).await;
-    expect!["the registry: not permitted by the operator (setting registries.inner_hosts); the log of the runtime has the reason"].assert_eq(&told);
+    let outcome = pulled(&address, Login::anonymous(), &options).await;
+    expect!["the registry: not permitted by the operator (setting registries.inner_hosts); the log of the runtime has the reason"].assert_eq(&outcome);
     assert_eq!(asked.load(Ordering::Relaxed), 0);
-    let told = pulled(&address, Login::anonymous(), &plain(&[&address])).await;
-    expect!["9 bytes"].assert_eq(&told);
+    let outcome = pulled(&address, Login::anonymous(), &plain(&[&address])).await;
+    expect!["9 bytes"].assert_eq(&outcome);
 }
 
 #[tokio::test]
@@ -102,8 +102,8 @@ async fn a_name_that_resolves_to_an_internal_address_is_refused_without_revealin
         plain_http: vec![name.clone()],
         ..RegistryOptions::default()
     };
-    let told = pulled(&name, Login::anonymous(), &options).await;
-    expect!["the registry: not permitted by the operator (setting registries.inner_hosts); the log of the runtime has the reason"].assert_eq(&told);
+    let outcome = pulled(&name, Login::anonymous(), &options).await;
+    expect!["the registry: not permitted by the operator (setting registries.inner_hosts); the log of the runtime has the reason"].assert_eq(&outcome);
     assert_eq!(asked.load(Ordering::Relaxed), 0);
 }
 
@@ -120,10 +120,10 @@ async fn check_redirect(
         false => open(asked),
     })
     .await;
-    let told = pulled(&address, Login::anonymous(), &options(&address, &other)).await;
-    assert!(!told.contains(&other), "{told}");
-    expected.assert_eq(&told);
-    assert_eq!(asked.load(Ordering::Relaxed), 0, "{told}");
+    let outcome = pulled(&address, Login::anonymous(), &options(&address, &other)).await;
+    assert!(!outcome.contains(&other), "{outcome}");
+    expected.assert_eq(&outcome);
+    assert_eq!(asked.load(Ordering::Relaxed), 0, "{outcome}");
 }
 
 #[tokio::test]
@@ -181,8 +181,8 @@ async fn a_redirect_loop_ends() {
         false => open(asked),
     })
     .await;
-    let told = pulled(&address, Login::anonymous(), &plain(&[&address])).await;
-    expect!["the registry redirects more than 5 times"].assert_eq(&told);
+    let outcome = pulled(&address, Login::anonymous(), &plain(&[&address])).await;
+    expect!["the registry redirects more than 5 times"].assert_eq(&outcome);
     assert!(asked.load(Ordering::Relaxed) < 12);
 }
 
@@ -196,8 +196,8 @@ async fn a_redirect_is_followed_without_the_login() {
         _ => open(asked),
     })
     .await;
-    let told = pulled(&address, me(), &plain(&[&address, &other])).await;
-    expect!["9 bytes"].assert_eq(&told);
+    let outcome = pulled(&address, me(), &plain(&[&address, &other])).await;
+    expect!["9 bytes"].assert_eq(&outcome);
     let has_login = |heads: &Mutex<Vec<String>>| {
         let heads = heads.lock().unwrap();
         heads.iter().any(|head| head.contains("authorization"))
@@ -224,13 +224,13 @@ async fn a_login_is_never_sent_without_tls_unless_the_operator_permits_it() {
             plain_http: vec![address.clone()],
             ..reachable.clone()
         };
-        let told = pulled(&address, login.clone(), &options).await;
-        expect!["the registry names a server that does not use TLS, which the operator does not permit (setting registries.plain_http); the log of the runtime names it"].assert_eq(&told);
+        let outcome = pulled(&address, login.clone(), &options).await;
+        expect!["the registry names a server that does not use TLS, which the operator does not permit (setting registries.plain_http); the log of the runtime names it"].assert_eq(&outcome);
         assert_eq!(asked.load(Ordering::Relaxed), 0);
     }
     for login in [Login::anonymous(), me(), identity(&address)] {
-        let told = pulled(&address, login, &reachable).await;
-        expect!["9 bytes"].assert_eq(&told);
+        let outcome = pulled(&address, login, &reachable).await;
+        expect!["9 bytes"].assert_eq(&outcome);
     }
 }
 
@@ -248,9 +248,9 @@ async fn an_internal_token_server_needs_the_operators_permission() {
         plain_http: vec![address.clone(), tokens.clone()],
         ..plain(&[&address])
     };
-    let told = pulled(&address, me(), &options).await;
-    expect!["a server that the registry names: not permitted by the operator (setting registries.inner_hosts); the log of the runtime has the reason"].assert_eq(&told);
-    assert!(!told.contains(&tokens));
+    let outcome = pulled(&address, me(), &options).await;
+    expect!["a server that the registry names: not permitted by the operator (setting registries.inner_hosts); the log of the runtime has the reason"].assert_eq(&outcome);
+    assert!(!outcome.contains(&tokens));
     assert_eq!(asked.load(Ordering::Relaxed), 0);
 }
 
@@ -267,8 +267,8 @@ async fn a_token_server_sends_a_login_to_no_other_server() {
     })
     .await;
     for login in [Login::anonymous(), me(), identity(&address)] {
-        let told = pulled(&address, login, &plain(&[&address, &tokens, &other])).await;
-        expect!["the registry's token server redirects, which is not followed: a login is sent to no other server"].assert_eq(&told);
+        let outcome = pulled(&address, login, &plain(&[&address, &tokens, &other])).await;
+        expect!["the registry's token server redirects, which is not followed: a login is sent to no other server"].assert_eq(&outcome);
     }
     assert_eq!(asked.load(Ordering::Relaxed), 0);
 }
@@ -291,8 +291,8 @@ async fn a_redirect_target_cannot_request_the_login() {
     })
     .await;
     for login in [me(), identity(&address)] {
-        let told = pulled(&address, login, &plain(&[&address, &other, &tokens])).await;
-        expect!["the registry denied access (unauthenticated or unauthorized): use a login that has permission"].assert_eq(&told);
+        let outcome = pulled(&address, login, &plain(&[&address, &other, &tokens])).await;
+        expect!["the registry denied access (unauthenticated or unauthorized): use a login that has permission"].assert_eq(&outcome);
     }
     assert_eq!(asked.load(Ordering::Relaxed), 0);
 }
@@ -328,19 +328,19 @@ async fn messages_contain_no_text_from_a_response() {
         ok(br#"{"schemaVersion": 2, "config": {"mediaType": "s3cret", "digest": "s3cret", "size": 2}, "layers": [{"mediaType": "application/wasm", "digest": "s3cret", "size": 2}]}"#),
     ];
     for answer in answers {
-        let said = answer.clone();
+        let response = answer.clone();
         let (address, ..) = server(move |asked: &Asked| match &*asked.path {
-            "/v2/" if !said.starts_with(b"HTTP/1.1 401") => ok(b"{}"),
-            _ => said.clone(),
+            "/v2/" if !response.starts_with(b"HTTP/1.1 401") => ok(b"{}"),
+            _ => response.clone(),
         })
         .await;
-        let told = pulled(&address, Login::anonymous(), &plain(&[&address])).await;
+        let outcome = pulled(&address, Login::anonymous(), &plain(&[&address])).await;
         let answer = String::from_utf8_lossy(&answer);
         assert!(
-            !told.contains(SECRET) && !told.contains("10.0.0.1"),
-            "{answer}\n{told}"
+            !outcome.contains(SECRET) && !outcome.contains("10.0.0.1"),
+            "{answer}\n{outcome}"
         );
-        assert!(!told.ends_with("bytes"), "{answer}\n{told}");
+        assert!(!outcome.ends_with("bytes"), "{answer}\n{outcome}");
     }
 }
 
@@ -357,8 +357,8 @@ fn proxies_of_the_environment_are_not_used() {
     // A process cannot safely change its own environment, so a child process sends the request.
     if let Ok(address) = std::env::var(TARGET) {
         let options = plain(&[&address]);
-        let told = runtime.block_on(pulled(&address, Login::anonymous(), &options));
-        assert_eq!(told, "9 bytes");
+        let outcome = runtime.block_on(pulled(&address, Login::anonymous(), &options));
+        assert_eq!(outcome, "9 bytes");
         return;
     }
     let ((address, ..), (proxy, asked, _)) =
@@ -408,13 +408,16 @@ async fn an_unrestricted_client_needs_no_permission_to_connect() {
         plain_http: vec![address.clone()],
         ..RegistryOptions::default()
     };
-    let told = pulled(&address, Login::anonymous(), &options).await;
-    expect!["9 bytes"].assert_eq(&told);
+    let outcome = pulled(&address, Login::anonymous(), &options).await;
+    expect!["9 bytes"].assert_eq(&outcome);
     // TLS is still required.
     let options = RegistryOptions {
         reach: Reach::Anywhere,
         ..RegistryOptions::default()
     };
-    let told = pulled(&address, Login::anonymous(), &options).await;
-    assert!(told.starts_with("the registry is unavailable"), "{told}");
+    let outcome = pulled(&address, Login::anonymous(), &options).await;
+    assert!(
+        outcome.starts_with("the registry is unavailable"),
+        "{outcome}"
+    );
 }

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 
-use crate::bench::{Given, configurator, runs, told, variant, world};
+use crate::bench::{Given, configurator, runs, until_module_condition, variant, world};
 
 /// The delay of a late response.
 const MOMENT: Duration = Duration::from_millis(20);
@@ -99,9 +99,9 @@ async fn talk(mut stream: TcpStream, connection: usize, answer: Answer, asked: A
             one.body = request[end + END.len()..whole].to_vec();
             request.drain(..whole);
             asked.fetch_add(1, Ordering::Relaxed);
-            let said = answer(&one);
-            let is_last = matches!(said, MockResponse::Last(_));
-            let mut bytes = match said {
+            let response = answer(&one);
+            let is_last = matches!(response, MockResponse::Last(_));
+            let mut bytes = match response {
                 MockResponse::This(bytes) | MockResponse::Last(bytes) => bytes,
                 MockResponse::Late(bytes) => {
                     tokio::time::sleep(MOMENT).await;
@@ -167,7 +167,7 @@ async fn check(
     let options = plain(&[&address]);
     let world = world(options, Given::default()).await?;
     world.apply(&configurator(&module(&address))).await?;
-    told(&world, ("False", "ModuleNotFound"), message).await?;
+    until_module_condition(&world, ("False", "ModuleNotFound"), message).await?;
     world.stop().await
 }
 
@@ -240,7 +240,7 @@ async fn a_token_that_is_invalid_in_a_header_is_not_fatal() -> Result<()> {
     let options = plain(&[&address]);
     let world = world(options, Given::default()).await?;
     world.apply(&configurator(&module(&address))).await?;
-    told(
+    until_module_condition(
         &world,
         ("False", "ModuleNotFound"),
         "a token that is not valid in a header",
@@ -253,7 +253,7 @@ async fn a_token_that_is_invalid_in_a_header_is_not_fatal() -> Result<()> {
 
 /// A failure of a previously healthy registry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Trouble {
+enum Failure {
     None,
     /// An intermediary responds instead of the registry.
     Garbage,
@@ -267,20 +267,20 @@ enum Trouble {
 
 #[tokio::test]
 async fn a_tag_keeps_its_last_module_during_any_registry_failure() -> Result<()> {
-    let trouble = Arc::new(Mutex::new(Trouble::None));
-    let now = trouble.clone();
+    let failure = Arc::new(Mutex::new(Failure::None));
+    let now = failure.clone();
     let (address, _) = registry(Arc::new(move |asked: &Asked| {
         let now = *now.lock().unwrap();
-        let shown = variant(if now == Trouble::Half { 2 } else { 1 });
+        let shown = variant(if now == Failure::Half { 2 } else { 1 });
         MockResponse::This(match (now, &*asked.path) {
-            (Trouble::Garbage, _) => ok(b"<html>welcome</html>"),
-            (Trouble::Tokens, path) if path.starts_with("/token") => {
+            (Failure::Garbage, _) => ok(b"<html>welcome</html>"),
+            (Failure::Tokens, path) if path.starts_with("/token") => {
                 status("503 Service Unavailable")
             }
-            (Trouble::Denied, path) if path.starts_with("/token") => status("403 Forbidden"),
+            (Failure::Denied, path) if path.starts_with("/token") => status("403 Forbidden"),
             (_, path) if path.starts_with("/token") => ok(br#"{"access_token": "good"}"#),
             _ if !asked.head.contains("authorization: bearer good") => challenge(&host_of(asked)),
-            (Trouble::Half, path) if path.contains("/blobs/") => status("503 Service Unavailable"),
+            (Failure::Half, path) if path.contains("/blobs/") => status("503 Service Unavailable"),
             (_, path) if path.contains("/blobs/") => ok(&shown),
             _ => ok(&manifest(&shown, shown.len())),
         })
@@ -297,22 +297,22 @@ async fn a_tag_keeps_its_last_module_during_any_registry_failure() -> Result<()>
     runs(&first, &variant(1)).await?;
     first.stop().await?;
     for (wrong, why) in [
-        (Trouble::Garbage, "an invalid manifest"),
-        (Trouble::Tokens, "it answers 503"),
-        (Trouble::Half, "it answers 503"),
+        (Failure::Garbage, "an invalid manifest"),
+        (Failure::Tokens, "it answers 503"),
+        (Failure::Half, "it answers 503"),
     ] {
-        *trouble.lock().unwrap() = wrong;
+        *failure.lock().unwrap() = wrong;
         let world = world(options.clone(), given.clone()).await?;
         world.apply(&configurator(&module(&address))).await?;
         runs(&world, &variant(1)).await?;
-        told(&world, ("True", "SourceUnavailable"), why).await?;
+        until_module_condition(&world, ("True", "SourceUnavailable"), why).await?;
         world.stop().await?;
     }
     // A host that is denied access does not run the module.
-    *trouble.lock().unwrap() = Trouble::Denied;
+    *failure.lock().unwrap() = Failure::Denied;
     let world = world(options, given).await?;
     world.apply(&configurator(&module(&address))).await?;
-    told(&world, ("False", "ModuleNotFound"), "denied this operation").await?;
+    until_module_condition(&world, ("False", "ModuleNotFound"), "denied this operation").await?;
     world.stop().await
 }
 
@@ -340,7 +340,7 @@ async fn a_tag_that_moved_while_its_module_was_unavailable_is_pulled_later() -> 
     world.apply(&configurator(&module(&address))).await?;
     runs(&world, &variant(1)).await?;
     *shown.lock().unwrap() = (2, false);
-    told(&world, ("True", "SourceUnavailable"), "it answers 503").await?;
+    until_module_condition(&world, ("True", "SourceUnavailable"), "it answers 503").await?;
     *shown.lock().unwrap() = (2, true);
     runs(&world, &variant(2)).await?;
     world.stop().await

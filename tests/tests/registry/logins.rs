@@ -8,7 +8,8 @@ use configurator_tests::registry::RegistryServer;
 use serde_json::{Value, json};
 
 use crate::bench::{
-    Given, at, configurator, oci, options, runs, status as status_of, told, variant, world,
+    Given, at, configurator, oci, options, runs, status as status_of, until_module_condition,
+    variant, world,
 };
 use crate::liars::{
     Asked, MockResponse, challenge, host_of, manifest, module, ok, plain, registry, status,
@@ -44,7 +45,7 @@ async fn a_pull_secret_has_the_login() -> Result<()> {
     let world = world(options(&server), Given::default()).await?;
     let mut module = oci(&server, name);
     world.apply(&configurator(&module)).await?;
-    told(
+    until_module_condition(
         &world,
         ("False", "ModuleNotFound"),
         "use a login that has permission",
@@ -56,7 +57,7 @@ async fn a_pull_secret_has_the_login() -> Result<()> {
         world.apply(&configurator(&module)).await
     };
     with("none").await?;
-    told(
+    until_module_condition(
         &world,
         ("False", "ModuleNotFound"),
         "the pull secret shop/none is not there",
@@ -66,12 +67,12 @@ async fn a_pull_secret_has_the_login() -> Result<()> {
         .apply(&secret("elsewhere", "ghcr.io", "right"))
         .await?;
     with("elsewhere").await?;
-    told(&world, ("False", "ModuleNotFound"), "has no login at").await?;
+    until_module_condition(&world, ("False", "ModuleNotFound"), "has no login at").await?;
     world
         .apply(&secret("wrong", &server.address, "wrong"))
         .await?;
     with("wrong").await?;
-    told(
+    until_module_condition(
         &world,
         ("False", "ModuleNotFound"),
         "use a login that has permission",
@@ -85,14 +86,14 @@ async fn a_pull_secret_has_the_login() -> Result<()> {
         }))
         .await?;
     with("opaque").await?;
-    told(&world, ("False", "ModuleNotFound"), "is of another type").await?;
+    until_module_condition(&world, ("False", "ModuleNotFound"), "is of another type").await?;
     // Content that a user pasted into the Secret by mistake does not leak.
     let pasted = logins("pasted", &json!({&server.address: "czNjcmV0OnMzY3JldA=="}));
     world.apply(&pasted).await?;
     with("pasted").await?;
-    told(&world, ("False", "ModuleNotFound"), "cannot be used").await?;
-    let said = status_of(&world).await?.to_string();
-    assert!(!said.contains("czNjcmV0"), "{said}");
+    until_module_condition(&world, ("False", "ModuleNotFound"), "cannot be used").await?;
+    let status_text = status_of(&world).await?.to_string();
+    assert!(!status_text.contains("czNjcmV0"), "{status_text}");
     world
         .apply(&secret("right", &server.address, "right"))
         .await?;
@@ -134,7 +135,7 @@ async fn an_identity_token_is_exchanged() -> Result<()> {
     let mut module = module(&address);
     module["oci"]["pullSecret"] = json!({"namespace": "shop", "name": "old"});
     world.apply(&configurator(&module)).await?;
-    told(
+    until_module_condition(
         &world,
         ("False", "ModuleNotFound"),
         "use a login that has permission",

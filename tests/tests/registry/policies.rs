@@ -8,7 +8,9 @@ use configurator_tests::registry::RegistryServer;
 use configurator_tests::world::World;
 use serde_json::{Value, json};
 
-use crate::bench::{self, Given, at, oci, options, push, runs, told, variant, world};
+use crate::bench::{
+    self, Given, at, oci, options, push, runs, until_module_condition, variant, world,
+};
 use crate::liars::{Asked, MockResponse, plain, registry, status};
 use crate::signatures::key;
 
@@ -45,7 +47,7 @@ async fn all_policies_of_a_namespace_must_allow_a_module() -> Result<()> {
     let pushed = push(&server, name, variant(1)).await?;
     world.apply(&configurator(&oci(&server, name))).await?;
     let denied = ("False", "PolicyDenied");
-    told(
+    until_module_condition(
         &world,
         denied,
         "the ConfiguratorPolicy a allows no modules of",
@@ -58,7 +60,7 @@ async fn all_policies_of_a_namespace_must_allow_a_module() -> Result<()> {
         json!({"registries": [here], "signers": [our_public]}),
     )
     .await?;
-    told(
+    until_module_condition(
         &world,
         denied,
         "the ConfiguratorPolicy a wants modules to be signed",
@@ -70,7 +72,7 @@ async fn all_policies_of_a_namespace_must_allow_a_module() -> Result<()> {
 
     // A policy that requires another signature stops the running module.
     policy(&world, "b", json!({"signers": [their_public]})).await?;
-    told(
+    until_module_condition(
         &world,
         denied,
         "the ConfiguratorPolicy b wants modules to be signed",
@@ -82,7 +84,7 @@ async fn all_policies_of_a_namespace_must_allow_a_module() -> Result<()> {
     // A module in a ConfigMap has no signature.
     let map = json!({"configMap": {"name": "m", "key": "m"}, "digest": bench::digest(&variant(1))});
     world.apply(&configurator(&map)).await?;
-    told(&world, denied, "one in a ConfigMap has no signature").await?;
+    until_module_condition(&world, denied, "one in a ConfigMap has no signature").await?;
     world.stop().await
 }
 
@@ -104,18 +106,18 @@ async fn a_registry_is_not_contacted_for_a_configurator_that_is_not_allowed_to_u
     let world = world(plain(&[&address]), Given::default()).await?;
     policy(&world, "a", json!({"registries": ["ghcr.io/team/*"]})).await?;
     world.apply(&configurator(&of("team/a"))).await?;
-    told(&world, ("False", "PolicyDenied"), "allows no modules of").await?;
+    until_module_condition(&world, ("False", "PolicyDenied"), "allows no modules of").await?;
     assert!(!has_seen("team/a"));
 
     policy(&world, "a", json!({})).await?;
-    told(&world, ("False", "ModuleNotFound"), "").await?;
+    until_module_condition(&world, ("False", "ModuleNotFound"), "").await?;
     assert!(has_seen("team/a"));
 
     // The login of another namespace.
     let mut module = of("team/b");
     module["oci"]["pullSecret"] = json!({"namespace": "default", "name": "login"});
     world.apply(&configurator(&module)).await?;
-    told(&world, ("False", "Invalid"), "spec.module.oci.pullSecret").await?;
+    until_module_condition(&world, ("False", "Invalid"), "spec.module.oci.pullSecret").await?;
     assert!(!has_seen("team/b"));
     world.stop().await
 }

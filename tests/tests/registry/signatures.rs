@@ -13,7 +13,8 @@ use rcgen::{KeyPair, PKCS_ECDSA_P256_SHA256};
 use serde_json::json;
 
 use crate::bench::{
-    Given, at, configurator, oci, options, push, runs, told, variant, world, world_with,
+    Given, at, configurator, oci, options, push, runs, until_module_condition, variant, world,
+    world_with,
 };
 use crate::liars::{Asked, MockResponse, manifest, module, ok, plain, registry, status};
 
@@ -37,10 +38,10 @@ async fn a_module_runs_only_with_the_signature_that_the_policy_requires() -> Res
     let one = world(options(&server), given.clone()).await?;
     let first = push(&server, name, variant(1)).await?;
     one.apply(&configurator(&oci(&server, name))).await?;
-    told(&one, ("False", "ModuleNotFound"), "has no signature").await?;
+    until_module_condition(&one, ("False", "ModuleNotFound"), "has no signature").await?;
     let registry = at(&server, name, Login::anonymous());
     registry.sign(&first, &strange).await?;
-    told(
+    until_module_condition(
         &one,
         ("False", "ModuleNotFound"),
         "none of the 1 signatures",
@@ -51,7 +52,7 @@ async fn a_module_runs_only_with_the_signature_that_the_policy_requires() -> Res
 
     // The replacement must be signed too. Until it is, the last good module runs.
     let second = push(&server, name, variant(2)).await?;
-    told(&one, ("False", "ModuleNotFound"), "has no signature").await?;
+    until_module_condition(&one, ("False", "ModuleNotFound"), "has no signature").await?;
     runs(&one, &variant(1)).await?;
     registry.sign(&second, &ours).await?;
     runs(&one, &variant(2)).await?;
@@ -70,7 +71,7 @@ async fn a_module_runs_only_with_the_signature_that_the_policy_requires() -> Res
     };
     let last = world(options(&server), given).await?;
     last.apply(&configurator(&oci(&server, name))).await?;
-    told(
+    until_module_condition(
         &last,
         ("False", "ModuleNotFound"),
         "the registry is unavailable",
@@ -158,7 +159,7 @@ async fn a_module_may_be_signed_by_a_bundle() -> Result<()> {
     let pushed = push(&server, name, variant(1)).await?;
     attach(&server, &pushed, &bundle(&strange, &pushed)).await?;
     world.apply(&configurator(&oci(&server, name))).await?;
-    told(
+    until_module_condition(
         &world,
         ("False", "ModuleNotFound"),
         "none of the 1 signatures",
@@ -242,14 +243,14 @@ async fn a_pulled_module_cannot_be_used_as_a_file_or_config_map_module() -> Resu
     let mut pinned = oci(&server, "team/scripted:1");
     pinned["digest"] = digest(&variant(1)).into();
     world.apply(&configurator(&pinned)).await?;
-    told(&world, ("False", "ModuleNotFound"), "the host's policy").await?;
+    until_module_condition(&world, ("False", "ModuleNotFound"), "the host's policy").await?;
     let file = json!({"file": "scripted.wasm", "digest": digest(&variant(1))});
     world.apply(&configurator(&file)).await?;
-    told(&world, ("False", "ModuleNotFound"), "No such file").await?;
+    until_module_condition(&world, ("False", "ModuleNotFound"), "No such file").await?;
     let map =
         json!({"configMap": {"namespace": "shop", "name": "a"}, "digest": digest(&variant(1))});
     world.apply(&configurator(&map)).await?;
-    told(&world, ("False", "ModuleNotFound"), "is not there").await?;
+    until_module_condition(&world, ("False", "ModuleNotFound"), "is not there").await?;
     world.stop().await
 }
 
@@ -266,7 +267,7 @@ async fn a_registry_that_is_not_allowed_is_not_asked() -> Result<()> {
     world
         .apply(&configurator(&oci(&server, "other/scripted:1")))
         .await?;
-    told(
+    until_module_condition(
         &world,
         ("False", "ModuleNotFound"),
         "the host's policy allows no modules of",

@@ -14,7 +14,7 @@ use configurator_host::module_source::{
 use configurator_host::observer::Notice;
 use configurator_host::resource::ModuleSpec;
 use configurator_tests::guests::digest;
-use configurator_tests::witness::RunRecorder;
+use configurator_tests::run_recorder::RunRecorder;
 use configurator_tests::world::{PATIENCE, World};
 use serde_json::json;
 use tokio::sync::watch;
@@ -122,7 +122,7 @@ impl Shown {
         if path.ends_with(".sig") {
             return match self.mood {
                 RegistryBehavior::Unsigned => (MockResponse::This(status("404 Not Found")), true),
-                _ => (self.said(&self.signatures), false),
+                _ => (self.respond_with(&self.signatures), false),
             };
         }
         // No signatures exist at other locations, and no authentication is required.
@@ -130,10 +130,10 @@ impl Shown {
             return (MockResponse::This(status("404 Not Found")), false);
         }
         if path.contains("/manifests/") {
-            return (self.said(&self.manifest), false);
+            return (self.respond_with(&self.manifest), false);
         }
         if path.ends_with(&digest(self.signature.payload.as_bytes())) {
-            let payload = self.said(self.signature.payload.as_bytes());
+            let payload = self.respond_with(self.signature.payload.as_bytes());
             return (payload, self.mood == RegistryBehavior::Forged);
         }
         if !path.ends_with(&digest(&self.module)) {
@@ -149,11 +149,11 @@ impl Shown {
                 let other: Vec<u8> = self.module.iter().rev().copied().collect();
                 (MockResponse::This(ok(&other)), true)
             }
-            _ => (self.said(&self.module), false),
+            _ => (self.respond_with(&self.module), false),
         }
     }
 
-    fn said(&self, body: &[u8]) -> MockResponse {
+    fn respond_with(&self, body: &[u8]) -> MockResponse {
         match self.mood {
             RegistryBehavior::Slow => MockResponse::Late(ok(body)),
             _ => MockResponse::This(ok(body)),
@@ -205,14 +205,14 @@ async fn a_thousand_reloads_from_an_unreliable_registry() -> Result<()> {
     let shown = Arc::new(Mutex::new(first));
     // The number of responses that made the current module unusable.
     let refusals = watch::Sender::new(0);
-    let (seen, told) = (shown.clone(), refusals.clone());
+    let (seen, refusal_count) = (shown.clone(), refusals.clone());
     let (address, _) = registry(Arc::new(move |asked: &Asked| {
         let shown = seen.lock().unwrap();
-        let (said, is_refusal) = shown.answer(&asked.path);
+        let (response, is_refusal) = shown.answer(&asked.path);
         if is_refusal {
-            told.send_modify(|refusals| *refusals += 1);
+            refusal_count.send_modify(|refusals| *refusals += 1);
         }
-        said
+        response
     }))
     .await?;
     let options = plain(&[&address]);
@@ -220,15 +220,15 @@ async fn a_thousand_reloads_from_an_unreliable_registry() -> Result<()> {
         policy: json!({"signers": [public]}),
         ..Given::default()
     };
-    let witness = RunRecorder::new();
-    let observer = witness.clone();
+    let recorder = RunRecorder::new();
+    let observer = recorder.clone();
     let world = world_with(options, given, |builder, sources| {
         builder.modules(Eager(sources)).observer(observer)
     })
     .await?;
     world.apply(&configurator(&module(&address))).await?;
     let is_started = |notice: &Notice| matches!(notice, Notice::Started { .. });
-    witness.next(0, is_started).await;
+    recorder.next(0, is_started).await;
 
     let mut changes = BTreeMap::new();
     let (mut swaps, mut good) = (0, 0);
@@ -240,7 +240,7 @@ async fn a_thousand_reloads_from_an_unreliable_registry() -> Result<()> {
         contents.push(number.to_string());
 
         let mood = RegistryBehavior::of(number);
-        let notices = witness.notices().len();
+        let notices = recorder.notices().len();
         let key = if mood == RegistryBehavior::Forged {
             &strange
         } else {
@@ -250,10 +250,10 @@ async fn a_thousand_reloads_from_an_unreliable_registry() -> Result<()> {
             good = (good + 1) % GOOD;
             let module = variant(good);
             running = digest(&module);
-            witness.until_unused(&running, &changes).await?;
+            recorder.until_unused(&running, &changes).await?;
             *shown.lock().unwrap() = Shown::new(mood, module, key);
             let is_it = |notice: &Notice| matches!(notice, Notice::Swapped { digest, .. } if *digest == running);
-            witness.next(notices, is_it).await;
+            recorder.next(notices, is_it).await;
             swaps += 1;
         } else {
             let module = variant(GOOD + u8::try_from(number % 200)?);
@@ -268,12 +268,12 @@ async fn a_thousand_reloads_from_an_unreliable_registry() -> Result<()> {
             refused.unwrap_or_else(|_| panic!("{number}: {mood:?} was not seen"))?;
         }
     }
-    witness.until_caught_up(&running, &changes).await?;
+    recorder.until_caught_up(&running, &changes).await?;
     world.settled(&["scripted"]).await?;
     assert!(swaps > RELOADS / 2, "{swaps}");
-    witness.check_whole(&changes, &["root"], &running);
+    recorder.check_whole(&changes, &["root"], &running);
     let may_run: Vec<String> = (0..GOOD).map(|number| digest(&variant(number))).collect();
-    for pass in witness.passes() {
+    for pass in recorder.passes() {
         assert!(
             may_run.iter().any(|digest| digest == pass.module()),
             "{pass:?}"

@@ -5,7 +5,9 @@ use configurator_tests::guests::digest;
 use configurator_tests::registry::RegistryServer;
 use serde_json::json;
 
-use crate::bench::{Given, configurator, oci, options, push, runs, told, variant, world};
+use crate::bench::{
+    Given, configurator, oci, options, push, runs, until_module_condition, variant, world,
+};
 
 #[tokio::test]
 async fn a_tag_that_moves_swaps_the_module() -> Result<()> {
@@ -40,16 +42,16 @@ async fn a_pinned_module_is_kept_when_its_tag_moves() -> Result<()> {
     push(&server, "team/scripted:1", variant(2)).await?;
     let pinned = format!("team/scripted@{}", first.digest());
     world.apply(&configurator(&oci(&server, &pinned))).await?;
-    told(&world, ("True", "Loaded"), &digest(&variant(1))).await?;
+    until_module_condition(&world, ("True", "Loaded"), &digest(&variant(1))).await?;
 
     // A digest that neither the tag nor a stored copy has.
     module["digest"] = digest(&variant(3)).into();
     world.apply(&configurator(&module)).await?;
-    told(&world, ("False", "DigestMismatch"), "continues to run").await?;
+    until_module_condition(&world, ("False", "DigestMismatch"), "continues to run").await?;
     // The host finds a module that it pulled before, although the tag has moved.
     module["digest"] = digest(&variant(1)).into();
     world.apply(&configurator(&module)).await?;
-    told(&world, ("True", "Loaded"), &digest(&variant(1))).await?;
+    until_module_condition(&world, ("True", "Loaded"), &digest(&variant(1))).await?;
     world.stop().await
 }
 
@@ -67,7 +69,7 @@ async fn a_pulled_module_runs_while_the_registry_is_unavailable() -> Result<()> 
         .await?;
     runs(&one, &variant(1)).await?;
     server.end().await?;
-    told(
+    until_module_condition(
         &one,
         ("True", "SourceUnavailable"),
         "the registry is unavailable",
@@ -81,14 +83,14 @@ async fn a_pulled_module_runs_while_the_registry_is_unavailable() -> Result<()> 
         .apply(&configurator(&oci(&server, "team/scripted:1")))
         .await?;
     runs(&other, &variant(1)).await?;
-    told(
+    until_module_condition(
         &other,
         ("True", "SourceUnavailable"),
         "the registry is unavailable",
     )
     .await?;
     server.begin().await?;
-    told(&other, ("True", "Loaded"), &digest(&variant(1))).await?;
+    until_module_condition(&other, ("True", "Loaded"), &digest(&variant(1))).await?;
     push(&server, "team/scripted:1", variant(2)).await?;
     runs(&other, &variant(2)).await?;
     other.stop().await
@@ -103,7 +105,7 @@ async fn without_a_copy_the_registry_is_waited_for() -> Result<()> {
     world
         .apply(&configurator(&oci(&server, "team/scripted:1")))
         .await?;
-    told(
+    until_module_condition(
         &world,
         ("False", "ModuleNotFound"),
         "the registry is unavailable",
@@ -121,19 +123,19 @@ async fn a_missing_or_invalid_module_is_reported() -> Result<()> {
     world
         .apply(&configurator(&oci(&server, "team/none:1")))
         .await?;
-    told(
+    until_module_condition(
         &world,
         ("False", "ModuleNotFound"),
         "the registry has nothing of this name",
     )
     .await?;
     push(&server, "team/none:1", b"no component".to_vec()).await?;
-    told(&world, ("False", "ModuleInvalid"), "").await?;
+    until_module_condition(&world, ("False", "ModuleInvalid"), "").await?;
     // The host does not even parse a module whose digest differs from the pinned one.
     let mut pinned = oci(&server, "team/none:1");
     pinned["digest"] = digest(&variant(1)).into();
     world.apply(&configurator(&pinned)).await?;
-    told(
+    until_module_condition(
         &world,
         ("False", "DigestMismatch"),
         &digest(b"no component"),
@@ -142,7 +144,7 @@ async fn a_missing_or_invalid_module_is_reported() -> Result<()> {
     world
         .apply(&configurator(&json!({"oci": {"reference": "Not A Name"}})))
         .await?;
-    told(
+    until_module_condition(
         &world,
         ("False", "ModuleNotFound"),
         "is not a valid reference",

@@ -8,14 +8,14 @@ use configurator_core::request::ObjectRef;
 use configurator_host::observer::Notice;
 use configurator_host::preview::{PreviewRequest, Subject};
 use configurator_tests::guests::{digest, variant};
-use configurator_tests::witness::{RecordedRun, RunRecorder};
+use configurator_tests::run_recorder::{RecordedRun, RunRecorder};
 use configurator_tests::world::World;
 use kube::api::ListParams;
 use serde_json::{Value, json};
 
 use crate::fixture::{Guest, handler};
 use crate::swap::{condition, config_map, configurator, event, scripted, status, world};
-use configurator_tests::shelf::FakeModuleSource;
+use configurator_tests::fake_module_source::FakeModuleSource;
 
 /// Enough objects that a canary of 50 % handles some of them, but not all.
 const OBJECTS: usize = 24;
@@ -35,15 +35,19 @@ pub fn broken() -> Vec<u8> {
 }
 
 /// Starts a host on one module and waits until all objects have run.
-async fn running(shelf: &FakeModuleSource, witness: &RunRecorder, canary: Value) -> Result<World> {
-    let world = world(shelf, witness).await?;
+async fn running(
+    module_source: &FakeModuleSource,
+    recorder: &RunRecorder,
+    canary: Value,
+) -> Result<World> {
+    let world = world(module_source, recorder).await?;
     world.apply(&with_canary(canary)).await?;
     for number in 0..OBJECTS {
         world.apply(&config_map(&format!("a{number}"), "1")).await?;
     }
     world
         .until("a run of each", async || {
-            Ok(witness.passes().len() == OBJECTS)
+            Ok(recorder.passes().len() == OBJECTS)
         })
         .await?;
     world.settled(&["scripted"]).await?;
@@ -69,9 +73,9 @@ async fn canary_objects(world: &World, percent: u8) -> Result<BTreeSet<String>> 
 }
 
 /// Returns the objects that have run on this module.
-fn run_by(witness: &RunRecorder, module: &[u8]) -> BTreeSet<String> {
+fn run_by(recorder: &RunRecorder, module: &[u8]) -> BTreeSet<String> {
     let module = digest(module);
-    let of_it = witness.passes().into_iter();
+    let of_it = recorder.passes().into_iter();
     let of_it = of_it.filter(|pass| pass.module() == module);
     of_it.map(|pass| pass.object).collect()
 }
@@ -89,8 +93,8 @@ fn set_of(names: &[&str]) -> String {
 #[tokio::test]
 async fn a_canary_deletes_no_members_of_sets_before_it_is_promoted() -> Result<()> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
-    let (shelf, witness) = (FakeModuleSource::with(one), RunRecorder::new());
-    let world = world(&shelf, &witness).await?;
+    let (module_source, recorder) = (FakeModuleSource::with(one), RunRecorder::new());
+    let world = world(&module_source, &recorder).await?;
     let declared = |duration: &str| {
         let canary = json!({"percent": 99, "duration": duration, "minRuns": 1});
         let mut object = with_canary(canary);
@@ -136,10 +140,10 @@ async fn a_canary_deletes_no_members_of_sets_before_it_is_promoted() -> Result<(
     world
         .until("both members", async || Ok(members().await? == ["a", "b"]))
         .await?;
-    shelf.put(Ok(two.clone()));
+    module_source.put(Ok(two.clone()));
     world
         .until("a run of the canary", async || {
-            Ok(!run_by(&witness, &two).is_empty())
+            Ok(!run_by(&recorder, &two).is_empty())
         })
         .await?;
     world.apply(&owner(&name, &["a", "c"])).await?;
@@ -163,16 +167,16 @@ async fn a_canary_deletes_no_members_of_sets_before_it_is_promoted() -> Result<(
 #[tokio::test]
 async fn a_canary_handles_its_objects_and_then_all() -> Result<()> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
-    let (shelf, witness) = (FakeModuleSource::with(one.clone()), RunRecorder::new());
+    let (module_source, recorder) = (FakeModuleSource::with(one.clone()), RunRecorder::new());
     let canary = json!({"percent": 50, "duration": "1h", "minRuns": 1});
-    let world = running(&shelf, &witness, canary).await?;
+    let world = running(&module_source, &recorder, canary).await?;
     let handled = canary_objects(&world, 50).await?;
     assert!(!handled.is_empty() && handled.len() < OBJECTS);
 
-    shelf.put(Ok(two.clone()));
+    module_source.put(Ok(two.clone()));
     world
         .until("runs of the canary", async || {
-            Ok(run_by(&witness, &two) == handled)
+            Ok(run_by(&recorder, &two) == handled)
         })
         .await?;
     world
@@ -195,17 +199,17 @@ async fn a_canary_handles_its_objects_and_then_all() -> Result<()> {
     }
     world
         .until("each has one more", async || {
-            Ok(witness.passes().len() == 2 * OBJECTS + handled.len())
+            Ok(recorder.passes().len() == 2 * OBJECTS + handled.len())
         })
         .await?;
-    assert_eq!(run_by(&witness, &two), handled);
+    assert_eq!(run_by(&recorder, &two), handled);
 
     // A shorter duration promotes the canary.
     let done = json!({"percent": 50, "duration": "0s", "minRuns": 1});
     world.apply(&with_canary(done)).await?;
     world
         .until("all have had it", async || {
-            Ok(run_by(&witness, &two).len() == OBJECTS)
+            Ok(run_by(&recorder, &two).len() == OBJECTS)
         })
         .await?;
     world
@@ -223,14 +227,14 @@ async fn a_canary_handles_its_objects_and_then_all() -> Result<()> {
 #[tokio::test]
 async fn a_rollback_to_a_pinned_canary_makes_it_the_module_of_all_objects() -> Result<()> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
-    let (shelf, witness) = (FakeModuleSource::with(one.clone()), RunRecorder::new());
+    let (module_source, recorder) = (FakeModuleSource::with(one.clone()), RunRecorder::new());
     let canary = json!({"percent": 50, "duration": "1h", "minRuns": 1});
-    let world = running(&shelf, &witness, canary.clone()).await?;
-    shelf.put(Ok(two.clone()));
+    let world = running(&module_source, &recorder, canary.clone()).await?;
+    module_source.put(Ok(two.clone()));
     let mut pinned = with_canary(canary);
     pinned["spec"]["module"]["digest"] = digest(&two).into();
     world.apply(&pinned).await?;
-    witness
+    recorder
         .next(0, |notice| matches!(notice, Notice::CanaryStarted { .. }))
         .await;
     world.settled(&["scripted"]).await?;
@@ -243,7 +247,7 @@ async fn a_rollback_to_a_pinned_canary_makes_it_the_module_of_all_objects() -> R
         .until("all have it", async || {
             let status = status(&world).await?;
             let is_it = status["moduleDigest"] == digest(&two) && status["canary"].is_null();
-            Ok(is_it && run_by(&witness, &two).len() == OBJECTS)
+            Ok(is_it && run_by(&recorder, &two).len() == OBJECTS)
         })
         .await?;
     assert_eq!(status(&world).await?["previousModuleDigest"], digest(&one));
@@ -253,24 +257,24 @@ async fn a_rollback_to_a_pinned_canary_makes_it_the_module_of_all_objects() -> R
 #[tokio::test]
 async fn a_faulty_canary_is_rolled_back() -> Result<()> {
     let (good, bad) = (variant(&scripted(), 1), broken());
-    let (shelf, witness) = (FakeModuleSource::with(good.clone()), RunRecorder::new());
+    let (module_source, recorder) = (FakeModuleSource::with(good.clone()), RunRecorder::new());
     let canary = json!({"percent": 50, "duration": "1h", "minRuns": 1, "maxFaults": 0});
-    let world = running(&shelf, &witness, canary).await?;
+    let world = running(&module_source, &recorder, canary).await?;
     let handled = canary_objects(&world, 50).await?;
 
-    shelf.put(Ok(bad.clone()));
-    witness
+    module_source.put(Ok(bad.clone()));
+    recorder
         .next(0, |notice| matches!(notice, Notice::RolledBack { .. }))
         .await;
     // The canary's objects run again on the previous module. No other object ran on the canary.
     world
         .until("runs of the previous module", async || {
             let well = |object: &String| {
-                let passes = witness.passes_of(object);
+                let passes = recorder.passes_of(object);
                 let last = passes.last().map(|pass| pass.module().to_owned());
                 last == Some(digest(&good))
             };
-            Ok(run_by(&witness, &bad).is_subset(&handled) && handled.iter().all(well))
+            Ok(run_by(&recorder, &bad).is_subset(&handled) && handled.iter().all(well))
         })
         .await?;
     world
@@ -284,8 +288,8 @@ async fn a_faulty_canary_is_rolled_back() -> Result<()> {
                 && condition(&status, "Degraded")["status"] == "True")
         })
         .await?;
-    let said = event(&world, "ModuleRolledBack").await?;
-    assert!(said.contains("runs failed"), "{said}");
+    let message = event(&world, "ModuleRolledBack").await?;
+    assert!(message.contains("runs failed"), "{message}");
 
     // A plan uses the stable module, although the source has the other one.
     let request = PreviewRequest::new(ObjectRef::cluster_scoped("scripted"), Subject::All);
@@ -304,9 +308,9 @@ async fn a_faulty_canary_is_rolled_back() -> Result<()> {
             Ok(status(&world).await?["observedGeneration"] == 2)
         })
         .await?;
-    assert_eq!(canaries(&witness.notices()), 1);
+    assert_eq!(canaries(&recorder.notices()), 1);
     let next = variant(&scripted(), 3);
-    shelf.put(Ok(next.clone()));
+    module_source.put(Ok(next.clone()));
     world
         .until("all have the next", async || {
             Ok(status(&world).await?["moduleDigest"] == digest(&next))
@@ -323,10 +327,10 @@ async fn a_faulty_canary_is_rolled_back() -> Result<()> {
 #[tokio::test]
 async fn one_run_of_each_of_a_few_canary_objects_is_enough() -> Result<()> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
-    let (shelf, witness) = (FakeModuleSource::with(one), RunRecorder::new());
+    let (module_source, recorder) = (FakeModuleSource::with(one), RunRecorder::new());
     let canary = json!({"percent": 50, "duration": "0s", "minRuns": 1000});
-    let world = running(&shelf, &witness, canary).await?;
-    shelf.put(Ok(two.clone()));
+    let world = running(&module_source, &recorder, canary).await?;
+    module_source.put(Ok(two.clone()));
     world
         .until("all have it", async || {
             Ok(status(&world).await?["moduleDigest"] == digest(&two))
@@ -334,7 +338,7 @@ async fn one_run_of_each_of_a_few_canary_objects_is_enough() -> Result<()> {
         .await?;
     world.settled(&["scripted"]).await?;
     for number in 0..OBJECTS {
-        let passes = witness.passes_of(&format!("shop/a{number}"));
+        let passes = recorder.passes_of(&format!("shop/a{number}"));
         let modules: Vec<&str> = passes.iter().skip(1).map(|pass| pass.module()).collect();
         assert_eq!(modules, [digest(&two)]);
     }
@@ -344,39 +348,39 @@ async fn one_run_of_each_of_a_few_canary_objects_is_enough() -> Result<()> {
 #[tokio::test]
 async fn a_canary_without_objects_is_promoted() -> Result<()> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
-    let (shelf, witness) = (FakeModuleSource::with(one.clone()), RunRecorder::new());
-    let world = world(&shelf, &witness).await?;
+    let (module_source, recorder) = (FakeModuleSource::with(one.clone()), RunRecorder::new());
+    let world = world(&module_source, &recorder).await?;
     world.apply(&with_canary(json!({"duration": "0s"}))).await?;
     world
         .until("it runs", async || {
             Ok(status(&world).await?["moduleDigest"] == digest(&one))
         })
         .await?;
-    shelf.put(Ok(two.clone()));
+    module_source.put(Ok(two.clone()));
     world
         .until("the canary is promoted", async || {
             Ok(status(&world).await?["moduleDigest"] == digest(&two))
         })
         .await?;
     let is_start = |notice: &&Notice| matches!(notice, Notice::CanaryStarted { .. });
-    assert_eq!(witness.notices().iter().filter(is_start).count(), 1);
+    assert_eq!(recorder.notices().iter().filter(is_start).count(), 1);
     world.stop().await
 }
 
 #[tokio::test]
 async fn objects_that_leave_the_canary_return_to_the_stable_module() -> Result<()> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
-    let (shelf, witness) = (FakeModuleSource::with(one.clone()), RunRecorder::new());
+    let (module_source, recorder) = (FakeModuleSource::with(one.clone()), RunRecorder::new());
     let of = |percent: u8| json!({"percent": percent, "duration": "1h", "minRuns": 1000});
-    let world = running(&shelf, &witness, of(80)).await?;
+    let world = running(&module_source, &recorder, of(80)).await?;
     let (larger, smaller) = (
         canary_objects(&world, 80).await?,
         canary_objects(&world, 20).await?,
     );
-    shelf.put(Ok(two.clone()));
+    module_source.put(Ok(two.clone()));
     world
         .until("runs of the canary", async || {
-            Ok(run_by(&witness, &two) == larger)
+            Ok(run_by(&recorder, &two) == larger)
         })
         .await?;
     world.apply(&with_canary(of(20))).await?;
@@ -384,7 +388,7 @@ async fn objects_that_leave_the_canary_return_to_the_stable_module() -> Result<(
         .until("each is where it should be", async || {
             Ok(larger.iter().all(|object| {
                 let module = if smaller.contains(object) { &two } else { &one };
-                let passes = witness.passes_of(object);
+                let passes = recorder.passes_of(object);
                 passes.last().map(RecordedRun::module) == Some(&digest(module))
             }))
         })
@@ -397,8 +401,8 @@ async fn a_batch_has_objects_of_one_module() -> Result<()> {
     // The module accepts one object or many, and returns no requests.
     let quiet = Guest::new().build();
     let (one, two) = (variant(&quiet, 1), variant(&quiet, 2));
-    let (shelf, witness) = (FakeModuleSource::with(one), RunRecorder::new());
-    let world = world(&shelf, &witness).await?;
+    let (module_source, recorder) = (FakeModuleSource::with(one), RunRecorder::new());
+    let world = world(&module_source, &recorder).await?;
     let mut object = with_canary(json!({"percent": 50, "duration": "1h"}));
     object["spec"]["chain"]["batch"] = json!({"maxSize": 100, "maxDelay": "50ms"});
     world.apply(&object).await?;
@@ -407,16 +411,16 @@ async fn a_batch_has_objects_of_one_module() -> Result<()> {
     }
     world.settled(&["scripted"]).await?;
     let handled = canary_objects(&world, 50).await?;
-    shelf.put(Ok(two.clone()));
+    module_source.put(Ok(two.clone()));
     world
         .until("runs of the canary", async || {
-            Ok(run_by(&witness, &two).len() >= handled.len())
+            Ok(run_by(&recorder, &two).len() >= handled.len())
         })
         .await?;
     for number in 0..OBJECTS {
         world.apply(&config_map(&format!("a{number}"), "2")).await?;
     }
     world.settled(&["scripted"]).await?;
-    assert_eq!(run_by(&witness, &two), handled);
+    assert_eq!(run_by(&recorder, &two), handled);
     world.stop().await
 }

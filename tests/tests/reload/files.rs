@@ -6,7 +6,7 @@ use anyhow::Result;
 use configurator_host::module_source::ModuleDirectory;
 use configurator_host::observer::Notice;
 use configurator_tests::guests::{digest, variant};
-use configurator_tests::witness::RunRecorder;
+use configurator_tests::run_recorder::RunRecorder;
 use configurator_tests::world::{Place, World};
 use serde_json::json;
 
@@ -18,10 +18,10 @@ async fn a_file_that_is_replaced_is_swapped_in() -> Result<()> {
     let file = folder.path().join("scripted.wasm");
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
     std::fs::write(&file, &one)?;
-    let witness = RunRecorder::new();
+    let recorder = RunRecorder::new();
     let world = World::start_at(&Place::default(), |builder| {
         let modules = ModuleDirectory::new(folder.path()).every(Duration::from_millis(10));
-        builder.modules(modules).observer(witness.clone())
+        builder.modules(modules).observer(recorder.clone())
     })
     .await?;
     world
@@ -30,28 +30,28 @@ async fn a_file_that_is_replaced_is_swapped_in() -> Result<()> {
     world.apply(&configurator()).await?;
     world.apply(&config_map("a", "1")).await?;
     world
-        .until("a run", async || Ok(witness.passes().len() == 1))
+        .until("a run", async || Ok(recorder.passes().len() == 1))
         .await?;
     // Overwrite the file in two parts instead of renaming it. The partial content must not run.
     std::fs::write(&file, &two[..two.len() / 2])?;
-    witness
+    recorder
         .next(0, |notice| matches!(notice, Notice::Refused { .. }))
         .await;
     std::fs::write(&file, &two)?;
     world
-        .until("another run", async || Ok(witness.passes().len() == 2))
+        .until("another run", async || Ok(recorder.passes().len() == 2))
         .await?;
-    assert_eq!(witness.passes()[0].module(), digest(&one));
-    assert_eq!(witness.passes()[1].module(), digest(&two));
+    assert_eq!(recorder.passes()[0].module(), digest(&one));
+    assert_eq!(recorder.passes()[1].module(), digest(&two));
     // A missing file is not a broken module. The current module keeps running, and the host keeps polling.
     std::fs::remove_file(&file)?;
-    witness
+    recorder
         .next(0, |notice| matches!(notice, Notice::Waiting { .. }))
         .await;
     world.apply(&config_map("a", "2")).await?;
     world
-        .until("a third run", async || Ok(witness.passes().len() == 3))
+        .until("a third run", async || Ok(recorder.passes().len() == 3))
         .await?;
-    assert_eq!(witness.passes()[2].module(), digest(&two));
+    assert_eq!(recorder.passes()[2].module(), digest(&two));
     world.stop().await
 }

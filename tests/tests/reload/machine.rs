@@ -11,14 +11,14 @@ use configurator_host::recording::{DEFAULT_RECORDINGS, Recorder, Recording, modu
 use configurator_tests::gate::{Gate, Pass};
 use configurator_tests::guests::{digest, variant};
 use configurator_tests::machine::{Machine, definition};
-use configurator_tests::witness::RunRecorder;
+use configurator_tests::run_recorder::RunRecorder;
 use configurator_tests::world::{Place, World};
 use expect_test::{Expect, expect};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use crate::swap::scripted;
-use configurator_tests::shelf::FakeModuleSource;
+use configurator_tests::fake_module_source::FakeModuleSource;
 
 /// Returns a step of the phase Work.
 fn step(name: &str, script: Value) -> Value {
@@ -89,8 +89,8 @@ impl Shop {
     /// Waits until the machine waits for the signal `go`.
     async fn until_pausing(&self) -> Result<()> {
         let pausing = "/status/state/Work/state/pause/startTime";
-        let is_so = |thing: &Value| thing.pointer(pausing).is_some();
-        self.machine.until("one", "it waits", is_so).await?;
+        let is_waiting = |thing: &Value| thing.pointer(pausing).is_some();
+        self.machine.until("one", "it waits", is_waiting).await?;
         self.world.settled(&["scripted"]).await
     }
 
@@ -108,39 +108,43 @@ impl Shop {
 }
 
 /// Returns the handlers that were called, each with its module.
-fn called(witness: &RunRecorder) -> String {
+fn called(run_recorder: &RunRecorder) -> String {
     let names = [1, 2].map(|number| digest(&variant(&scripted(), number)));
     let mut text = String::new();
-    for (phase, module) in witness.passes().into_iter().flat_map(|pass| pass.calls) {
+    for (phase, module) in run_recorder
+        .passes()
+        .into_iter()
+        .flat_map(|pass| pass.calls)
+    {
         let number = names.iter().position(|name| *name == module).unwrap();
         text += &format!("{phase}: {}\n", ["one", "two"][number]);
     }
     text
 }
 
-async fn swapped(witness: &RunRecorder) {
+async fn swapped(run_recorder: &RunRecorder) {
     let is_swapped = |notice: &Notice| matches!(notice, Notice::Swapped { .. });
-    witness.next(0, is_swapped).await;
+    run_recorder.next(0, is_swapped).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_entry_finishes_on_its_module_and_the_next_entry_uses_the_new_one() -> Result<()> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
-    let (shelf, witness) = (FakeModuleSource::with(one), RunRecorder::new());
+    let (module_source, run_recorder) = (FakeModuleSource::with(one), RunRecorder::new());
     let gate = Gate::new(Pass::Held);
     let before = gate.clone();
     let world = World::start_at(&Place::default(), |builder| {
         builder
-            .modules(shelf.clone())
-            .observer(witness.clone())
+            .modules(module_source.clone())
+            .observer(run_recorder.clone())
             .decorate_sinks(move |sinks| before.before_configstore(sinks))
     })
     .await?;
     let work = json!([put("first"), put("second")]);
     let shop = Shop::start(world, &configurator(work, "NextEntry")).await?;
     gate.arrivals(1).await;
-    shelf.put(Ok(two));
-    swapped(&witness).await;
+    module_source.put(Ok(two));
+    swapped(&run_recorder).await;
     gate.set(Pass::Open);
     shop.machine.until_phase("one", "Done").await?;
     expect![[r#"
@@ -148,20 +152,20 @@ async fn an_entry_finishes_on_its_module_and_the_next_entry_uses_the_new_one() -
         Work: two
         More: two
     "#]]
-    .assert_eq(&called(&witness));
+    .assert_eq(&called(&run_recorder));
     shop.stop().await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_pinned_phase_ends_on_the_module_that_it_began_with() -> Result<()> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
-    let (shelf, witness) = (FakeModuleSource::with(one), RunRecorder::new());
-    let world = crate::swap::world(&shelf, &witness).await?;
+    let (module_source, run_recorder) = (FakeModuleSource::with(one), RunRecorder::new());
+    let world = crate::swap::world(&module_source, &run_recorder).await?;
     let work = json!([pause(), put("after")]);
     let shop = Shop::start(world, &configurator(work, "Pinned")).await?;
     shop.until_pausing().await?;
-    shelf.put(Ok(two));
-    swapped(&witness).await;
+    module_source.put(Ok(two));
+    swapped(&run_recorder).await;
     shop.go().await?;
     shop.machine.until_phase("one", "Done").await?;
     expect![[r#"
@@ -170,23 +174,23 @@ async fn a_pinned_phase_ends_on_the_module_that_it_began_with() -> Result<()> {
         Work: one
         More: two
     "#]]
-    .assert_eq(&called(&witness));
+    .assert_eq(&called(&run_recorder));
     shop.stop().await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_pinned_phase_leaves_a_module_that_was_rolled_back() -> Result<()> {
     let good = variant(&scripted(), 1);
-    let (shelf, witness) = (FakeModuleSource::with(good.clone()), RunRecorder::new());
-    let world = crate::swap::world(&shelf, &witness).await?;
+    let (module_source, run_recorder) = (FakeModuleSource::with(good.clone()), RunRecorder::new());
+    let world = crate::swap::world(&module_source, &run_recorder).await?;
     let mut configurator = configurator(json!([pause(), put("after")]), "Pinned");
     let canary = json!({"percent": 99, "duration": "1h", "minRuns": 1, "maxFaults": 0});
     configurator["spec"]["module"]["rollout"] = json!({"canary": canary});
     configurator["spec"]["retry"] = json!({"initialDelay": "10ms", "maxDelay": "10ms"});
     let shop = Shop::start(world, &configurator).await?;
     shop.until_pausing().await?;
-    shelf.put(Ok(crate::canary::broken()));
-    witness
+    module_source.put(Ok(crate::canary::broken()));
+    run_recorder
         .next(0, |notice| matches!(notice, Notice::CanaryStarted { .. }))
         .await;
     // Enough objects that the canary handles some of them.
@@ -198,7 +202,7 @@ async fn a_pinned_phase_leaves_a_module_that_was_rolled_back() -> Result<()> {
         });
         shop.world.apply(&thing).await?;
     }
-    witness
+    run_recorder
         .next(0, |notice| matches!(notice, Notice::RolledBack { .. }))
         .await;
     for name in &things {
@@ -217,7 +221,7 @@ async fn a_pinned_phase_leaves_a_module_that_was_rolled_back() -> Result<()> {
 
 /// Starts a host in this folder that loads `scripted.wasm` and records into the folder `runs`. If `has_copies` is true, it stores copies of
 /// fetched modules.
-async fn host_in(folder: &TempDir, witness: &RunRecorder, has_copies: bool) -> Result<World> {
+async fn host_in(folder: &TempDir, run_recorder: &RunRecorder, has_copies: bool) -> Result<World> {
     let place = Place {
         folder: Some(folder.path().to_owned()),
     };
@@ -229,21 +233,21 @@ async fn host_in(folder: &TempDir, witness: &RunRecorder, has_copies: bool) -> R
     }
     let recorder = Recorder::new(folder.path().join("runs"), DEFAULT_RECORDINGS)?;
     World::start_at(&place, |builder| {
-        let builder = builder.modules(modules).observer(witness.clone());
+        let builder = builder.modules(modules).observer(run_recorder.clone());
         builder.recorder(recorder)
     })
     .await
 }
 
 /// Restarts a host with another module while a pinned phase is in progress.
-async fn restarted(has_copies: bool, witness: &RunRecorder) -> Result<(TempDir, Shop)> {
+async fn restarted(has_copies: bool, run_recorder: &RunRecorder) -> Result<(TempDir, Shop)> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
     let folder = tempfile::tempdir()?;
     let file = folder.path().join("scripted.wasm");
     std::fs::write(&file, &one)?;
     let work = json!([pause(), put("after")]);
     let configurator = configurator(work, "Pinned");
-    let world = host_in(&folder, witness, has_copies).await?;
+    let world = host_in(&folder, run_recorder, has_copies).await?;
     let shop = Shop::start(world, &configurator).await?;
     shop.until_pausing().await?;
     shop.stop().await?;
@@ -251,7 +255,7 @@ async fn restarted(has_copies: bool, witness: &RunRecorder) -> Result<(TempDir, 
     // Keep only the recordings of the second host, which did not start the phase.
     std::fs::remove_dir_all(folder.path().join("runs"))?;
     std::fs::write(&file, &two)?;
-    let world = host_in(&folder, witness, has_copies).await?;
+    let world = host_in(&folder, run_recorder, has_copies).await?;
     let shop = Shop::start(world, &configurator).await?;
     shop.until_pausing().await?;
     Ok((folder, shop))
@@ -259,8 +263,8 @@ async fn restarted(has_copies: bool, witness: &RunRecorder) -> Result<(TempDir, 
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_pinned_phase_goes_on_after_a_restart_with_a_copy_of_its_module() -> Result<()> {
-    let witness = RunRecorder::new();
-    let (folder, shop) = restarted(true, &witness).await?;
+    let run_recorder = RunRecorder::new();
+    let (folder, shop) = restarted(true, &run_recorder).await?;
     shop.go().await?;
     shop.machine.until_phase("one", "Done").await?;
     expect![[r#"
@@ -269,7 +273,7 @@ async fn a_pinned_phase_goes_on_after_a_restart_with_a_copy_of_its_module() -> R
         Work: one
         More: two
     "#]]
-    .assert_eq(&called(&witness));
+    .assert_eq(&called(&run_recorder));
     shop.stop().await?;
     let runs = folder.path().join("runs");
     let found = Recording::find(&runs)?;
@@ -289,8 +293,8 @@ async fn a_pinned_phase_goes_on_after_a_restart_with_a_copy_of_its_module() -> R
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_pinned_phase_whose_module_is_gone_reports_it_and_can_be_restarted() -> Result<()> {
-    let witness = RunRecorder::new();
-    let (_folder, shop) = restarted(false, &witness).await?;
+    let run_recorder = RunRecorder::new();
+    let (_folder, shop) = restarted(false, &run_recorder).await?;
     shop.go().await?;
     let failed = "/status/state/Work/state/pause/error";
     let has_failed = |thing: &Value| thing.pointer(failed).is_some();
@@ -299,7 +303,7 @@ async fn a_pinned_phase_whose_module_is_gone_reports_it_and_can_be_restarted() -
     let names = [1, 2].map(|number| digest(&variant(&scripted(), number)));
     let shown = thing.pointer(failed).unwrap().to_string();
     let shown = shown.replace(&names[0], "ONE").replace(&names[1], "TWO");
-    let check = |said: &str, expected: Expect| expected.assert_eq(said);
+    let check = |actual: &str, expected: Expect| expected.assert_eq(actual);
     check(
         &shown,
         expect![[
@@ -314,7 +318,7 @@ async fn a_pinned_phase_whose_module_is_gone_reports_it_and_can_be_restarted() -
     shop.go().await?;
     shop.machine.until_phase("one", "Done").await?;
     check(
-        &called(&witness),
+        &called(&run_recorder),
         expect![[r#"
         Work: one
         Work: two

@@ -2,9 +2,9 @@
 
 use anyhow::Result;
 use configurator_host::observer::Notice;
+use configurator_tests::fake_module_source::FakeModuleSource;
 use configurator_tests::guests::{digest, variant};
-use configurator_tests::shelf::FakeModuleSource;
-use configurator_tests::witness::RunRecorder;
+use configurator_tests::run_recorder::RunRecorder;
 use configurator_tests::world::{Place, Servers, World};
 use serde_json::json;
 
@@ -15,11 +15,13 @@ const OBJECTS: usize = 8;
 
 async fn start(
     servers: &Servers,
-    shelf: &FakeModuleSource,
-    witness: &RunRecorder,
+    module_source: &FakeModuleSource,
+    recorder: &RunRecorder,
 ) -> Result<World> {
     World::start_on(servers.clone(), |builder| {
-        builder.modules(shelf.clone()).observer(witness.clone())
+        builder
+            .modules(module_source.clone())
+            .observer(recorder.clone())
     })
     .await
 }
@@ -27,10 +29,10 @@ async fn start(
 /// Starts a host that has run one module for all objects. The next module will be a canary for nearly all of them.
 async fn running(
     servers: &Servers,
-    shelf: &FakeModuleSource,
-    witness: &RunRecorder,
+    module_source: &FakeModuleSource,
+    recorder: &RunRecorder,
 ) -> Result<World> {
-    let world = start(servers, shelf, witness).await?;
+    let world = start(servers, module_source, recorder).await?;
     let namespace = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "shop"}});
     world.apply(&namespace).await?;
     let canary = json!({"percent": 99, "duration": "1h", "minRuns": 1, "maxFaults": 0});
@@ -40,7 +42,7 @@ async fn running(
     }
     world
         .until("a run of each", async || {
-            Ok(witness.passes().len() == OBJECTS)
+            Ok(recorder.passes().len() == OBJECTS)
         })
         .await?;
     world.settled(&["scripted"]).await?;
@@ -48,7 +50,7 @@ async fn running(
 }
 
 /// Waits until the host refuses to run because the previous module is missing, and returns the Event's message.
-async fn refused(world: &World, witness: &RunRecorder, before: &[u8]) -> Result<String> {
+async fn refused(world: &World, recorder: &RunRecorder, before: &[u8]) -> Result<String> {
     world
         .until("it is refused", async || {
             let status = status(world).await?;
@@ -58,7 +60,7 @@ async fn refused(world: &World, witness: &RunRecorder, before: &[u8]) -> Result<
         .await?;
     // The previous module's digest persists across any number of restarts.
     assert_eq!(status(world).await?["moduleDigest"], digest(before));
-    assert_eq!(witness.passes(), []);
+    assert_eq!(recorder.passes(), []);
     event(world, "PredecessorMissing").await
 }
 
@@ -66,9 +68,9 @@ async fn refused(world: &World, witness: &RunRecorder, before: &[u8]) -> Result<
 async fn a_rolled_back_module_does_not_run_even_if_no_other_is_available() -> Result<()> {
     let (good, bad) = (variant(&scripted(), 1), broken());
     let servers = Place::default().open().await?;
-    let (shelf, witness) = (FakeModuleSource::with(good.clone()), RunRecorder::new());
-    let world = running(&servers, &shelf, &witness).await?;
-    shelf.put(Ok(bad.clone()));
+    let (module_source, recorder) = (FakeModuleSource::with(good.clone()), RunRecorder::new());
+    let world = running(&servers, &module_source, &recorder).await?;
+    module_source.put(Ok(bad.clone()));
     world
         .until("it is rolled back", async || {
             Ok(status(&world).await?["rolledBack"]["digest"] == digest(&bad))
@@ -76,25 +78,25 @@ async fn a_rolled_back_module_does_not_run_even_if_no_other_is_available() -> Re
         .await?;
     world.stop().await?;
 
-    let witness = RunRecorder::new();
-    let world = start(&servers, &shelf, &witness).await?;
-    let said = refused(&world, &witness, &good).await?;
+    let recorder = RunRecorder::new();
+    let world = start(&servers, &module_source, &recorder).await?;
+    let message = refused(&world, &recorder, &good).await?;
     assert!(
-        said.contains("configurator rollback scripted --to"),
-        "{said}"
+        message.contains("configurator rollback scripted --to"),
+        "{message}"
     );
     assert_eq!(status(&world).await?["rolledBack"]["digest"], digest(&bad));
     // The Configurator runs as soon as an allowed module is available.
-    shelf.put(Ok(good.clone()));
+    module_source.put(Ok(good.clone()));
     world
         .until("all have the good one", async || {
             let status = status(&world).await?;
             let is_loaded = condition(&status, "Ready")["status"] == "True";
-            Ok(is_loaded && witness.passes().len() == OBJECTS)
+            Ok(is_loaded && recorder.passes().len() == OBJECTS)
         })
         .await?;
     assert!(
-        witness
+        recorder
             .passes()
             .iter()
             .all(|pass| pass.module() == digest(&good))
@@ -106,18 +108,18 @@ async fn a_rolled_back_module_does_not_run_even_if_no_other_is_available() -> Re
 async fn a_canary_does_not_handle_all_objects_when_the_stable_module_is_missing() -> Result<()> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
     let servers = Place::default().open().await?;
-    let (shelf, witness) = (FakeModuleSource::with(one.clone()), RunRecorder::new());
-    let world = running(&servers, &shelf, &witness).await?;
-    shelf.put(Ok(two.clone()));
-    witness
+    let (module_source, recorder) = (FakeModuleSource::with(one.clone()), RunRecorder::new());
+    let world = running(&servers, &module_source, &recorder).await?;
+    module_source.put(Ok(two.clone()));
+    recorder
         .next(0, |notice| matches!(notice, Notice::CanaryStarted { .. }))
         .await;
     world.stop().await?;
 
-    let witness = RunRecorder::new();
-    let world = start(&servers, &shelf, &witness).await?;
-    let said = refused(&world, &witness, &one).await?;
-    assert!(said.contains("is a canary"), "{said}");
+    let recorder = RunRecorder::new();
+    let world = start(&servers, &module_source, &recorder).await?;
+    let message = refused(&world, &recorder, &one).await?;
+    assert!(message.contains("is a canary"), "{message}");
     // A person decides, as `configurator rollback --to` does.
     let mut taken = with_canary(json!({"percent": 99, "duration": "1h"}));
     taken["metadata"]["annotations"] = json!({"configurator.dev/rollback": digest(&two)});
@@ -127,7 +129,7 @@ async fn a_canary_does_not_handle_all_objects_when_the_stable_module_is_missing(
         .until("all have it", async || {
             let status = status(&world).await?;
             let is_it = status["moduleDigest"] == digest(&two);
-            Ok(is_it && witness.passes().len() == OBJECTS)
+            Ok(is_it && recorder.passes().len() == OBJECTS)
         })
         .await?;
     assert_eq!(status(&world).await?["previousModuleDigest"], digest(&one));

@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use anyhow::Result;
 use configurator_host::observer::Notice;
 use configurator_tests::guests::{digest, variant};
-use configurator_tests::witness::RunRecorder;
+use configurator_tests::run_recorder::RunRecorder;
 use serde_json::json;
 
 use crate::fixture::{Guest, handler};
 use crate::swap::{config_map, configurator, scripted, world};
-use configurator_tests::shelf::FakeModuleSource;
+use configurator_tests::fake_module_source::FakeModuleSource;
 
 const RELOADS: usize = 1000;
 const OBJECTS: usize = 8;
@@ -37,8 +37,8 @@ fn next(number: usize, good: &[Vec<u8>]) -> (Result<Vec<u8>, String>, bool) {
 #[tokio::test]
 async fn a_thousand_reloads_under_load() -> Result<()> {
     let good: Vec<Vec<u8>> = (0..6).map(|number| variant(&scripted(), number)).collect();
-    let (shelf, witness) = (FakeModuleSource::with(good[5].clone()), RunRecorder::new());
-    let world = world(&shelf, &witness).await?;
+    let (module_source, recorder) = (FakeModuleSource::with(good[5].clone()), RunRecorder::new());
+    let world = world(&module_source, &recorder).await?;
     world.apply(&configurator()).await?;
     let mut changes = BTreeMap::new();
     let mut swaps = 0;
@@ -50,30 +50,30 @@ async fn a_thousand_reloads_under_load() -> Result<()> {
         let contents: &mut Vec<String> = changes.entry(object).or_default();
         contents.push(content);
 
-        let seen = witness.notices().len();
+        let seen = recorder.notices().len();
         let (module, is_good) = next(number, &good);
         let wanted = module.as_ref().map(|module| digest(module)).ok();
         if let (true, Some(wanted)) = (is_good, &wanted) {
-            witness.until_unused(wanted, &changes).await?;
+            recorder.until_unused(wanted, &changes).await?;
         }
-        shelf.put(module);
+        module_source.put(module);
         if is_good {
             let wanted = wanted.unwrap();
             if running != wanted {
                 let is_it = |notice: &Notice| matches!(notice, Notice::Swapped { digest, .. } if *digest == wanted);
-                witness.next(seen, is_it).await;
+                recorder.next(seen, is_it).await;
                 running = wanted;
                 swaps += 1;
             }
         } else {
             let is_it =
                 |notice: &Notice| matches!(notice, Notice::Refused { .. } | Notice::Waiting { .. });
-            witness.next(seen, is_it).await;
+            recorder.next(seen, is_it).await;
         }
     }
-    witness.until_caught_up(&running, &changes).await?;
+    recorder.until_caught_up(&running, &changes).await?;
     world.settled(&["scripted"]).await?;
     assert!(swaps > RELOADS / 3, "{swaps}");
-    witness.check_whole(&changes, &["root", "write"], &running);
+    recorder.check_whole(&changes, &["root", "write"], &running);
     world.stop().await
 }

@@ -8,14 +8,14 @@ use configurator_host::module_source::{Fetched, ModulePolicies, ModuleSource, So
 use configurator_host::observer::Notice;
 use configurator_host::resource::ModuleSpec;
 use configurator_tests::guests::{self, digest, variant};
-use configurator_tests::witness::RunRecorder;
+use configurator_tests::run_recorder::RunRecorder;
 use configurator_tests::world::{Place, World};
 use kube::api::{Api, DynamicObject};
 use serde_json::{Value, json};
 use tokio::sync::watch;
 
 use crate::fixture::{Guest, handler};
-use configurator_tests::shelf::FakeModuleSource;
+use configurator_tests::fake_module_source::FakeModuleSource;
 
 pub fn scripted() -> Vec<u8> {
     std::fs::read(guests::folder().unwrap().join("scripted.wasm")).unwrap()
@@ -49,9 +49,11 @@ pub fn config_map(name: &str, value: &str) -> Value {
     })
 }
 
-pub async fn world(shelf: &FakeModuleSource, witness: &RunRecorder) -> Result<World> {
+pub async fn world(fake_source: &FakeModuleSource, recorder: &RunRecorder) -> Result<World> {
     let world = World::start_at(&Place::default(), |builder| {
-        builder.modules(shelf.clone()).observer(witness.clone())
+        builder
+            .modules(fake_source.clone())
+            .observer(recorder.clone())
     })
     .await?;
     world
@@ -78,38 +80,38 @@ pub async fn event(world: &World, reason: &str) -> Result<String> {
     let events = world
         .objects("events.k8s.io/v1", "Event", "default")
         .await?;
-    let said = async || {
+    let find_message = async || {
         let all = events.list(&kube::api::ListParams::default()).await?;
         let mut of_it = all.iter().filter(|event| event.data["reason"] == reason);
         let note = of_it.next().and_then(|event| event.data["note"].as_str());
         anyhow::Ok(note.map(str::to_owned))
     };
     world
-        .until(reason, async || Ok(said().await?.is_some()))
+        .until(reason, async || Ok(find_message().await?.is_some()))
         .await?;
-    Ok(said().await?.unwrap_or_default())
+    Ok(find_message().await?.unwrap_or_default())
 }
 
 #[tokio::test]
 async fn every_object_has_one_run_on_the_new_module() -> Result<()> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
-    let (shelf, witness) = (FakeModuleSource::with(one.clone()), RunRecorder::new());
-    let world = world(&shelf, &witness).await?;
+    let (fake_source, recorder) = (FakeModuleSource::with(one.clone()), RunRecorder::new());
+    let world = world(&fake_source, &recorder).await?;
     world.apply(&configurator()).await?;
     for name in ["a", "b", "c"] {
         world.apply(&config_map(name, "1")).await?;
     }
     world
-        .until("three runs", async || Ok(witness.passes().len() == 3))
+        .until("three runs", async || Ok(recorder.passes().len() == 3))
         .await?;
     world.settled(&["scripted"]).await?;
 
-    shelf.put(Ok(two.clone()));
+    fake_source.put(Ok(two.clone()));
     world
-        .until("three more", async || Ok(witness.passes().len() == 6))
+        .until("three more", async || Ok(recorder.passes().len() == 6))
         .await?;
     for name in ["a", "b", "c"] {
-        let passes = witness.passes_of(&format!("shop/{name}"));
+        let passes = recorder.passes_of(&format!("shop/{name}"));
         let modules: Vec<&str> = passes.iter().map(|pass| pass.module()).collect();
         assert_eq!(modules, [digest(&one), digest(&two)]);
     }
@@ -118,30 +120,30 @@ async fn every_object_has_one_run_on_the_new_module() -> Result<()> {
             Ok(status(&world).await?["moduleDigest"] == digest(&two))
         })
         .await?;
-    let said = event(&world, "ModuleSwapped").await?;
-    assert!(said.contains(&digest(&one)) && said.contains(&digest(&two)));
+    let event_message = event(&world, "ModuleSwapped").await?;
+    assert!(event_message.contains(&digest(&one)) && event_message.contains(&digest(&two)));
     // The same bytes again are not a change, so no runs follow.
-    shelf.put(Ok(two));
+    fake_source.put(Ok(two));
     world.apply(&config_map("d", "1")).await?;
     world
-        .until("one more", async || Ok(witness.passes().len() == 7))
+        .until("one more", async || Ok(recorder.passes().len() == 7))
         .await?;
     world.settled(&["scripted"]).await?;
-    assert_eq!(witness.passes().len(), 7);
+    assert_eq!(recorder.passes().len(), 7);
     world.stop().await
 }
 
 /// Checks that the current module keeps running when the next one is unusable, and that the status explains why.
-async fn check_refused(bad: Result<Vec<u8>, String>, reason: &str, says: &str) -> Result<()> {
+async fn check_refused(bad: Result<Vec<u8>, String>, reason: &str, expected: &str) -> Result<()> {
     let good = variant(&scripted(), 1);
-    let (shelf, witness) = (FakeModuleSource::with(good.clone()), RunRecorder::new());
-    let world = world(&shelf, &witness).await?;
+    let (fake_source, recorder) = (FakeModuleSource::with(good.clone()), RunRecorder::new());
+    let world = world(&fake_source, &recorder).await?;
     world.apply(&configurator()).await?;
     world.apply(&config_map("a", "1")).await?;
     world
-        .until("a run", async || Ok(witness.passes().len() == 1))
+        .until("a run", async || Ok(recorder.passes().len() == 1))
         .await?;
-    shelf.put(bad);
+    fake_source.put(bad);
     world
         .until("the condition", async || {
             let status = status(&world).await?;
@@ -154,19 +156,19 @@ async fn check_refused(bad: Result<Vec<u8>, String>, reason: &str, says: &str) -
     let message = condition(&status, "ModuleLoaded")["message"]
         .as_str()
         .unwrap();
-    assert!(message.contains(says), "{message}");
+    assert!(message.contains(expected), "{message}");
     assert_eq!(status["moduleDigest"], digest(&good));
-    let said = event(&world, reason).await?;
-    assert!(said.contains(says), "{said}");
+    let event_message = event(&world, reason).await?;
+    assert!(event_message.contains(expected), "{event_message}");
 
     world.apply(&config_map("b", "1")).await?;
     world
-        .until("another run", async || Ok(witness.passes().len() == 2))
+        .until("another run", async || Ok(recorder.passes().len() == 2))
         .await?;
-    assert_eq!(witness.passes()[1].module(), digest(&good));
+    assert_eq!(recorder.passes()[1].module(), digest(&good));
     // The Configurator recovers as soon as a usable module is available.
     let mended = variant(&scripted(), 2);
-    shelf.put(Ok(mended.clone()));
+    fake_source.put(Ok(mended.clone()));
     world
         .until("it is mended", async || {
             let status = crate::swap::status(&world).await?;
@@ -231,17 +233,17 @@ async fn an_unavailable_source_keeps_the_last_good_one() -> Result<()> {
 #[tokio::test]
 async fn a_digest_that_does_not_match_keeps_the_last_good_one() -> Result<()> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
-    let (shelf, witness) = (FakeModuleSource::with(one.clone()), RunRecorder::new());
-    let world = world(&shelf, &witness).await?;
+    let (fake_source, recorder) = (FakeModuleSource::with(one.clone()), RunRecorder::new());
+    let world = world(&fake_source, &recorder).await?;
     let mut pinned = configurator();
     pinned["spec"]["module"]["digest"] = digest(&one).into();
     world.apply(&pinned).await?;
     world.apply(&config_map("a", "1")).await?;
     world
-        .until("a run", async || Ok(witness.passes().len() == 1))
+        .until("a run", async || Ok(recorder.passes().len() == 1))
         .await?;
-    shelf.put(Ok(two.clone()));
-    witness
+    fake_source.put(Ok(two.clone()));
+    recorder
         .next(0, |notice| {
             matches!(notice, Notice::Waiting { message } if message.contains("spec.module.digest is"))
         })
@@ -250,23 +252,23 @@ async fn a_digest_that_does_not_match_keeps_the_last_good_one() -> Result<()> {
     // Update the digest. Only the module differs, so it is swapped.
     pinned["spec"]["module"]["digest"] = digest(&two).into();
     world.apply(&pinned).await?;
-    witness
+    recorder
         .next(0, |notice| matches!(notice, Notice::Swapped { .. }))
         .await;
     world
-        .until("another run", async || Ok(witness.passes().len() == 2))
+        .until("another run", async || Ok(recorder.passes().len() == 2))
         .await?;
-    assert_eq!(witness.passes()[1].module(), digest(&two));
+    assert_eq!(recorder.passes()[1].module(), digest(&two));
     let started = |notice: &&Notice| matches!(notice, Notice::Started { .. });
-    assert_eq!(witness.notices().iter().filter(started).count(), 1);
+    assert_eq!(recorder.notices().iter().filter(started).count(), 1);
     world.stop().await
 }
 
 #[tokio::test]
 async fn a_run_under_way_ends_on_the_module_that_it_began_on() -> Result<()> {
     let (one, two) = (variant(&scripted(), 1), variant(&scripted(), 2));
-    let (shelf, witness) = (FakeModuleSource::with(one.clone()), RunRecorder::new());
-    let world = world(&shelf, &witness).await?;
+    let (fake_source, recorder) = (FakeModuleSource::with(one.clone()), RunRecorder::new());
+    let world = world(&fake_source, &recorder).await?;
     let mut waiting = configurator();
     // The second phase reads an object that does not exist yet, so its run waits and retries.
     waiting["spec"]["parameters"]["write"] =
@@ -278,20 +280,20 @@ async fn a_run_under_way_ends_on_the_module_that_it_began_on() -> Result<()> {
     waiting["spec"]["capabilities"]["kubernetes"] = json!([{"apiGroups": [""], "resources": ["configmaps"], "namespaces": ["*"], "verbs": ["get"]}]);
     world.apply(&waiting).await?;
     world.apply(&config_map("a", "1")).await?;
-    let notices = witness.notices().len();
+    let notices = recorder.notices().len();
     world
         .until("the second phase was called", async || {
-            Ok(witness.has_called("shop/a", "write"))
+            Ok(recorder.has_called("shop/a", "write"))
         })
         .await?;
-    shelf.put(Ok(two.clone()));
-    witness
+    fake_source.put(Ok(two.clone()));
+    recorder
         .next(notices, |notice| matches!(notice, Notice::Swapped { .. }))
         .await;
-    let calls = witness.calls_under_way("shop/a");
+    let calls = recorder.calls_under_way("shop/a");
     world
         .until("it is tried again after the swap", async || {
-            Ok(witness.calls_under_way("shop/a") > calls + 1)
+            Ok(recorder.calls_under_way("shop/a") > calls + 1)
         })
         .await?;
     let mut late = config_map("late", "1");
@@ -299,10 +301,10 @@ async fn a_run_under_way_ends_on_the_module_that_it_began_on() -> Result<()> {
     world.apply(&late).await?;
     world
         .until("two runs", async || {
-            Ok(witness.passes_of("shop/a").len() == 2)
+            Ok(recorder.passes_of("shop/a").len() == 2)
         })
         .await?;
-    let passes = witness.passes_of("shop/a");
+    let passes = recorder.passes_of("shop/a");
     assert_eq!(passes[0].module(), digest(&one));
     assert_eq!(passes[1].module(), digest(&two));
     assert_eq!(passes[1].calls.len(), 2, "from its first phase: {passes:?}");
@@ -312,7 +314,7 @@ async fn a_run_under_way_ends_on_the_module_that_it_began_on() -> Result<()> {
 /// A source that blocks fetches while it is closed. Clones share state.
 #[derive(Clone)]
 struct Door {
-    shelf: FakeModuleSource,
+    fake_source: FakeModuleSource,
     is_open: watch::Sender<bool>,
     asked: watch::Sender<usize>,
 }
@@ -326,7 +328,7 @@ impl ModuleSource for Door {
     ) -> Result<Fetched, SourceError> {
         self.asked.send_modify(|asked| *asked += 1);
         let _ = self.is_open.subscribe().wait_for(|is_open| *is_open).await;
-        self.shelf.fetch(module, policies).await
+        self.fake_source.fetch(module, policies).await
     }
 
     async fn version(
@@ -334,26 +336,26 @@ impl ModuleSource for Door {
         module: &ModuleSpec,
         policies: &ModulePolicies,
     ) -> Result<Option<String>, SourceError> {
-        self.shelf.version(module, policies).await
+        self.fake_source.version(module, policies).await
     }
 
     fn interval(&self, module: &ModuleSpec) -> Duration {
-        self.shelf.interval(module)
+        self.fake_source.interval(module)
     }
 }
 
 #[tokio::test]
 async fn a_manual_retry_does_not_cancel_the_loading_of_a_new_module() -> Result<()> {
     let modules: Vec<Vec<u8>> = (1..4).map(|number| variant(&scripted(), number)).collect();
-    let witness = RunRecorder::new();
+    let recorder = RunRecorder::new();
     let door = Door {
-        shelf: FakeModuleSource::with(modules[0].clone()),
+        fake_source: FakeModuleSource::with(modules[0].clone()),
         is_open: watch::Sender::new(true),
         asked: watch::Sender::new(0),
     };
     let source = door.clone();
     let world = World::start_at(&Place::default(), |builder| {
-        builder.modules(source).observer(witness.clone())
+        builder.modules(source).observer(recorder.clone())
     })
     .await?;
     world
@@ -362,11 +364,11 @@ async fn a_manual_retry_does_not_cancel_the_loading_of_a_new_module() -> Result<
     world.apply(&configurator()).await?;
     world.apply(&config_map("a", "1")).await?;
     world
-        .until("a run", async || Ok(witness.passes().len() == 1))
+        .until("a run", async || Ok(recorder.passes().len() == 1))
         .await?;
     door.is_open.send_replace(false);
     let asked = *door.asked.borrow();
-    door.shelf.put(Ok(modules[1].clone()));
+    door.fake_source.put(Ok(modules[1].clone()));
     door.asked.subscribe().wait_for(|now| *now > asked).await?;
     let mut again = configurator();
     again["metadata"]["annotations"] = json!({"configurator.dev/retry": "now"});
@@ -374,15 +376,15 @@ async fn a_manual_retry_does_not_cancel_the_loading_of_a_new_module() -> Result<
     // Once the host has seen this later change, it has also seen the annotation.
     world.apply(&config_map("b", "1")).await?;
     world
-        .until("another run", async || Ok(witness.passes().len() == 2))
+        .until("another run", async || Ok(recorder.passes().len() == 2))
         .await?;
     door.is_open.send_replace(true);
     for module in &modules[1..] {
-        door.shelf.put(Ok(module.clone()));
+        door.fake_source.put(Ok(module.clone()));
         let wanted = digest(module);
         let is_it =
             |notice: &Notice| matches!(notice, Notice::Swapped { digest, .. } if *digest == wanted);
-        witness.next(0, is_it).await;
+        recorder.next(0, is_it).await;
     }
     world.stop().await
 }

@@ -57,11 +57,11 @@ impl Clusters {
     /// Waits until the cluster is running and a field of its status has this value.
     pub async fn until_running_with(&self, field: &str, value: Value) -> Result<()> {
         let pointer = format!("/status/{field}");
-        let is_so = |cluster: &Value| {
+        let is_met = |cluster: &Value| {
             text(cluster, "/status/clusterStatus") == "Running"
                 && cluster.pointer(&pointer) == Some(&value)
         };
-        self.machine.until("db", field, is_so).await
+        self.machine.until("db", field, is_met).await
     }
 
     /// Returns the cluster's objects, one per line.

@@ -16,13 +16,13 @@ use tokio::task::JoinHandle;
 /// The simulated infrastructure. It runs until it is dropped.
 pub struct Infrastructure {
     client: Client,
-    troubles: Arc<Mutex<Troubles>>,
+    faults: Arc<Mutex<PodFaults>>,
     working: JoinHandle<()>,
 }
 
 /// The injected failures, and the Pods seen so far.
 #[derive(Default)]
-struct Troubles {
+struct PodFaults {
     /// Pods that are created but never become ready.
     held: BTreeSet<String>,
     /// Pods that fail the next time they are created.
@@ -46,46 +46,46 @@ impl Infrastructure {
         classes
             .patch("shared", &params, &Patch::Apply(&class))
             .await?;
-        let troubles: Arc<Mutex<Troubles>> = Arc::default();
-        let working = tokio::spawn(work(client.clone(), troubles.clone()));
+        let faults: Arc<Mutex<PodFaults>> = Arc::default();
+        let working = tokio::spawn(work(client.clone(), faults.clone()));
         Ok(Self {
             client,
-            troubles,
+            faults,
             working,
         })
     }
 
     /// Prevents the Pod with this name from becoming ready.
     pub fn hold(&self, pod: &str) {
-        self.troubles.lock().unwrap().held.insert(pod.to_owned());
+        self.faults.lock().unwrap().held.insert(pod.to_owned());
     }
 
     /// Lets a held Pod become ready.
     pub async fn release(&self, pod: &str) -> Result<()> {
-        self.troubles.lock().unwrap().held.remove(pod);
+        self.faults.lock().unwrap().held.remove(pod);
         self.look_again(pod).await
     }
 
     /// Fails the next Pod with this name.
     pub fn fail(&self, pod: &str) {
-        self.troubles.lock().unwrap().failing.insert(pod.to_owned());
+        self.faults.lock().unwrap().failing.insert(pod.to_owned());
     }
 
     /// Marks the image of this version as unavailable.
     pub fn miss(&self, version: &str) {
-        let mut troubles = self.troubles.lock().unwrap();
-        troubles.missing.insert(version.to_owned());
+        let mut faults = self.faults.lock().unwrap();
+        faults.missing.insert(version.to_owned());
     }
 
     /// Marks the image of this version as available again.
     pub async fn push(&self, version: &str, pod: &str) -> Result<()> {
-        self.troubles.lock().unwrap().missing.remove(version);
+        self.faults.lock().unwrap().missing.remove(version);
         self.look_again(pod).await
     }
 
     /// Returns the number of Pods created under each name.
     pub fn made(&self) -> String {
-        let made = &self.troubles.lock().unwrap().made;
+        let made = &self.faults.lock().unwrap().made;
         let lines = made
             .iter()
             .map(|(name, uids)| format!("{name}: {}", uids.len()));
@@ -94,7 +94,7 @@ impl Infrastructure {
 
     async fn look_again(&self, pod: &str) -> Result<()> {
         let pods: Api<Pod> = Api::default_namespaced(self.client.clone());
-        see_to_pod(&pods, &pods.get(pod).await?, &self.troubles).await
+        see_to_pod(&pods, &pods.get(pod).await?, &self.faults).await
     }
 }
 
@@ -104,7 +104,7 @@ impl Drop for Infrastructure {
     }
 }
 
-async fn work(client: Client, troubles: Arc<Mutex<Troubles>>) {
+async fn work(client: Client, faults: Arc<Mutex<PodFaults>>) {
     let pods: Api<Pod> = Api::default_namespaced(client.clone());
     let claims: Api<PersistentVolumeClaim> = Api::default_namespaced(client.clone());
     let seen_pods = watcher(pods.clone(), watcher::Config::default()).default_backoff();
@@ -122,7 +122,7 @@ async fn work(client: Client, troubles: Arc<Mutex<Troubles>>) {
     while let Some(seen) = seen.next().await {
         // Ignore errors, because an object that changed meanwhile triggers another event.
         let _ = match seen {
-            Ok(Seen::Pod(pod)) => see_to_pod(&pods, &pod, &troubles).await,
+            Ok(Seen::Pod(pod)) => see_to_pod(&pods, &pod, &faults).await,
             Ok(Seen::Claim(claim)) => see_to_claim(&client, &claims, &claim).await,
             Err(_) => Ok(()),
         };
@@ -134,7 +134,7 @@ enum Seen {
     Claim(Box<PersistentVolumeClaim>),
 }
 
-async fn see_to_pod(pods: &Api<Pod>, pod: &Pod, troubles: &Mutex<Troubles>) -> Result<()> {
+async fn see_to_pod(pods: &Api<Pod>, pod: &Pod, faults: &Mutex<PodFaults>) -> Result<()> {
     let name = pod.name_any();
     let object = serde_json::to_value(pod)?;
     let phase = object["status"]["phase"].as_str().unwrap_or_default();
@@ -144,19 +144,19 @@ async fn see_to_pod(pods: &Api<Pod>, pod: &Pod, troubles: &Mutex<Troubles>) -> R
     let image = object["spec"]["containers"][0]["image"].clone();
     let version = image.as_str().unwrap_or_default().rsplit(':').next();
     let status = {
-        let mut troubles = troubles.lock().unwrap();
-        let uids = troubles.made.entry(name.clone()).or_default();
+        let mut faults = faults.lock().unwrap();
+        let uids = faults.made.entry(name.clone()).or_default();
         uids.extend(pod.uid());
-        if troubles.failing.remove(&name) {
+        if faults.failing.remove(&name) {
             json!({"phase": "Failed"})
-        } else if troubles.missing.contains(version.unwrap_or_default()) {
+        } else if faults.missing.contains(version.unwrap_or_default()) {
             let waiting = json!({"waiting": {"reason": "ImagePullBackOff"}});
             let container = json!({
                 "name": "database", "image": image, "imageID": "", "ready": false, "restartCount": 0,
                 "state": waiting,
             });
             json!({"phase": "Pending", "containerStatuses": [container]})
-        } else if troubles.held.contains(&name) {
+        } else if faults.held.contains(&name) {
             return Ok(());
         } else {
             let ready = json!({"type": "Ready", "status": "True"});

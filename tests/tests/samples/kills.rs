@@ -52,9 +52,9 @@ fn point(request: &ApiRequest<'_>) -> Option<String> {
 fn outline(nodes: &Value) -> String {
     let nodes = nodes.as_object().into_iter().flatten();
     let outlined = nodes.map(|(name, node)| {
-        let said = ["done", "failed", "fatal"].map(|field| node.get(field));
+        let flags = ["done", "failed", "fatal"].map(|field| node.get(field));
         let below = node.get("state").map(outline).unwrap_or_default();
-        format!("{name} {said:?} ({below})")
+        format!("{name} {flags:?} ({below})")
     });
     outlined.collect()
 }
@@ -139,7 +139,7 @@ async fn a_cluster_survives_every_kill() -> Result<()> {
     clusters::declare(&hosts.client).await?;
     let clusters = Clusters::of(&hosts.client).await?;
     let large = json!({"className": "large"});
-    let wishes = [
+    let changes = [
         json!({}),
         json!({"classInfo": large}),
         json!({"classInfo": large, "version": "1.1.0"}),
@@ -149,17 +149,18 @@ async fn a_cluster_survives_every_kill() -> Result<()> {
         }),
         json!({"version": "1.2.0", "roReplicas": 3, "storage": {"size": "20Gi"}}),
     ];
-    for wish in wishes {
-        let wanted = clusters::wanted(wish);
+    for change in changes {
+        let wanted = clusters::wanted(change);
         hosts.apply(&wanted).await?;
         hosts
             .until(async || {
                 let cluster = clusters.machine.get("db").await?;
-                let is_so = |field: &str| cluster["status"].get(field) == wanted["spec"].get(field);
+                let is_reached =
+                    |field: &str| cluster["status"].get(field) == wanted["spec"].get(field);
                 let fields = ["classInfo", "version", "roReplicas", "storage"];
                 let phase = text(&cluster, "/status/clusterStatus");
                 assert_ne!(phase, "Interrupt", "{cluster:#}");
-                Ok(phase == "Running" && fields.iter().all(|field| is_so(field)))
+                Ok(phase == "Running" && fields.iter().all(|field| is_reached(field)))
             })
             .await?;
     }

@@ -20,8 +20,8 @@ on_both!(
         scene.annotate("web", ABANDON, Some("moved to another team")).await?;
         let failure = scene.failure("web").await?;
         assert!(failure.contains("the set was abandoned"), "{failure}");
-        let told = scene.events("SetAbandoned").await?;
-        assert_eq!(told, ["the set is abandoned, and no member was deleted (moved to another team): its members have lost its marks"]);
+        let messages = scene.events("SetAbandoned").await?;
+        assert_eq!(messages, ["the set is abandoned, and no member was deleted (moved to another team): its members have lost its marks"]);
         let after = scene.config_map("a").await?.unwrap();
         assert_eq!(after["metadata"]["uid"], before["metadata"]["uid"]);
         assert_eq!(after["metadata"]["labels"], Value::Null);
@@ -61,8 +61,8 @@ on_both!(
         scene.until_gone("web").await?;
         assert!(scene.config_map("a").await?.is_some());
         assert!(sets.get_opt(&name).await?.is_none());
-        let told = scene.events("SetAbandoned").await?;
-        assert!(told[0].contains("its members still have its marks"), "{told:?}");
+        let messages = scene.events("SetAbandoned").await?;
+        assert!(messages[0].contains("its members still have its marks"), "{messages:?}");
         scene.world.stop().await
     }
 );

@@ -57,7 +57,7 @@ on_both!(
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;
         scene.until_state("web", "Ready").await?;
-        scene.meddle("v1", "ConfigMap", "a", json!({"data": {"text": "mine", "other": "kept"}})).await?;
+        scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"text": "mine", "other": "kept"}})).await?;
         scene
             .world
             .until("the drift is repaired", || async {
@@ -147,7 +147,7 @@ on_both!(
         a["ignore"] = json!([".data.text"]);
         scene.owner("web", json!([a])).await?;
         scene.until_state("web", "Ready").await?;
-        scene.meddle("v1", "ConfigMap", "a", json!({"data": {"text": "theirs"}})).await?;
+        scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"text": "theirs"}})).await?;
         a["object"]["data"]["more"] = json!("2");
         scene.owner("web", json!([a])).await?;
         scene
@@ -191,7 +191,7 @@ on_both!(
         scene.until_state("web", "Ready").await?;
         for round in 0..5 {
             let text = json!({"data": {"text": format!("mine {round}")}});
-            scene.meddle("v1", "ConfigMap", "a", text).await?;
+            scene.patch_externally("v1", "ConfigMap", "a", text).await?;
             scene
                 .world
                 .until("the text is that of the entry", || async {
@@ -205,7 +205,7 @@ on_both!(
         assert!(fights.ends_with(" 1"), "{fights}");
         // The first pause may be over already. The next one is twice as long.
         scene.world.until("a correction is delayed", || async {
-            scene.meddle("v1", "ConfigMap", "a", json!({"data": {"text": "mine"}})).await?;
+            scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"text": "mine"}})).await?;
             let status = scene.object_set("web").await?.unwrap().status.unwrap();
             Ok(status.waiting_for.contains("is changed by others again and again")
                 && scene.config_map("a").await?.unwrap()["data"]["text"] == "mine")

@@ -63,7 +63,7 @@ async fn replicated(scene: &Scene) -> Result<Value> {
 
 async fn edit(scene: &Scene, spec: Value) -> Result<()> {
     scene
-        .meddle(VERSION, "Cluster", "shop", json!({"spec": spec}))
+        .patch_externally(VERSION, "Cluster", "shop", json!({"spec": spec}))
         .await
 }
 
@@ -256,7 +256,7 @@ on_both!(
         let placement = annotation(&shard, "placement");
         assert_eq!(placement.as_str().unwrap().split(',').count(), 2);
         // Choosing again gives the same placement.
-        scene.meddle(VERSION, "Cluster", "shop", json!({"metadata": request})).await?;
+        scene.patch_externally(VERSION, "Cluster", "shop", json!({"metadata": request})).await?;
         scene.until_field(CLUSTER, "shop", "/metadata/annotations/clusters.configurator.dev~1placement", placement.clone()).await?;
         // A new choice would now have three contexts.
         scale(&scene, 4, 3).await?;
@@ -305,7 +305,7 @@ on_both!(
         until_status(&scene, "phase", json!("Running")).await?;
         let hold = async |finalizers: Value| {
             scene
-                .meddle(
+                .patch_externally(
                     VERSION,
                     "Component",
                     "shop-proxy",
@@ -389,7 +389,7 @@ async fn post_ready_restore(scene: Scene) -> Result<()> {
         let cluster = until_status(&scene, "phase", json!("Running")).await?;
         assert_eq!(annotation(&cluster, "restore-from-backup"), source);
         scene
-            .meddle(VERSION, "Component", name, done.clone())
+            .patch_externally(VERSION, "Component", name, done.clone())
             .await?;
     }
     scene

@@ -116,7 +116,7 @@ on_both!(
         scene.owner("web", json!([entry("a", "1"), entry("b", "1")])).await?;
         scene.until_status("web", "both are ready", |status| status.ready == 2).await?;
         let name = earlier.metadata.name.unwrap();
-        scene.meddle("configurator.dev/v1alpha1", "ObjectSet", &name, json!({"spec": earlier.spec})).await?;
+        scene.patch_externally("configurator.dev/v1alpha1", "ObjectSet", &name, json!({"spec": earlier.spec})).await?;
         let scene = scene.restart().await?;
         let failure = scene.failure("web").await?;
         assert!(failure.contains("has the sequence number 1, but the config store has recorded 2"), "{failure}");
@@ -134,7 +134,7 @@ on_both!(
         let name = set.metadata.name.unwrap();
         let mut members = serde_json::to_value(&set.spec.members)?;
         members[0]["name"] = json!("foreign");
-        scene.meddle("configurator.dev/v1alpha1", "ObjectSet", &name, json!({"spec": {"members": members}})).await?;
+        scene.patch_externally("configurator.dev/v1alpha1", "ObjectSet", &name, json!({"spec": {"members": members}})).await?;
         let scene = scene.restart().await?;
         scene.owner("web", json!([entry("a", "2")])).await?;
         let failure = scene.failure("web").await?;

@@ -40,7 +40,7 @@ async fn until_configurator_is_gone(scene: &Scene) -> Result<()> {
 }
 
 /// Waits for Events about remaining sets and returns their messages.
-async fn told(scene: &Scene) -> Result<Vec<String>> {
+async fn remaining_set_events(scene: &Scene) -> Result<Vec<String>> {
     let api: Api<Event> = Api::namespaced(scene.world.client.clone(), "default");
     let messages = || async {
         let events = api.list(&ListParams::default()).await?.items.into_iter();
@@ -50,8 +50,8 @@ async fn told(scene: &Scene) -> Result<Vec<String>> {
         });
         anyhow::Ok(its.filter_map(|event| event.message).collect::<Vec<_>>())
     };
-    let told = || async { Ok(!messages().await?.is_empty()) };
-    scene.world.until("an Event SetsRemain", told).await?;
+    let has_event = || async { Ok(!messages().await?.is_empty()) };
+    scene.world.until("an Event SetsRemain", has_event).await?;
     messages().await
 }
 
@@ -99,8 +99,8 @@ on_both!(
         scene.owner("web", json!([entry("a", "1")])).await?;
         scene.until_state("web", "Ready").await?;
         delete_configurator(&scene).await?;
-        let told = told(&scene).await?;
-        assert!(told[0].contains("it stays until their owners are deleted"), "{told:?}");
+        let remaining = remaining_set_events(&scene).await?;
+        assert!(remaining[0].contains("it stays until their owners are deleted"), "{remaining:?}");
         // Its sets are reconciled as before.
         scene.owner("web", json!([entry("a", "2"), entry("b", "1")])).await?;
         scene.until_status("web", "b is ready", |status| status.objects == 2 && status.ready == 2).await?;

@@ -54,11 +54,11 @@ on_both!(
             "spec": {"set": set.to_string()},
         });
         scene.world.apply(&owner).await?;
-        let said = scene.world.until("the status of the owner is written", || async {
+        let written = scene.world.until("the status of the owner is written", || async {
             let owner = scene.object("sets.example/v1", "Thing", "web").await?.unwrap();
             Ok(owner["status"]["said"] == true)
         });
-        said.await?;
+        written.await?;
         let version = |object: &Value| object["metadata"]["resourceVersion"].as_str().unwrap().parse::<u64>().unwrap();
         let owner = scene.object("sets.example/v1", "Thing", "web").await?.unwrap();
         for name in ["a", "b"] {

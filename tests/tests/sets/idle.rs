@@ -51,14 +51,14 @@ on_both!(
 
         // Another client's label is not drift, but the host must check the entry to know that.
         let (runs, requests) = count();
-        scene.meddle("v1", "ConfigMap", "a", json!({"metadata": {"labels": {"theirs": "yes"}}})).await?;
+        scene.patch_externally("v1", "ConfigMap", "a", json!({"metadata": {"labels": {"theirs": "yes"}}})).await?;
         scene.until_runs(runs).await?;
         scene.until_idle(1).await?;
         assert_eq!(scene.world.metric_sum("configurator_requests_total", ""), requests + 1);
         assert_eq!(scene.config_map("a").await?.unwrap()["metadata"]["labels"]["theirs"], "yes");
 
         let (runs, requests) = count();
-        scene.meddle("v1", "ConfigMap", "b", json!({"data": {"text": "mine"}})).await?;
+        scene.patch_externally("v1", "ConfigMap", "b", json!({"data": {"text": "mine"}})).await?;
         scene.world.until("b is corrected", || async {
             Ok(scene.config_map("b").await?.unwrap()["data"]["text"] == "1")
         }).await?;
@@ -96,7 +96,7 @@ on_both!(
         scene.until_idle(1).await?;
         // A suspended set is not idle, and its members are not corrected.
         scene.suspend("web", true).await?;
-        scene.meddle("v1", "ConfigMap", "a", json!({"data": {"text": "mine"}})).await?;
+        scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"text": "mine"}})).await?;
         scene.suspend("web", false).await?;
         scene.until_field(CONFIG_MAP, "a", "/data/text", json!("2")).await?;
         scene.until_state("web", "Ready").await?;

@@ -48,7 +48,7 @@ on_both!(
     async |scene: Scene| {
         let metadata = json!({"labels": {"app": "web"}, "annotations": {LAST_APPLIED: "{}"}});
         apply_by(&scene, "kubectl-client-side-apply", metadata, json!({"text": "0", "old": "x"})).await?;
-        scene.meddle("v1", "ConfigMap", "a", json!({"data": {"theirs": "y"}})).await?;
+        scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"theirs": "y"}})).await?;
         let before = scene.config_map("a").await?.unwrap();
         scene.owner("web", json!([adopted("1")])).await?;
         scene.until_state("web", "Ready").await?;

@@ -41,7 +41,7 @@ on_both!(
         scene.owner("web", parts(group)).await?;
         scene.until_state("web", "Ready").await?;
         let version = format!("{group}/v1beta1");
-        scene.meddle(&version, "Part", "part", json!({"spec": {"size": 2}})).await?;
+        scene.patch_externally(&version, "Part", "part", json!({"spec": {"size": 2}})).await?;
         scene
             .world
             .until("the size is that of the entry", || async {

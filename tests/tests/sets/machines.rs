@@ -81,10 +81,10 @@ on_both!(
         scene.until_reason("web", "object.data.text == 'ready'").await?;
         until_phase(&scene, "web", "Creating").await?;
         assert!(scene.config_map("b").await?.is_none());
-        scene.meddle("v1", "ConfigMap", "a", json!({"data": {"text": "ready"}})).await?;
+        scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"text": "ready"}})).await?;
         until_phase(&scene, "web", "Running").await?;
         scene.until_state("web", "Ready").await?;
-        scene.meddle("v1", "ConfigMap", "b", json!({"data": {"text": "mine"}})).await?;
+        scene.patch_externally("v1", "ConfigMap", "b", json!({"data": {"text": "mine"}})).await?;
         scene.events("DriftRepaired").await?;
         assert_eq!(scene.config_map("b").await?.unwrap()["data"]["text"], "1");
         // Changes of the owner also apply in this phase, even after a restart.
@@ -111,16 +111,16 @@ on_both!(
         scene.owner("web", json!([entry("a", "1"), entry("b", "1")])).await?;
         until_phase(&scene, "web", "Running").await?;
         scene.until_state("web", "Ready").await?;
-        scene.meddle("v1", "ConfigMap", "a", json!({"data": {"text": "mine"}})).await?;
+        scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"text": "mine"}})).await?;
         scene.until_state("web", "Drifted").await?;
-        let told = scene.events("Drifted").await?;
+        let messages = scene.events("Drifted").await?;
         let expected = format!(
             "ConfigMap {}/a was changed by others, and is not corrected, because the phase of the object has no upkeep",
             scene.name
         );
-        assert_eq!(told, [expected]);
+        assert_eq!(messages, [expected]);
         assert_eq!(scene.config_map("a").await?.unwrap()["data"]["text"], "mine");
-        scene.meddle("v1", "ConfigMap", "a", json!({"data": {"text": "1"}})).await?;
+        scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"text": "1"}})).await?;
         scene.until_state("web", "Ready").await?;
         assert_eq!(scene.events("Drifted").await?.len(), 1);
         scene.world.stop().await
@@ -151,7 +151,7 @@ on_both!(
         scene.owner("web", json!([gated, after("b", "1", &["a"])])).await?;
         scene.until_reason("web", "object.data.text == 'ready'").await?;
         let scene = scene.restart().await?;
-        scene.meddle("v1", "ConfigMap", "a", json!({"data": {"text": "ready"}})).await?;
+        scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"text": "ready"}})).await?;
         until_phase(&scene, "web", "Running").await?;
         assert_eq!(scene.members().await?, ["a", "b"]);
         scene.world.stop().await
@@ -208,9 +208,9 @@ on_both!(
         declare(&scene, json!([parallel, ends[0], ends[1]]), json!({})).await?;
         scene.owner("shop", json!([])).await?;
         until_phase(&scene, "shop", "Broken").await?;
-        let told = scene.events("StepEnded").await?;
-        let is_told = |message: &String| message.contains("has returned the set of the object, and the node");
-        assert!(told.iter().any(is_told), "{told:?}");
+        let messages = scene.events("StepEnded").await?;
+        let is_expected = |message: &String| message.contains("has returned the set of the object, and the node");
+        assert!(messages.iter().any(is_expected), "{messages:?}");
         scene.world.stop().await
     }
 );
@@ -232,8 +232,8 @@ on_both!(
         declare(&scene, phases, json!({"Broken": script})).await?;
         scene.owner("web", json!([])).await?;
         until_phase(&scene, "web", "Broken").await?;
-        let told = scene.events("StepEnded").await?;
-        assert!(told.iter().any(|message| message.contains("not valid in a node with `once`")), "{told:?}");
+        let messages = scene.events("StepEnded").await?;
+        assert!(messages.iter().any(|message| message.contains("not valid in a node with `once`")), "{messages:?}");
         assert_eq!(scene.members().await?, [""; 0]);
         scene.world.stop().await
     }

@@ -17,7 +17,7 @@ fn marked(name: &str, text: &str) -> Value {
 
 async fn mark(scene: &Scene, name: &str, text: &str) -> anyhow::Result<()> {
     scene
-        .meddle("v1", "ConfigMap", name, json!({"data": {"mark": text}}))
+        .patch_externally("v1", "ConfigMap", name, json!({"data": {"mark": text}}))
         .await
 }
 
@@ -172,7 +172,7 @@ async fn store_sealed(scene: &Scene, mut set: ObjectSet) -> anyhow::Result<()> {
     }
     set.spec.seal = URL_SAFE_NO_PAD.encode(seal.sign());
     scene
-        .meddle(
+        .patch_externally(
             "configurator.dev/v1alpha1",
             "ObjectSet",
             &name,

@@ -10,7 +10,7 @@ on_both!(
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;
         scene.until_state("web", "Ready").await?;
-        scene.meddle("v1", "ConfigMap", "a", json!({"data": {"more": "theirs", "other": "theirs"}})).await?;
+        scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"more": "theirs", "other": "theirs"}})).await?;
         let mut wanted = entry("a", "1");
         wanted["object"]["data"]["more"] = json!("ours");
         scene.owner("web", json!([wanted])).await?;
@@ -34,7 +34,7 @@ on_both!(
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;
         scene.until_state("web", "Ready").await?;
-        scene.meddle("v1", "ConfigMap", "a", json!({"data": {"more": "same"}})).await?;
+        scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"more": "same"}})).await?;
         let mut wanted = entry("a", "1");
         wanted["object"]["data"]["more"] = json!("same");
         scene.owner("web", json!([wanted])).await?;

@@ -47,7 +47,7 @@ on_both!(
         let name = scene.object_set("web").await?.unwrap().name_any();
         let second = format!("{name}-1");
         let unheld = json!({"metadata": {"finalizers": null}});
-        scene.meddle("configurator.dev/v1alpha1", "ObjectSet", &second, unheld).await?;
+        scene.patch_externally("configurator.dev/v1alpha1", "ObjectSet", &second, unheld).await?;
         let sets = scene.api("configurator.dev/v1alpha1", "ObjectSet").await?;
         sets.delete(&second, &DeleteParams::default()).await?;
         let scene = scene.restart().await?;

@@ -141,7 +141,7 @@ on_both!(
         until_phase(&scene, "web", "Running").await?;
         assert_eq!(scene.members().await?, ["a", "b"]);
         scene
-            .meddle("v1", "ConfigMap", "b", json!({"data": {"text": "drift"}}))
+            .patch_externally("v1", "ConfigMap", "b", json!({"data": {"text": "drift"}}))
             .await?;
         until_text(&scene, "b", "1").await?;
         scene.world.stop().await

@@ -43,7 +43,7 @@ on_both!(
         let backup = scene.config_map("backup").await?.unwrap();
         assert_eq!(backup["metadata"]["resourceVersion"], sent["metadata"]["resourceVersion"]);
 
-        scene.meddle("v1", "ConfigMap", "backup", json!({"data": {"state": "done"}})).await?;
+        scene.patch_externally("v1", "ConfigMap", "backup", json!({"data": {"state": "done"}})).await?;
         scene.until_gone("web").await?;
         assert_eq!(scene.members().await?, [""; 0]);
         assert!(scene.config_map("farewell").await?.is_some());

@@ -76,7 +76,7 @@ async fn a_member_that_becomes_ready_during_the_first_writes_is_noticed() -> Res
     // All ConfigMaps share one watch. The repair of the marker shows that the host has seen all earlier events.
     let catch_up = async || {
         scene
-            .meddle(
+            .patch_externally(
                 "v1",
                 "ConfigMap",
                 "marker",
@@ -102,7 +102,7 @@ async fn a_member_that_becomes_ready_during_the_first_writes_is_noticed() -> Res
         .until_field(CONFIG_MAP, "early", "/data/text", json!("1"))
         .await?;
     scene
-        .meddle(
+        .patch_externally(
             "v1",
             "ConfigMap",
             "early",

@@ -17,9 +17,9 @@ on_both!(
         let members = |state: &str| scene.world.metric_sum("configurator_set_members", &format!("state=\"{state}\""));
         assert_eq!((members("ready"), members("waiting"), members("blocked")), (0, 1, 1));
         assert!(scene.config_map("b").await?.is_none());
-        scene.meddle("v1", "ConfigMap", "a", json!({"data": {"done": "no"}})).await?;
+        scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"done": "no"}})).await?;
         scene.until_reason("web", "object.data.done == 'yes' is false").await?;
-        scene.meddle("v1", "ConfigMap", "a", json!({"data": {"done": "yes"}})).await?;
+        scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"done": "yes"}})).await?;
         scene.until_state("web", "Ready").await?;
         scene.world.stop().await
     }

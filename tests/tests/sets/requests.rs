@@ -48,7 +48,9 @@ async fn watched(scene: &Scene, name: &str) -> Result<()> {
 
 async fn finish(scene: &Scene) -> Result<()> {
     let done = json!({"data": {"state": "done"}});
-    scene.meddle("v1", "ConfigMap", "schema", done).await
+    scene
+        .patch_externally("v1", "ConfigMap", "schema", done)
+        .await
 }
 
 async fn until_exists(scene: &Scene, name: &str) -> Result<Value> {
@@ -129,7 +131,7 @@ on_both!(
         declare(&scene, requests).await?;
         watched(&scene, "web").await?;
         until_exists(&scene, "schema").await?;
-        scene.meddle("v1", "ConfigMap", "web", json!({"data": {"more": "1"}})).await?;
+        scene.patch_externally("v1", "ConfigMap", "web", json!({"data": {"more": "1"}})).await?;
         scene.until_field(CONFIG_MAP, "schema", "/data/text", json!("WatchEvent::Modified")).await?;
         finish(&scene).await?;
         let next = until_exists(&scene, "next").await?;

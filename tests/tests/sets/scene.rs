@@ -216,7 +216,7 @@ impl Scene {
     }
 
     /// Patches an object as another field manager.
-    pub async fn meddle(
+    pub async fn patch_externally(
         &self,
         api_version: &str,
         kind: &str,
@@ -235,14 +235,14 @@ impl Scene {
     /// Sets an annotation of a ConfigMap, or removes it.
     pub async fn annotate(&self, name: &str, annotation: &str, value: Option<&str>) -> Result<()> {
         let patch = json!({"metadata": {"annotations": {annotation: value}}});
-        self.meddle("v1", "ConfigMap", name, patch).await
+        self.patch_externally("v1", "ConfigMap", name, patch).await
     }
 
     /// Adds or removes another client's finalizer on a ConfigMap.
     pub async fn hold(&self, name: &str, is_held: bool) -> Result<()> {
         let finalizers = is_held.then_some(["sets.example/hold"]);
         let patch = json!({"metadata": {"finalizers": finalizers}});
-        self.meddle("v1", "ConfigMap", name, patch).await
+        self.patch_externally("v1", "ConfigMap", name, patch).await
     }
 
     /// Suspends or resumes the set of an owner. When suspending, waits until the set is suspended.
@@ -283,18 +283,18 @@ impl Scene {
             .find(|set| set.spec.owner.name == owner && set.spec.pages > 0))
     }
 
-    /// Waits until `is_so` returns true for the status of an owner's set, and returns the status.
+    /// Waits until `predicate` returns true for the status of an owner's set, and returns the status.
     pub async fn until_status(
         &self,
         owner: &str,
         what: &str,
-        is_so: impl Fn(&ObjectSetStatus) -> bool,
+        predicate: impl Fn(&ObjectSetStatus) -> bool,
     ) -> Result<ObjectSetStatus> {
         let waiting = self.world.until(what, || async {
             let set = self.object_set(owner).await?;
             Ok(set
                 .and_then(|set| set.status)
-                .is_some_and(|status| is_so(&status)))
+                .is_some_and(|status| predicate(&status)))
         });
         if let Err(error) = waiting.await {
             let set = self.object_set(owner).await?.map(|set| set.status);

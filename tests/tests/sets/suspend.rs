@@ -14,7 +14,7 @@ on_both!(
         let status = scene.until_state("web", "Suspended").await?;
         assert_eq!((status.waiting_for.as_str(), status.conditions[0].status.as_str()), ("", "True"));
         let changed = json!({"data": {"text": "mine"}});
-        scene.meddle("v1", "ConfigMap", "a", changed).await?;
+        scene.patch_externally("v1", "ConfigMap", "a", changed).await?;
         scene.owner("web", json!([entry("a", "1"), entry("b", "1")])).await?;
         // Once the host has seen the new entry, it has also seen the earlier change.
         scene.until_status("web", "b is to be written", |status| status.members.len() == 2).await?;

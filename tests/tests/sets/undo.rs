@@ -102,7 +102,7 @@ async fn hold(scene: Scene) -> Result<()> {
 
     let scene = scene.restart().await?;
     scene
-        .meddle("v1", "ConfigMap", "a", json!({"data": {"text": "drift"}}))
+        .patch_externally("v1", "ConfigMap", "a", json!({"data": {"text": "drift"}}))
         .await?;
     scene.until_a("1").await?;
     scene.owner("web", json!([entry("a", "3")])).await?;

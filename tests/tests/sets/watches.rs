@@ -24,7 +24,7 @@ on_both!(
         // The ConfigMap gets the only watch.
         scene.owner("web", json!([entry("a", "1"), thing("b"), thing("c")])).await?;
         scene.until_state("web", "Ready").await?;
-        scene.meddle("sets.example/v1", "Thing", "b", json!({"spec": {"size": 2}})).await?;
+        scene.patch_externally("sets.example/v1", "Thing", "b", json!({"spec": {"size": 2}})).await?;
         let things = scene.api("sets.example/v1", "Thing").await?;
         scene.world.until("b is corrected", || async {
             Ok(things.get("b").await?.data["spec"]["size"] == 1)

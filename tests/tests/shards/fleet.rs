@@ -135,11 +135,11 @@ impl Fleet {
     ) -> Result<()> {
         let api: Api<ClusterConfigurator> = Api::all(self.servers.cluster.client.clone());
         let anyone = self.hosts.values().next().context("a host")?;
-        let is_so = async || {
+        let is_met = async || {
             let status = api.get("shared").await?.status.unwrap_or_default();
             Ok(holds(&status))
         };
-        anyone.world.until(what, is_so).await
+        anyone.world.until(what, is_met).await
     }
 
     /// Returns the Configurators that a host leaves to others because of its scope.

@@ -20,11 +20,11 @@ const LATENCY: Duration = Duration::from_secs(2);
 /// The actions of a fleet's hosts.
 #[derive(Clone, Default)]
 pub struct Journal {
-    book: Arc<Mutex<Book>>,
+    state: Arc<Mutex<JournalState>>,
 }
 
 #[derive(Default)]
-struct Book {
+struct JournalState {
     /// The host that has a request in flight, by object.
     under_way: HashMap<String, String>,
     /// The fences of each shard, in the order in which requests first used them.
@@ -65,27 +65,27 @@ impl Journal {
 
     /// Returns the number that the object had in its last successful run.
     pub fn done(&self, object: &str) -> Option<u64> {
-        self.book().done.get(object).map(|(number, _)| *number)
+        self.state().done.get(object).map(|(number, _)| *number)
     }
 
     /// Returns the number of successful runs of new content on each host.
     pub fn loads(&self) -> BTreeMap<String, usize> {
-        self.book().loads.clone()
+        self.state().loads.clone()
     }
 
     /// Returns the number of shard hand-overs visible in the requests.
     pub fn hand_overs(&self) -> usize {
-        self.book().hand_overs
+        self.state().hand_overs
     }
 
     /// Panics if a violation was recorded.
     pub fn check(&self) {
-        let wrong = &self.book().wrong;
+        let wrong = &self.state().wrong;
         assert!(wrong.is_empty(), "{}", wrong.join("\n"));
     }
 
-    fn book(&self) -> MutexGuard<'_, Book> {
-        self.book.lock().unwrap()
+    fn state(&self) -> MutexGuard<'_, JournalState> {
+        self.state.lock().unwrap()
     }
 }
 
@@ -103,7 +103,7 @@ struct UnderWay<'a> {
 
 impl Drop for UnderWay<'_> {
     fn drop(&mut self) {
-        self.journal.book().under_way.remove(self.object);
+        self.journal.state().under_way.remove(self.object);
     }
 }
 
@@ -115,35 +115,35 @@ impl Sink for Watched {
         scope: &Scope,
     ) -> Result<Answer, Fault> {
         if operation.is_mutating() {
-            let mut book = self.journal.book();
-            let other = book
+            let mut state = self.journal.state();
+            let other = state
                 .under_way
                 .insert(scope.object.clone(), self.host.clone());
             if let Some(other) = other {
                 let at_once = format!("{} and {other} at once: {operation}", self.host);
-                book.wrong.push(at_once);
+                state.wrong.push(at_once);
             }
             let [fence] = scope.fences.as_slice() else {
                 panic!("{operation} has the fences {:?}", scope.fences);
             };
-            let tenures = book.tenures.entry(fence.key().to_owned()).or_default();
+            let tenures = state.tenures.entry(fence.key().to_owned()).or_default();
             match tenures.iter().position(|tenure| tenure == fence) {
                 None => {
                     tenures.push(fence.clone());
-                    book.hand_overs += 1;
+                    state.hand_overs += 1;
                 }
                 Some(position) if position + 1 == tenures.len() => {}
                 Some(_) => {
                     let late = format!("{} after its tenure: {operation}", self.host);
-                    book.wrong.push(late);
+                    state.wrong.push(late);
                 }
             }
             let sent = (fence.clone(), format!("{operation:?}"));
-            if book.sent.get(&scope.object) == Some(&sent) {
+            if state.sent.get(&scope.object) == Some(&sent) {
                 let doubled = format!("{} twice: {operation:?}", self.host);
-                book.wrong.push(doubled);
+                state.wrong.push(doubled);
             }
-            book.sent.insert(scope.object.clone(), sent);
+            state.sent.insert(scope.object.clone(), sent);
         }
         let _under_way = UnderWay {
             journal: &self.journal,
@@ -171,16 +171,16 @@ impl RunObserver for Ends {
         if !matches!(end, RunEnd::Finished(Finish::Succeeded)) {
             return;
         }
-        let mut book = self.journal.book();
+        let mut state = self.journal.state();
         for member in run.members() {
             let object: Value = serde_json::from_str(member.object.as_str()).unwrap();
             let number = object["data"]["number"].as_str().map(str::parse);
             let Some(Ok(number)) = number else { continue };
             let done = (number, self.host.clone());
             let name = member.key.name.clone();
-            let before = book.done.insert(name, done);
+            let before = state.done.insert(name, done);
             if before.is_none_or(|(before, _)| before != number) {
-                *book.loads.entry(self.host.clone()).or_default() += 1;
+                *state.loads.entry(self.host.clone()).or_default() += 1;
             }
         }
     }

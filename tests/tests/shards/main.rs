@@ -11,8 +11,8 @@
 #[path = "../../../host/guest/tests/fixture/mod.rs"]
 mod fixture;
 
-mod books;
 mod canary;
+mod fenced_writes;
 mod fleet;
 mod groups;
 mod journal;

@@ -152,11 +152,11 @@ impl Processes {
         match tokio::time::timeout(PATIENCE, waiting).await {
             Ok(done) => done,
             Err(_) => {
-                let told = self.hosts.iter();
-                let told: Vec<String> = told
+                let logs = self.hosts.iter();
+                let logs: Vec<String> = logs
                     .map(|(name, host)| format!("{name}: {}{}", host.stdout(), host.stderr()))
                     .collect();
-                anyhow::bail!("in vain: {what}; {}", told.join("\n"))
+                anyhow::bail!("in vain: {what}; {}", logs.join("\n"))
             }
         }
     }

@@ -28,8 +28,8 @@ fn run(commands: &str, folder: &Path, about: &ConnectionInfo) -> Result<String> 
         .env("HOME", folder)
         .stdin(Stdio::null())
         .output()?;
-    let told = String::from_utf8_lossy(&output.stderr);
-    ensure!(output.status.success(), "{commands}: {told}");
+    let error_output = String::from_utf8_lossy(&output.stderr);
+    ensure!(output.status.success(), "{commands}: {error_output}");
     Ok(String::from_utf8(output.stdout)?)
 }
 
@@ -60,9 +60,9 @@ async fn a_team_gets_its_namespace_in_ten_steps() -> Result<()> {
 
     // Check the team's limits that the page describes.
     let refused = |commands: &str| run(commands, folder, about).unwrap_err().to_string();
-    let told = refused("kubectl label namespace team-a tenant=no --overwrite --as ann");
-    ensure!(told.contains("Forbidden"), "{told}");
-    let told = refused("kubectl get configuratorpolicies --as ann");
-    ensure!(told.contains("Forbidden"), "{told}");
+    let error_output = refused("kubectl label namespace team-a tenant=no --overwrite --as ann");
+    ensure!(error_output.contains("Forbidden"), "{error_output}");
+    let error_output = refused("kubectl get configuratorpolicies --as ann");
+    ensure!(error_output.contains("Forbidden"), "{error_output}");
     Ok(())
 }

@@ -21,7 +21,7 @@ use serde_json::{Value, json};
 use super::scopes::{TEAMS, place, with_teams};
 
 /// Returns a Configurator that stores a value and a secret under the name `shared`, which all teams use.
-fn keeper(namespace: Option<&str>) -> Value {
+fn storing_configurator(namespace: Option<&str>) -> Value {
     let watch = json!({"apiVersion": "v1", "kind": "ConfigMap", "labelSelector": {"matchLabels": {"handled": "yes"}}});
     let by = namespace.unwrap_or("cluster");
     let script = json!({"requests": [
@@ -38,9 +38,9 @@ fn keeper(namespace: Option<&str>) -> Value {
         "configstore": [{"prefixes": [""], "verbs": ["get", "create", "update", "delete"]}],
         "secretstore": [{"names": ["*"], "verbs": ["get", "create", "delete"]}],
     });
-    let mut keeper = configurator::scripted("keeper", watch, script, rules);
-    place(&mut keeper, namespace);
-    keeper
+    let mut resource = configurator::scripted("keeper", watch, script, rules);
+    place(&mut resource, namespace);
+    resource
 }
 
 fn object(namespace: &str) -> Value {
@@ -85,7 +85,7 @@ async fn each_tenant_has_its_own_partition_of_real_stores() -> Result<()> {
 async fn each_has_its_part(servers: Servers) -> Result<()> {
     let world = with_teams(servers.clone()).await?;
     for namespace in [Some("team-a"), Some("team-b"), None] {
-        world.apply(&keeper(namespace)).await?;
+        world.apply(&storing_configurator(namespace)).await?;
     }
     for namespace in TEAMS {
         world.apply(&object(namespace)).await?;
@@ -225,7 +225,7 @@ async fn a_partition_without_its_namespace_is_kept_for_the_grace_period() -> Res
 
 /// Returns a ClusterConfigurator with these requests, and rules for the partitions of team-a and of a nonexistent namespace.
 fn visitor(requests: Value) -> Value {
-    let mut visitor = keeper(None);
+    let mut visitor = storing_configurator(None);
     visitor["spec"]["parameters"] = json!({"root": {"requests": requests}});
     let namespaces = json!(["team-a", "nobody"]);
     visitor["spec"]["capabilities"]["configstore"] =
@@ -343,7 +343,7 @@ async fn a_cluster_configurator_names_no_secret_of_a_team() -> Result<()> {
     let world = with_teams(Place::default().open().await?).await?;
     let uid = uid_of(&world, "team-a").await?;
     let secret = format!("namespaces/team-a/{uid}/shared");
-    let mut thief = keeper(None);
+    let mut thief = storing_configurator(None);
     thief["spec"]["parameters"] =
         json!({"root": {"requests": [{"name": "read", "readSecret": secret}]}});
     world.apply(&thief).await?;

@@ -107,7 +107,7 @@ async fn check_of(world: &World, name: &str, words: &str, expected: Expect) -> R
 }
 
 /// Waits until the object fails permanently, and returns the reason.
-async fn given_up(world: &World, name: &str) -> Result<String> {
+async fn until_failed(world: &World, name: &str) -> Result<String> {
     let found = || async {
         let failures = status(world).await?.failures;
         let failure = failures.into_iter().find(|failure| failure.name == name);
@@ -159,14 +159,14 @@ async fn a_policy_limits(servers: Servers) -> Result<()> {
     let secret = json!({"requests": [{"name": "secret", "secret": "{name}"}]});
     world.apply(&worker(&secret)).await?;
     world.apply(&object("two")).await?;
-    expect!["the ConfiguratorPolicy b has no rule that allows secretstore: {names: [two], verbs: [create]}"].assert_eq(&given_up(&world, "two").await?);
+    expect!["the ConfiguratorPolicy b has no rule that allows secretstore: {names: [two], verbs: [create]}"].assert_eq(&until_failed(&world, "two").await?);
     let mut all = rules();
     all["secretstore"] = json!([{"names": ["*"], "verbs": ["create", "get"]}]);
     world
         .apply(&policy("a", json!({"capabilities": all})))
         .await?;
     world.apply(&object("three")).await?;
-    expect!["the ConfiguratorPolicy b has no rule that allows secretstore: {names: [three], verbs: [create]}"].assert_eq(&given_up(&world, "three").await?);
+    expect!["the ConfiguratorPolicy b has no rule that allows secretstore: {names: [three], verbs: [create]}"].assert_eq(&until_failed(&world, "three").await?);
     world
         .apply(&policy("b", json!({"capabilities": all})))
         .await?;

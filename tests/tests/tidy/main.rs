@@ -32,14 +32,14 @@ fn every_kind_of_fault_has_a_page_and_every_page_a_kind() {
     assert_eq!(pages, kinds);
     for kind in FaultKind::ALL {
         let page = fs::read_to_string(workspace().join(format!("docs/errors/{kind}.md"))).unwrap();
-        let says = if kind.is_retryable() {
+        let expected = if kind.is_retryable() {
             "**Retryable:** yes"
         } else {
             "**Retryable:** no"
         };
         assert!(
-            page.contains(says),
-            "docs/errors/{kind}.md does not say {says}"
+            page.contains(expected),
+            "docs/errors/{kind}.md does not say {expected}"
         );
     }
 }

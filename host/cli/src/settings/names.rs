@@ -251,15 +251,15 @@ mod tests {
 
     #[expect(clippy::needless_pass_by_value, reason = "as expectations are given")]
     fn check(variables: &[&str], expected: Expect) {
-        let mut told = String::new();
+        let mut actual = String::new();
         for name in variables {
-            told += &match unknown([(*name).to_owned()]) {
+            actual += &match unknown([(*name).to_owned()]) {
                 Ok(unknown) if unknown == Unknown::default() => format!("{name}: read\n"),
                 Ok(unknown) => format!("warning: {}\n", unknown.warnings.join("; ")),
                 Err(error) => format!("error: {error}\n"),
             };
         }
-        expected.assert_eq(&told);
+        expected.assert_eq(&actual);
     }
 
     #[test]

@@ -298,7 +298,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wanted_and_not_allowed_is_said_as_a_rule() {
+    fn a_missing_capability_is_reported_as_a_rule() {
         let apply = [KubernetesVerb::Get, KubernetesVerb::Apply];
         check_kubernetes(
             kubernetes(&["configmaps"], &["app-web", "web"], &apply),

@@ -311,7 +311,7 @@ mod tests {
     }
 
     #[test]
-    fn the_owner_of_an_object_is_told_by_its_marks_and_its_controller() {
+    fn marks_and_controller_identify_the_owner_of_an_object() {
         check(
             marked(json!({"metadata": {}})),
             expect![[r#"ThisSet { nonce: "n" }"#]],

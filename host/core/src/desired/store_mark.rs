@@ -83,7 +83,7 @@ mod tests {
     use crate::request::ObjectRef;
 
     #[test]
-    fn a_mark_says_the_same_as_the_marks_of_an_object() {
+    fn a_store_mark_is_equivalent_to_the_marks_of_an_object() {
         let object_set = ObjectRef {
             namespace: "shop".to_owned(),
             name: "web-1".to_owned(),

@@ -109,7 +109,7 @@ pub(super) enum RetryStatus {
 }
 
 impl Rejection {
-    pub(super) fn standing(&self, now: Timestamp) -> RetryStatus {
+    pub(super) fn retry_status(&self, now: Timestamp) -> RetryStatus {
         match self.kind {
             RejectionKind::RetryAt(at) if at <= now => RetryStatus::Over,
             RejectionKind::RetryAt(at) => RetryStatus::Until(at),

@@ -513,7 +513,7 @@ fn rejected(
         });
     }
     let message = || rejection.message.clone();
-    match rejection.standing(input.now) {
+    match rejection.retry_status(input.now) {
         RetryStatus::Over => None,
         RetryStatus::Until(at) => {
             wake.at(at);

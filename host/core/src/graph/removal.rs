@@ -138,7 +138,7 @@ impl<'a> Removal<'a> {
             return RemovalState::Busy;
         }
         if let Some(rejection) = &observation.rejection {
-            match rejection.standing(self.now) {
+            match rejection.retry_status(self.now) {
                 RetryStatus::Over => {}
                 RetryStatus::Until(at) => {
                     wake.at(at);

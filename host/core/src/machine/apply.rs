@@ -103,7 +103,7 @@ impl<'m> Engine<'m> {
             Event::Sending { token } => self.sending(token),
             Event::Ended { token, end } => self.ended(token, end),
             Event::Renewed { token } => self.renewed(token),
-            Event::Checked { token, is_so } => self.checked(token, is_so),
+            Event::Checked { token, passed } => self.checked(token, passed),
             Event::Tick => self.tick(),
             Event::Changed(seen) => self.changed(&seen),
             Event::Command(command) => self.command(command),

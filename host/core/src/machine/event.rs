@@ -44,7 +44,7 @@ pub enum Event {
         /// The token of the [`Action::Check`](super::action::Action::Check).
         token: u64,
         /// True if the check passed.
-        is_so: bool,
+        passed: bool,
     },
     /// Time has passed.
     Tick,

@@ -232,7 +232,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_state_says_where_it_is_wrong() {
+    fn an_invalid_state_is_reported_with_the_error_location() {
         for (nodes, engine, message) in [
             (
                 "[]",

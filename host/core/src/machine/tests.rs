@@ -58,7 +58,7 @@ impl Play {
         play
     }
 
-    fn tell(&mut self, event: Event) {
+    fn dispatch(&mut self, event: Event) {
         let state = std::mem::take(&mut self.state);
         let (state, actions) = apply(&self.machine, state, event, self.now);
         self.state = state;
@@ -97,14 +97,14 @@ impl Play {
     }
 
     fn observe(&mut self) {
-        self.tell(Event::Observed {
+        self.dispatch(Event::Observed {
             is_changed: false,
             is_cancelled: false,
         });
     }
 
     fn change(&mut self) {
-        self.tell(Event::Observed {
+        self.dispatch(Event::Observed {
             is_changed: true,
             is_cancelled: false,
         });
@@ -117,12 +117,12 @@ impl Play {
         let token = running
             .unwrap_or_else(|| panic!("{path} is not under way"))
             .token;
-        self.tell(Event::Ended { token, end });
+        self.dispatch(Event::Ended { token, end });
     }
 
     #[track_caller]
     fn done(&mut self, path: &str) {
-        self.end(path, said(Outcome::Done));
+        self.end(path, ended_with(Outcome::Done));
     }
 
     #[track_caller]
@@ -140,7 +140,7 @@ impl Play {
         let until = self.now.after(Duration::from_secs(seconds));
         while let Some(at) = deadline(&self.machine, &self.state).filter(|at| *at <= until) {
             self.now = self.now.max(at);
-            self.tell(Event::Tick);
+            self.dispatch(Event::Tick);
         }
         self.now = until;
     }
@@ -150,7 +150,7 @@ impl Play {
             name: "ann".to_owned(),
             is_verified: true,
         };
-        self.tell(Event::Command(Command {
+        self.dispatch(Event::Command(Command {
             uid: uid.to_owned(),
             requester,
             verb,
@@ -161,7 +161,7 @@ impl Play {
     fn crash(&mut self) {
         self.running.clear();
         self.checks.clear();
-        self.tell(Event::Recovered);
+        self.dispatch(Event::Recovered);
     }
 
     fn take_log(&mut self) -> String {
@@ -186,7 +186,7 @@ fn skip(node: &str) -> Verb {
     }
 }
 
-fn said(outcome: Outcome) -> End {
+fn ended_with(outcome: Outcome) -> End {
     End::Output(Box::new(LeafOutput {
         outcome,
         ..LeafOutput::default()
@@ -203,11 +203,11 @@ fn failed(message: &str, is_fatal: bool) -> End {
 }
 
 fn again(seconds: u64) -> End {
-    said(Outcome::Again(Some(Duration::from_secs(seconds))))
+    ended_with(Outcome::Again(Some(Duration::from_secs(seconds))))
 }
 
 fn wait_for(signal: &str) -> End {
-    said(Outcome::Wait(Wake {
+    ended_with(Outcome::Wait(Wake {
         signals: vec![signal.to_owned()],
         ..Wake::default()
     }))

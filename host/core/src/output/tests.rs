@@ -491,7 +491,7 @@ fn event(of: Option<ObjectRef>) -> Event {
     }
 }
 
-fn says(statuses: &[Option<ObjectRef>], events: &[Option<ObjectRef>]) -> HandlerOutput {
+fn output_with(statuses: &[Option<ObjectRef>], events: &[Option<ObjectRef>]) -> HandlerOutput {
     let status = |of: &Option<ObjectRef>| StatusUpdate {
         of: of.clone(),
         status: Document::empty_object(),
@@ -510,9 +510,9 @@ fn of_names_an_object_of_the_run() {
         [
             ("a request of it", of("a")),
             ("a request of another", of("b")),
-            ("a status of it", says(&[Some(key("a"))], &[])),
-            ("a status of another", says(&[Some(key("b"))], &[])),
-            ("an event of another", says(&[], &[Some(key("b"))])),
+            ("a status of it", output_with(&[Some(key("a"))], &[])),
+            ("a status of another", output_with(&[Some(key("b"))], &[])),
+            ("an event of another", output_with(&[], &[Some(key("b"))])),
         ],
         expect![[r#"
             a request of it: ok
@@ -536,23 +536,23 @@ fn in_a_batch_a_status_and_an_event_name_their_object() {
     );
     check_batch(&asks([get("r")]), expect!["ok"]);
     check_batch(
-        &says(&[Some(key("a")), Some(key("b"))], &[Some(key("b"))]),
+        &output_with(&[Some(key("a")), Some(key("b"))], &[Some(key("b"))]),
         expect!["ok"],
     );
     check_batch(
-        &says(&[Some(key("a")), None], &[]),
+        &output_with(&[Some(key("a")), None], &[]),
         expect![
             "ResourceGeneric: the output is invalid: a status of a batch must name its object in `of`"
         ],
     );
     check_batch(
-        &says(&[], &[None]),
+        &output_with(&[], &[None]),
         expect![
             "ResourceGeneric: the output is invalid: an event of a batch must name its object in `of`"
         ],
     );
     check_batch(
-        &says(&[Some(key("c"))], &[]),
+        &output_with(&[Some(key("c"))], &[]),
         expect![
             "ResourceGeneric: the output is invalid: a status names ns/c in `of`, which is not in this run"
         ],

@@ -24,7 +24,7 @@ fn check(server: &Server, happenings: &[(i64, Happening)], expected: Expect) {
     let mut text = String::new();
     for (millis, happening) in happenings {
         let now = at(*millis);
-        let (said, has_changed) = match happening {
+        let (label, has_changed) = match happening {
             Refused(namespace, name, status, seconds) => {
                 let refusal = Refusal {
                     object: format!("{namespace}/{name}"),
@@ -32,8 +32,8 @@ fn check(server: &Server, happenings: &[(i64, Happening)], expected: Expect) {
                     status: *status,
                     retry_after: seconds.map(Duration::from_secs),
                 };
-                let said = format!("{namespace}/{name} refused");
-                (said, parking.observe_failure(server, refusal, now))
+                let label = format!("{namespace}/{name} refused");
+                (label, parking.observe_failure(server, refusal, now))
             }
             Succeeded => ("succeeded".into(), parking.observe_success(server, now)),
             Probed(answer) => {
@@ -52,7 +52,7 @@ fn check(server: &Server, happenings: &[(i64, Happening)], expected: Expect) {
             next.since(now).as_millis().to_string()
         });
         text += &format!(
-            "{millis}: {said}{} [{}] next probe in {next}\n",
+            "{millis}: {label}{} [{}] next probe in {next}\n",
             if has_changed { ", changed" } else { "" },
             unavailable.join(" ")
         );
@@ -86,7 +86,7 @@ fn an_unanswered_request_has_the_server_probed_at_once() {
 }
 
 #[test]
-fn a_probe_that_is_answered_parks_nobody_and_is_not_repeated_within_its_period() {
+fn an_answered_probe_parks_no_run_and_is_not_repeated_within_its_period() {
     check(
         &api(),
         &[
@@ -133,7 +133,7 @@ fn three_objects_of_two_namespaces_that_are_refused_alike_park_the_server() {
 }
 
 #[test]
-fn refusals_that_have_little_in_common_park_nobody() {
+fn unrelated_refusals_park_no_run() {
     let refused = |status| move |namespace, name| Refused(namespace, name, Some(status), Some(1));
     let (busy, gone) = (refused(429), refused(503));
     check(
@@ -197,7 +197,7 @@ fn an_endpoint_is_parked_by_itself_for_a_probe_period() {
 }
 
 #[test]
-fn a_wish_to_be_left_alone_is_capped() {
+fn retry_after_is_capped() {
     let age = Some(u64::from(u32::MAX));
     check(
         &api(),

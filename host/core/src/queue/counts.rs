@@ -45,7 +45,7 @@ impl<R> Queue<R> {
         let mut counts = Counts::default();
         for slot in self.slots.values() {
             counts.objects += usize::from(slot.live.is_some());
-            counts.failed += usize::from(slot.is_given_up);
+            counts.failed += usize::from(slot.is_failed);
             counts.delayed += usize::from(slot.refused().is_some());
             match slot.work {
                 Work::Idle => {}

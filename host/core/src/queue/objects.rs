@@ -161,7 +161,7 @@ impl<R> Queue<R> {
             };
             slot.gone.retain(|gone| !is_released(&gone.uid));
             let live = slot.live.take_if(|live| is_released(&live.uid));
-            if live.is_some() && std::mem::take(&mut slot.is_given_up) {
+            if live.is_some() && std::mem::take(&mut slot.is_failed) {
                 self.actions.push(Action::Recover { key: key.clone() });
             }
             if !matches!(slot.work, Work::Running(_)) {
@@ -209,7 +209,7 @@ impl<R> Queue<R> {
         match &mut slot.live {
             Some(live) => {
                 if live.content != observed.content {
-                    live.vain = RetryState::default();
+                    live.retry_state = RetryState::default();
                 }
                 if live
                     .awaited
@@ -234,7 +234,7 @@ impl<R> Queue<R> {
                     is_deleting: false,
                     pending: Some(WatchEvent::Added),
                     completed: None,
-                    vain: RetryState::default(),
+                    retry_state: RetryState::default(),
                     awaited: None,
                     guard: LoopGuard::default(),
                     resync: None,
@@ -260,7 +260,7 @@ impl<R> Queue<R> {
         let Some(live) = slot.live.take_if(|live| live.uid == uid) else {
             return;
         };
-        if std::mem::take(&mut slot.is_given_up) {
+        if std::mem::take(&mut slot.is_failed) {
             self.actions.push(Action::Recover { key: key.clone() });
         }
         for timer in live.resync.iter().chain(&live.requeue) {
@@ -303,7 +303,7 @@ impl<R> Queue<R> {
             uid,
             object,
             content,
-            vain: RetryState::default(),
+            retry_state: RetryState::default(),
         });
         self.wake(key, now);
     }

@@ -126,8 +126,8 @@ impl<R> Queue<R> {
                 .and_then(|slot| slot.live.as_ref());
             awaits_objects && live.is_some_and(|live| live.renews)
         };
-        let begins_anew = |member: &Member| has_changed(member) || is_renewed(member);
-        if paused.members.iter().any(begins_anew) {
+        let restarts = |member: &Member| has_changed(member) || is_renewed(member);
+        if paused.members.iter().any(restarts) {
             for member in &paused.members {
                 self.idle(&member.key);
                 if let Some(live) = self.live_mut(&member.key)
@@ -145,8 +145,8 @@ impl<R> Queue<R> {
                 after
             }
             Pause::Unready { after, .. } => {
-                let in_vain = after >= LONGEST_WAIT;
-                paused.awaits = AwaitedObjects::Polled { in_vain };
+                let is_stalled = after >= LONGEST_WAIT;
+                paused.awaits = AwaitedObjects::Polled { is_stalled };
                 Some(after)
             }
             Pause::Resend { after, .. } => Some(after),
@@ -219,8 +219,8 @@ impl<R> Queue<R> {
         if let Some(slot) = self.slots.get_mut(&member.key) {
             slot.was_refused = !is_down;
         }
-        if let Some(vain) = self.vain_mut(member) {
-            vain.refused = Some(Box::new(Refused {
+        if let Some(retry_state) = self.retry_state_mut(member) {
+            retry_state.refused = Some(Box::new(Refused {
                 refusals: tries.refusals,
                 failure: failure.clone(),
                 at: now,
@@ -228,12 +228,12 @@ impl<R> Queue<R> {
         }
     }
 
-    fn vain_mut(&mut self, member: &Member) -> Option<&mut RetryState> {
+    fn retry_state_mut(&mut self, member: &Member) -> Option<&mut RetryState> {
         let slot = self.slots.get_mut(&member.key)?;
         if let Some(gone) = slot.gone.front_mut() {
-            return Some(&mut gone.vain);
+            return Some(&mut gone.retry_state);
         }
-        slot.live.as_mut().map(|live| &mut live.vain)
+        slot.live.as_mut().map(|live| &mut live.retry_state)
     }
 
     /// Returns whether the object has changed since the run saw it, in a way that triggers another run. The next attempt picks up a change
@@ -327,7 +327,7 @@ impl<R> Queue<R> {
             });
         }
         if slot.live.as_ref().is_none_or(|live| live.uid == member.uid)
-            && std::mem::take(&mut slot.is_given_up)
+            && std::mem::take(&mut slot.is_failed)
         {
             self.actions.push(Action::Recover {
                 key: member.key.clone(),
@@ -335,7 +335,7 @@ impl<R> Queue<R> {
         }
         let mut resync = false;
         if let Some(live) = slot.live.as_mut().filter(|live| live.uid == member.uid) {
-            live.vain = RetryState::default();
+            live.retry_state = RetryState::default();
             if chain == Chain::Deletion {
                 live.deletion_done = true;
                 live.pending = None;
@@ -401,8 +401,8 @@ impl<R> Queue<R> {
         } else if let Some(slot) = self.slots.get_mut(&member.key) {
             slot.has_failed = true;
         }
-        if let Some(vain) = self.vain_mut(member) {
-            vain.failures = tries.failures;
+        if let Some(retry_state) = self.retry_state_mut(member) {
+            retry_state.failures = tries.failures;
         }
         if let Some(slot) = self.slots.get_mut(&member.key)
             && let (true, Some(live)) = (slot.gone.is_empty(), &mut slot.live)
@@ -429,7 +429,7 @@ impl<R> Queue<R> {
         let Some(slot) = self.slots.get_mut(&member.key) else {
             return;
         };
-        slot.is_given_up = true;
+        slot.is_failed = true;
         slot.has_failed = true;
         let mut resync = false;
         if slot.gone.front().is_some_and(|gone| gone.uid == member.uid) {
@@ -439,7 +439,7 @@ impl<R> Queue<R> {
             live.completed = Some(member.content);
             live.pending = None;
             live.end_run();
-            live.vain = RetryState::default();
+            live.retry_state = RetryState::default();
             resync = true;
         }
         self.actions.push(Action::FailPermanently {

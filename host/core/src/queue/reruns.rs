@@ -25,14 +25,14 @@ impl<R> Queue<R> {
     }
 
     /// Immediately retries every object that failed permanently, at a person's request.
-    pub fn retry_given_up(&mut self, now: Timestamp) -> Vec<Action<R>> {
-        let given_up: Vec<ObjectRef> = self
+    pub fn retry_failed(&mut self, now: Timestamp) -> Vec<Action<R>> {
+        let failed: Vec<ObjectRef> = self
             .slots
             .iter()
-            .filter(|(_, slot)| slot.is_given_up)
+            .filter(|(_, slot)| slot.is_failed)
             .map(|(key, _)| key.clone())
             .collect();
-        let again = given_up.iter().flat_map(|key| self.retry_now(key, now));
+        let again = failed.iter().flat_map(|key| self.retry_now(key, now));
         again.collect()
     }
 
@@ -51,7 +51,7 @@ impl<R> Queue<R> {
                 match work {
                     Work::Running(_) | Work::Paused(_) => live.renews = true,
                     Work::Idle | Work::Queued(_) | Work::Delayed(_) => {
-                        live.vain = RetryState::default();
+                        live.retry_state = RetryState::default();
                         live.pending.get_or_insert(WatchEvent::Resync);
                         self.wake(&key, now);
                     }
@@ -89,7 +89,7 @@ impl<R> Queue<R> {
     /// Immediately retries this object, at a person's request.
     fn retry_now(&mut self, key: &ObjectRef, now: Timestamp) -> Vec<Action<R>> {
         if let Some(live) = self.live_mut(key) {
-            live.vain = RetryState::default();
+            live.retry_state = RetryState::default();
             live.completed = None;
             live.pending = Some(WatchEvent::Resync);
         }

@@ -18,7 +18,7 @@ pub(super) struct Slot {
     pub(super) live: Option<Live>,
     pub(super) gone: VecDeque<Gone>,
     pub(super) work: Work,
-    pub(super) is_given_up: bool,
+    pub(super) is_failed: bool,
     /// The time before which the host sends nothing for the object, at a server's request. It applies even if the object changes.
     pub(super) quiet_until: Option<Timestamp>,
     /// True if the last run failed, for this content or an earlier one. The object then shares batches only with other failed objects.
@@ -43,7 +43,7 @@ pub(super) struct Live {
     pub(super) completed: Option<ContentDigest>,
     /// True if another run follows the current one, regardless of its outcome.
     pub(super) renews: bool,
-    pub(super) vain: RetryState,
+    pub(super) retry_state: RetryState,
     /// The version that the watch must show before the object runs again.
     pub(super) awaited: Option<u64>,
     /// True if the canary handles the object.
@@ -64,7 +64,7 @@ pub(super) struct Gone {
     pub(super) uid: String,
     pub(super) object: Document,
     pub(super) content: ContentDigest,
-    pub(super) vain: RetryState,
+    pub(super) retry_state: RetryState,
 }
 
 /// The unsuccessful attempts since the object last changed or succeeded.
@@ -131,10 +131,13 @@ impl Slot {
 
     /// Returns the uid and the last refusal of the object that runs next. Deleted objects come before the live object.
     pub(super) fn refused(&self) -> Option<(&str, &Refused)> {
-        let gone = self.gone.front().map(|gone| (&gone.uid, &gone.vain));
-        let live = self.live.as_ref().map(|live| (&live.uid, &live.vain));
-        let (uid, vain) = gone.or(live)?;
-        Some((uid, vain.refused.as_deref()?))
+        let gone = self.gone.front().map(|gone| (&gone.uid, &gone.retry_state));
+        let live = self
+            .live
+            .as_ref()
+            .map(|live| (&live.uid, &live.retry_state));
+        let (uid, retry_state) = gone.or(live)?;
+        Some((uid, retry_state.refused.as_deref()?))
     }
 
     pub(super) fn empty() -> Self {
@@ -142,7 +145,7 @@ impl Slot {
             live: None,
             gone: VecDeque::new(),
             work: Work::Idle,
-            is_given_up: false,
+            is_failed: false,
             quiet_until: None,
             has_failed: false,
             was_refused: false,

@@ -164,10 +164,10 @@ impl<R> Queue<R> {
             && let Some(gone) = slot.gone.front()
             && gone.uid == member.uid
         {
-            return gone.vain.tries();
+            return gone.retry_state.tries();
         }
         let live = slot.live.as_ref();
-        live.map_or(Tries::default(), |live| live.vain.tries())
+        live.map_or(Tries::default(), |live| live.retry_state.tries())
     }
 
     /// Returns whether new runs are held because they would need a server that is down.

@@ -237,7 +237,7 @@ fn a_restart_waits_unless_the_object_changes() {
 }
 
 #[test]
-fn a_given_up_object_returns_with_its_next_change() {
+fn a_failed_object_runs_again_at_its_next_change() {
     let fail = || Finish::Failed {
         failure: failure(FaultKind::ResourcePermission),
         failures: 1,
@@ -618,7 +618,7 @@ fn a_change_of_the_object_ends_the_wait_for_its_members() {
 }
 
 #[test]
-fn a_run_that_reads_objects_in_vain_has_settled_and_reads_on() {
+fn a_run_with_a_stalled_poll_is_settled_and_keeps_polling() {
     let mut bench = Bench::listed(configurator());
     bench.see("a", 1);
     let read = |bench: &mut Bench, after| {
@@ -626,14 +626,14 @@ fn a_run_that_reads_objects_in_vain_has_settled_and_reads_on() {
         pause(bench, "a", Pause::Unready { after, reason });
     };
     read(&mut bench, LONGEST_WAIT / 2);
-    assert!(!bench.queue.is_settled() && !bench.queue.reads_in_vain());
+    assert!(!bench.queue.is_settled() && !bench.queue.has_stalled_poll());
     bench.wait(15_000);
     read(&mut bench, LONGEST_WAIT);
-    assert!(bench.queue.is_settled() && bench.queue.reads_in_vain());
+    assert!(bench.queue.is_settled() && bench.queue.has_stalled_poll());
     // Changes to members do not affect this run.
     change_members(&mut bench, "a");
     bench.wait(30_000);
-    assert!(!bench.queue.is_settled() && !bench.queue.reads_in_vain());
+    assert!(!bench.queue.is_settled() && !bench.queue.has_stalled_poll());
     read(&mut bench, LONGEST_WAIT);
     bench.see("a", 2);
     bench.check(expect![[r#"
@@ -1078,7 +1078,7 @@ fn a_member_that_is_refused_leaves_its_batch_and_waits_without_a_charge() {
 }
 
 #[test]
-fn readiness_waits_for_what_existed_at_start_and_counts_what_was_given_up() {
+fn readiness_waits_for_the_initial_objects_and_counts_the_failed_ones() {
     let mut bench = Bench::new(configurator());
     bench.queue.list("");
     bench.see("a", 1).see("b", 1);
@@ -1207,7 +1207,7 @@ proptest! {
             *number += 100;
             bench.see_as(&name.to_string(), &uid.to_string(), *number);
         }
-        let given_up_deletions = bench.text.lines().filter(|line| line.starts_with("give up")).count();
+        let failed_deletions = bench.text.lines().filter(|line| line.starts_with("give up")).count();
         for _ in 0..1000 {
             while let Some(ticket) = bench.under_way.keys().next().copied() {
                 settle(&mut bench, ticket, Finish::Succeeded, &mut done, &mut deleted);
@@ -1227,6 +1227,6 @@ proptest! {
         }
         let living: BTreeSet<String> = exists.values().map(|(uid, _)| uid.to_string()).collect();
         let missing = all.difference(&living).filter(|uid| !deleted.contains(*uid)).count();
-        prop_assert!(missing <= given_up_deletions, "{missing} deletions were not dealt with");
+        prop_assert!(missing <= failed_deletions, "{missing} deletions were not dealt with");
     }
 }

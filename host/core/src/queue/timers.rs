@@ -70,7 +70,7 @@ impl<R> Queue<R> {
                     live.resync = None;
                     if is_idle {
                         live.occasion = Some(at.0);
-                        live.vain = RetryState::default();
+                        live.retry_state = RetryState::default();
                         live.pending.get_or_insert(WatchEvent::Resync);
                         self.wake(&key, now);
                     }

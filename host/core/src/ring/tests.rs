@@ -127,19 +127,19 @@ struct World {
     now: u64,
     seed: u64,
     /// The percentage of writes that are not executed. The same percentage of writes lose their response.
-    trouble: u64,
+    loss_percent: u64,
     text: String,
 }
 
 impl World {
-    fn new(names: &[&str], shards: u16, trouble: u64, seed: u64) -> Self {
+    fn new(names: &[&str], shards: u16, loss_percent: u64, seed: u64) -> Self {
         let mut world = Self {
             server: Server::default(),
             fences: BTreeMap::new(),
             hosts: Vec::new(),
             now: 0,
             seed,
-            trouble,
+            loss_percent,
             text: String::new(),
         };
         for name in names {
@@ -199,7 +199,7 @@ impl World {
 
     /// Runs two minutes without faults. Returns the owners of eight shards.
     fn owners_in_the_end(&mut self) -> Vec<&str> {
-        self.trouble = 0;
+        self.loss_percent = 0;
         self.run_until(self.now + 120_000);
         self.owners(8)
     }
@@ -308,9 +308,9 @@ impl World {
             }
             RingAction::Remove { lease, version } => (lease, Some(version), None),
         };
-        let trouble = self.chance(100);
-        let is_carried_out = trouble >= self.trouble;
-        let is_answered = trouble < 100 - self.trouble;
+        let roll = self.chance(100);
+        let is_executed = roll >= self.loss_percent;
+        let is_answered = roll < 100 - self.loss_percent;
         let there = self
             .server
             .leases
@@ -318,7 +318,7 @@ impl World {
             .map(|lease| lease.version.clone());
         let is_right = there == expected && !has_changed;
         let mut answer = Message::Failed(id.clone());
-        if is_carried_out && is_right {
+        if is_executed && is_right {
             self.server.version += 1;
             let lease = lease.map(|lease| Lease {
                 version: self.server.version.to_string(),
@@ -335,7 +335,7 @@ impl World {
             if is_answered {
                 answer = Message::Wrote(id, lease, now);
             }
-        } else if is_carried_out {
+        } else if is_executed {
             let found = self.server.leases.get(&id).cloned();
             let asked = self.hosts[index].ring.asked();
             let delay = self.chance(300);
@@ -456,7 +456,7 @@ fn a_lease_that_is_renewed_is_never_taken() {
 
 proptest! {
     #[test]
-    fn nobody_has_more_than_one_shard_more_than_another(
+    fn shard_counts_differ_by_at_most_one(
         members in prop::collection::btree_set("[a-z]-[0-9a-f]{8}", 1..9), shards in 1_u16..40,
     ) {
         let members: BTreeSet<&str> = members.iter().map(String::as_str).collect();
@@ -474,8 +474,8 @@ const NAMES: [&str; 3] = ["a", "b", "c"];
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
     #[test]
-    fn a_shard_is_never_in_two_hands_and_ends_up_where_it_belongs(seed: u64, trouble in 0_u64..30) {
-        let mut world = World::new(&NAMES, 8, trouble, seed);
+    fn a_shard_is_never_in_two_hands_and_ends_up_where_it_belongs(seed: u64, loss_percent in 0_u64..30) {
+        let mut world = World::new(&NAMES, 8, loss_percent, seed);
         for _ in 0..12 {
             world.stumble();
         }
@@ -504,7 +504,7 @@ fn restored(is_listed: bool) -> World {
 }
 
 #[test]
-fn what_a_restored_server_says_counts() {
+fn a_restored_server_is_authoritative() {
     let world = restored(true);
     let members: BTreeSet<&str> = ["one", "two"].into_iter().collect();
     assert_eq!(world.owners(4), assign(&members, 4), "{}", world.text);
@@ -547,8 +547,8 @@ fn an_answer_on_its_way_for_long_is_not_taken_for_a_restored_server() {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
     #[test]
-    fn a_shard_is_never_in_two_hands_though_the_server_is_restored(seed: u64, trouble in 0_u64..30) {
-        check_restores(seed, trouble);
+    fn a_shard_is_never_in_two_hands_though_the_server_is_restored(seed: u64, loss_percent in 0_u64..30) {
+        check_restores(seed, loss_percent);
     }
 }
 
@@ -562,8 +562,8 @@ fn a_late_renewal_does_not_begin_a_shard_whose_runs_are_still_ending() {
     check_restores(3656, 26);
 }
 
-fn check_restores(seed: u64, trouble: u64) {
-    let mut world = World::new(&NAMES, 8, trouble, seed);
+fn check_restores(seed: u64, loss_percent: u64) {
+    let mut world = World::new(&NAMES, 8, loss_percent, seed);
     let mut backups = Vec::new();
     for _ in 0..12 {
         backups.push(world.server.clone());

@@ -291,12 +291,12 @@ impl<'a> Stage<'a> {
     fn set(&mut self, text: &str) -> Step {
         let outcome = self.sets.pop_front();
         let outcome = outcome.unwrap_or_else(|| SetOutcome::Ready(Vec::new()));
-        let came = match &outcome {
+        let summary = match &outcome {
             SetOutcome::Ready(_) => "ready".to_owned(),
             SetOutcome::Waiting { .. } => "waiting".to_owned(),
             SetOutcome::Failed(failure) => failure_text(failure),
         };
-        self.note(&format!("{text}: {came}"));
+        self.note(&format!("{text}: {summary}"));
         self.run.on_set(outcome, self.now)
     }
 

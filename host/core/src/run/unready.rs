@@ -30,7 +30,7 @@ pub struct UnreadyPlan {
 #[derive(Debug, Clone, Default)]
 pub(super) struct Waiting {
     /// The number of consecutive reads in which no object became ready.
-    vain: u32,
+    stalled_reads: u32,
 }
 
 impl Run {
@@ -49,13 +49,13 @@ impl Run {
         self.plan = Some(plan.clone());
         let waiting = self.waiting.get_or_insert_default();
         if has_progressed {
-            waiting.vain = 0;
+            waiting.stalled_reads = 0;
         }
         if reads_at_once {
             return Step::Execute(plan);
         }
-        let after = doubled(FIRST_READ, waiting.vain, LONGEST_WAIT);
-        waiting.vain = waiting.vain.saturating_add(1);
+        let after = doubled(FIRST_READ, waiting.stalled_reads, LONGEST_WAIT);
+        waiting.stalled_reads = waiting.stalled_reads.saturating_add(1);
         Step::Pause(Pause::Unready { after, reason })
     }
 

@@ -233,13 +233,13 @@ fn versions(report: &mut Report, spec: &Value) {
         }
     }
     // An error at the level of the whole CRD is found once per version, so remove duplicates.
-    let mut told: Vec<FieldError> = Vec::new();
+    let mut distinct: Vec<FieldError> = Vec::new();
     for error in errors {
-        if !told.contains(&error) {
-            told.push(error);
+        if !distinct.contains(&error) {
+            distinct.push(error);
         }
     }
-    report.errors.extend(told);
+    report.errors.extend(distinct);
     let marked = |field: &str| {
         versions
             .iter()

@@ -83,12 +83,13 @@ mod tests {
             "spec": {"class": "large", "nodes": [1, 2]},
             "status": {"class": "small", "nothing": null},
         });
-        let told = Condition::compile(source).and_then(|condition| condition.holds(&object));
-        expected.assert_eq(&told.map_or_else(|error| error.to_string(), |holds| holds.to_string()));
+        let result = Condition::compile(source).and_then(|condition| condition.holds(&object));
+        expected
+            .assert_eq(&result.map_or_else(|error| error.to_string(), |holds| holds.to_string()));
     }
 
     #[test]
-    fn a_condition_holds_or_says_why_there_is_no_answer() {
+    fn a_condition_returns_a_result_or_an_error() {
         check(
             "object.spec.class != object.status.class",
             expect![["true"]],

@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn failures_leave_the_object_and_say_why() {
+    fn failures_leave_the_object_unchanged_and_report_the_reason() {
         for patch in [
             value!([{"op": "add", "path": "/c", "value": 1}, {"op": "test", "path": "/c", "value": "z"}]),
             value!([{"op": "remove", "path": "/nowhere"}]),

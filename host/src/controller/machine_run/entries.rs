@@ -127,12 +127,12 @@ impl MachineRun {
                     Some(Err(error)) => Err(error.clone()),
                     None => Ok(false),
                 };
-                let is_so = holds.unwrap_or_else(|error| {
+                let passed = holds.unwrap_or_else(|error| {
                     // The usual reason is a field that does not exist yet.
                     tracing::debug!(object = %self.member.key, phase = phase.name, expression = text, %error, "a check has no answer");
                     false
                 });
-                self.events.push_back(Event::Checked { token, is_so });
+                self.events.push_back(Event::Checked { token, passed });
             }
             Some(When::Handler(handler)) => {
                 let visit = self.memory.state.visit;
@@ -266,8 +266,8 @@ impl MachineRun {
             Some(Pause::Resend { .. } | Pause::Members { .. }) | None => {}
         }
         let is_done = |output: &LeafOutput| output.outcome == Outcome::Done;
-        let is_so = matches!(run.take_end(), Some((End::Output(output), _)) if is_done(&output));
-        Ok(Event::Checked { token, is_so })
+        let passed = matches!(run.take_end(), Some((End::Output(output), _)) if is_done(&output));
+        Ok(Event::Checked { token, passed })
     }
 
     /// Records the writes and secrets of a run. Returns the run, and its pause if it paused.

@@ -8,7 +8,7 @@ use configurator_core::run::Finish;
 use tokio::sync::oneshot;
 
 use super::memory::MachineMemory;
-use super::{BOOK_AFTER, MachineRun, TurnEnd, await_while_polling_leaves};
+use super::{MachineRun, RECORD_AFTER, TurnEnd, await_while_polling_leaves};
 use crate::controller::state_store::Saved;
 use crate::shards::Permit;
 
@@ -27,9 +27,9 @@ impl MachineRun {
         self.is_fresh = self.own.store.shows_objects();
         let now = self.context.clock.now();
         self.checkpoint.restart(now);
-        if now >= self.book_due {
-            self.book_due = now.after(BOOK_AFTER);
-            self.try_to_book().await;
+        if now >= self.record_due {
+            self.record_due = now.after(RECORD_AFTER);
+            self.try_to_record().await;
         }
         Ok(())
     }
@@ -79,15 +79,18 @@ impl MachineRun {
     }
 
     /// Records the newest state revision in the config store.
-    pub(super) async fn book(&mut self) -> Result<(), Fault> {
+    pub(super) async fn record_revision(&mut self) -> Result<(), Fault> {
         let fences = Permit::fences_of(self.permit.as_deref());
-        self.own.store.book(&mut self.memory.held, fences).await
+        self.own
+            .store
+            .record_revision(&mut self.memory.held, fences)
+            .await
     }
 
     /// Records the newest state revision, and logs a failure. Until the revision is recorded, the host cannot detect that an older state was
     /// restored.
-    pub(super) async fn try_to_book(&mut self) {
-        if let Err(fault) = self.book().await {
+    pub(super) async fn try_to_record(&mut self) {
+        if let Err(fault) = self.record_revision().await {
             tracing::warn!(object = %self.member.key, %fault, "the newest revision of the object's state could not be recorded");
         }
     }
@@ -108,7 +111,10 @@ impl MachineRun {
         self.memory.state = state;
         let announced = match self.persist().await {
             // Once a request was sent, an earlier state must never be accepted.
-            Ok(()) => self.book().await.map_err(|fault| self.end_by(fault)),
+            Ok(()) => self
+                .record_revision()
+                .await
+                .map_err(|fault| self.end_by(fault)),
             Err(end) => Err(end),
         };
         match announced {

@@ -83,7 +83,7 @@ impl Reconciler {
         let report = pin!(next_report(self.worker.as_mut()));
         let shards = pin!(changed(changes.as_mut()));
         let host_statuses = pin!(self.status_reporter.host_statuses_changed());
-        let news = tokio::select! {
+        let event = tokio::select! {
             biased;
             () = drained => return Err(End::Drained),
             () = leaving => return Err(End::OutOfScope),
@@ -105,7 +105,7 @@ impl Reconciler {
             arrived = next_of(&mut self.loading) => ReconcilerEvent::Loaded(Box::new(arrived)),
             () = due => return Ok(None),
         };
-        Ok(Some(news))
+        Ok(Some(event))
     }
 
     /// Returns each timer's deadline and event. If several are due, the first in the list is handled first.
@@ -128,11 +128,11 @@ impl Reconciler {
         let now = self.shared.clock.now();
         let mut deadlines = self.deadlines().into_iter();
         let due = deadlines.find(|(at, _)| at.is_some_and(|at| at <= now));
-        due.map(|(_, news)| news)
+        due.map(|(_, event)| event)
     }
 
-    pub(super) async fn on(&mut self, news: ReconcilerEvent) {
-        match news {
+    pub(super) async fn on(&mut self, event: ReconcilerEvent) {
+        match event {
             ReconcilerEvent::Desired => {
                 let resource = self.desired.borrow_and_update().clone();
                 self.failures = 0;

@@ -128,7 +128,7 @@ impl Reconciler {
         self.reporter.publish(ReconcilerReport {
             is_bootstrapped: true,
             is_settled: false,
-            reads_in_vain: false,
+            has_stalled_poll: false,
         });
         self.status_reporter.remove_host_entry().await;
         if !is_held(resource) {

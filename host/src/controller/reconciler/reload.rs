@@ -146,7 +146,7 @@ impl Reconciler {
                     self.reporter.publish(ReconcilerReport {
                         is_bootstrapped: true,
                         is_settled: true,
-                        reads_in_vain: false,
+                        has_stalled_poll: false,
                     });
                 }
             }

@@ -62,11 +62,11 @@ impl Reconciler {
     }
 
     /// Reports once that the source is unavailable and that the running module may be outdated. `None` clears the report.
-    pub(super) fn report_source_error(&mut self, trouble: Option<String>) {
-        if self.known.old_module == trouble {
+    pub(super) fn report_source_error(&mut self, source_error: Option<String>) {
+        if self.known.old_module == source_error {
             return;
         }
-        if let Some(message) = &trouble
+        if let Some(message) = &source_error
             && self.known.old_module.is_none()
         {
             let resource = self.desired.borrow().clone();
@@ -77,7 +77,7 @@ impl Reconciler {
             let event = HostEvent::warning(subject, "ModuleSourceUnavailable", message.clone());
             self.shared.publisher.publish(event);
         }
-        self.known.old_module = trouble;
+        self.known.old_module = source_error;
         self.status_reporter.schedule_write();
     }
 }

@@ -25,14 +25,14 @@ pub(super) struct StoredParts {
 }
 
 impl StateStore {
-    pub(super) async fn carried(
+    pub(super) async fn read_parts(
         &self,
         key: &ObjectRef,
         uid: &str,
         object: &Value,
     ) -> Result<StoredParts, Fault> {
         match &self.place {
-            StatePlace::Status { .. } => Ok(carried_by(&self.place, object)),
+            StatePlace::Status { .. } => Ok(stored_parts_of(&self.place, object)),
             StatePlace::ConfigMap => {
                 let name = config_map_name(&self.configurator, uid);
                 let what = format!(
@@ -42,11 +42,11 @@ impl StateStore {
                 let map = objects::get_json::<Value>(&self.config_maps(key), &name).await;
                 let map = map.map_err(|error| fault_of(&what, false, &error))?;
                 Ok(map
-                    .map(|map| carried_by(&self.place, &map))
+                    .map(|map| stored_parts_of(&self.place, &map))
                     .unwrap_or_default())
             }
             StatePlace::ConfigStore => {
-                let Some(stored) = self.books.pointer(uid).await? else {
+                let Some(stored) = self.records.pointer(uid).await? else {
                     return Ok(StoredParts::default());
                 };
                 Ok(StoredParts {
@@ -83,14 +83,13 @@ impl StateStore {
                     let Some(object) = self.object(&held.key, &held.uid).await? else {
                         return Ok(Saved::Gone);
                     };
-                    let carried = self.carried(&held.key, &held.uid, &object).await?;
+                    let parts = self.read_parts(&held.key, &held.uid, &object).await?;
                     held.object = object;
-                    held.version = carried.version;
-                    if carried.memento.as_deref() == Some(text) {
+                    held.version = parts.version;
+                    if parts.memento.as_deref() == Some(text) {
                         return Ok(Saved::Stored);
                     }
-                    let is_own =
-                        carried.memento == held.stored || carried.memento == held.attempted;
+                    let is_own = parts.memento == held.stored || parts.memento == held.attempted;
                     if !is_own {
                         return Ok(Saved::Foreign);
                     }
@@ -170,7 +169,7 @@ pub fn config_map_name(configurator: &ObjectRef, uid: &str) -> String {
     format!("{kind}-{}-{uid}", configurator.name)
 }
 
-pub(super) fn carried_by(place: &StatePlace, carrier: &Value) -> StoredParts {
+pub(super) fn stored_parts_of(place: &StatePlace, carrier: &Value) -> StoredParts {
     let version = objects::text(carrier, "/metadata/resourceVersion").to_owned();
     match place {
         StatePlace::Status {

@@ -1,4 +1,4 @@
-//! The text format of a stored memento, and the check that a state follows the booked state.
+//! The text format of a stored memento, and the check that a state follows the recorded state.
 
 use configurator_core::configurator::StatePlace;
 use configurator_core::document::Document;
@@ -6,7 +6,7 @@ use configurator_core::machine::memento::Memento;
 use configurator_core::machine::state::State;
 use serde_json::{Value, json};
 
-use super::location::carried_by;
+use super::location::stored_parts_of;
 use crate::controller::state_records::Entry;
 
 /// The format version of the memento text.
@@ -17,8 +17,8 @@ pub(super) const FORM: &str = "2";
 /// # Errors
 /// Fails if the content is not a valid state, or if the state is kept in the config store.
 pub fn read_unverified(place: &StatePlace, carrier: &Value) -> Result<State, String> {
-    let carried = carried_by(place, carrier);
-    let Some(text) = carried.memento else {
+    let stored_parts = stored_parts_of(place, carrier);
+    let Some(text) = stored_parts.memento else {
         return Ok(State::default());
     };
     let (_, _, _, engine) =
@@ -28,8 +28,8 @@ pub fn read_unverified(place: &StatePlace, carrier: &Value) -> Result<State, Str
     }
     let document = |text: String| Document::parse(text).map_err(|error| error.to_string());
     let memento = Memento {
-        phase: carried.phase.unwrap_or_default(),
-        nodes: carried.nodes.unwrap_or_else(|| json!({})),
+        phase: stored_parts.phase.unwrap_or_default(),
+        nodes: stored_parts.nodes.unwrap_or_else(|| json!({})),
         engine: document(engine.to_owned())?,
     };
     memento.into_state().map_err(|error| error.to_string())
@@ -56,18 +56,19 @@ pub(super) fn parts(text: &str) -> Option<(u64, &str, &str, &str)> {
     (form == FORM).then_some((revision, base, seal, engine))
 }
 
-/// Checks that a sealed state is the booked state or a successor of it. Otherwise returns the reason for rejecting it.
+/// Checks that a sealed state is the recorded state or a successor of it. Otherwise returns the reason for rejecting it.
 pub(super) fn follows(
-    booked: Option<&Entry>,
+    recorded: Option<&Entry>,
     revision: u64,
     base: &str,
     seal: &str,
 ) -> Result<(), String> {
-    let Some(booked) = booked else {
+    let Some(recorded) = recorded else {
         return Err("the config store has no record of it: it is a state of another Configurator, or the record was removed".to_owned());
     };
-    let newest = booked.revision();
-    if (revision == newest && seal == booked.seal()) || (revision > newest && base == booked.seal())
+    let newest = recorded.revision();
+    if (revision == newest && seal == recorded.seal())
+        || (revision > newest && base == recorded.seal())
     {
         return Ok(());
     }
@@ -89,13 +90,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_state_is_accepted_only_where_it_follows_the_booked_one() {
+    fn a_state_is_accepted_only_if_it_follows_the_recorded_one() {
         let object = ObjectRef {
             namespace: "shop".into(),
             name: "web".into(),
         };
         let begun = Entry::begin(&object, 0).unwrap();
-        let booked = begun.follow(7, "seal-7");
+        let recorded = begun.follow(7, "seal-7");
         let states = [
             ("booked", 7, "seal-4", "seal-7"),
             ("later", 8, "seal-7", "seal-8"),
@@ -105,7 +106,7 @@ mod tests {
             ("later, of another branch", 9, "seal-4", "seal-9"),
         ];
         let verdicts = states.map(|(what, revision, base, seal)| {
-            let follows = follows(Some(&booked), revision, base, seal);
+            let follows = follows(Some(&recorded), revision, base, seal);
             format!(
                 "{what}: {}\n",
                 follows.err().as_deref().unwrap_or("accepted")

@@ -16,7 +16,7 @@ use crate::clock::until;
 use crate::controller::awaited::Awaited;
 use crate::controller::commands::CommandEvent;
 use crate::controller::inbox::Wake;
-use crate::controller::places::PlaceNews;
+use crate::controller::places::PlaceEvent;
 use crate::controller::related::RelatedChanges;
 use crate::controller::round_robin::RoundRobin;
 use crate::sets::{MemberEvent, MemberWatches, Sets};
@@ -38,7 +38,7 @@ pub(super) enum WorkerEvent<E> {
     /// The reconciler has changed the module or the canary for future runs.
     Renewals(Vec<Renewal>),
     /// Runs have lent or taken back their places.
-    Places(Vec<PlaceNews>),
+    Places(Vec<PlaceEvent>),
     /// The result of an existence check: the Command's uid, and whether its target exists.
     Asked(String, bool),
     /// A run has ended.
@@ -102,7 +102,7 @@ impl Worker {
         let places = pin!(self.lending.next());
         let kinds = pin!(if_some(sets.map(Sets::wanted)));
         let asked = pin!(self.errands.next());
-        let news = pin!(next_news(&mut self.turns, &mut self.runs, watches));
+        let event = pin!(next_event(&mut self.turns, &mut self.runs, watches));
         tokio::select! {
             biased;
             () = stop, if !is_draining => Some(WorkerEvent::Stop),
@@ -114,19 +114,19 @@ impl Worker {
             }),
             () = retry => Some(WorkerEvent::Retry),
             renewals = renewals => Some(WorkerEvent::Renewals(renewals)),
-            news = places => Some(WorkerEvent::Places(news)),
+            events = places => Some(WorkerEvent::Places(events)),
             () = kinds, if !is_draining => Some(WorkerEvent::MemberKinds),
             Some(owner) = if_some(self.drifts.as_mut().map(StreamExt::next)), if !is_draining => {
                 Some(WorkerEvent::Drift(owner))
             }
             (command, exists) = asked, if !is_draining => Some(WorkerEvent::Asked(command, exists)),
-            news = news => Some(news),
+            event = event => Some(event),
             () = deadline => None,
         }
     }
 
-    pub(super) async fn on(&mut self, news: WorkerEvent<EndedRun>) {
-        match news {
+    pub(super) async fn on(&mut self, worker_event: WorkerEvent<EndedRun>) {
+        match worker_event {
             WorkerEvent::Stop => self.stop.cancel(),
             WorkerEvent::Shards => {
                 if let Some(claim) = self.parts.claim.clone() {
@@ -140,7 +140,7 @@ impl Worker {
             WorkerEvent::Availability => self.on_availability().await,
             WorkerEvent::Retry => {
                 let now = self.now();
-                let actions = self.queue.retry_given_up(now);
+                let actions = self.queue.retry_failed(now);
                 self.act(actions).await;
             }
             WorkerEvent::Renewals(renewals) => {
@@ -148,7 +148,7 @@ impl Worker {
                     self.on_renewal(renewal).await;
                 }
             }
-            WorkerEvent::Places(news) => self.on_places(news).await,
+            WorkerEvent::Places(events) => self.on_places(events).await,
             WorkerEvent::Asked(command, exists) => self.on_asked(&command, exists),
             WorkerEvent::Ended(ended) => self.on_ended(ended).await,
             WorkerEvent::Object(event) => {
@@ -185,7 +185,7 @@ impl Worker {
 
 /// Returns the next event. Runs and watches are polled in turn. With many short runs, some run has always just ended, which would otherwise
 /// hide all changes and deletions until the queue is empty.
-async fn next_news<E>(
+async fn next_event<E>(
     turns: &mut RoundRobin,
     runs: &mut (impl Stream<Item = E> + Unpin + Send),
     mut watches: Option<Watches<'_>>,
@@ -291,8 +291,8 @@ mod tests {
                 awaited: Some(&mut awaited),
                 member_watches: Some(&mut member_watches),
             };
-            let news = next_news(&mut turns, &mut runs, Some(watches)).await;
-            seen.push(match news {
+            let worker_event = next_event(&mut turns, &mut runs, Some(watches)).await;
+            seen.push(match worker_event {
                 WorkerEvent::Ended(()) => "run",
                 WorkerEvent::Object(_) => "object",
                 WorkerEvent::Order(_) => "Command",

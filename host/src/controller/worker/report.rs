@@ -22,7 +22,7 @@ pub struct WorkerReport {
     /// True if nothing is running, queued or waiting for a retry.
     pub is_settled: bool,
     /// True if runs have been polling for a while for objects that are still not ready.
-    pub reads_in_vain: bool,
+    pub has_stalled_poll: bool,
     /// The digest of the canary, and the number of objects that it handles.
     pub canary: Option<(String, CanaryObjects)>,
     /// The objects that have failed permanently, oldest first.
@@ -87,7 +87,7 @@ impl Worker {
             counts,
             delayed: delayed.into_iter().map(delay_status).collect(),
             is_settled: self.unlisted == 0 && (self.queue.is_settled() || is_idle),
-            reads_in_vain: self.queue.reads_in_vain(),
+            has_stalled_poll: self.queue.has_stalled_poll(),
             failures: self.failures.iter().cloned().collect(),
             looping: self.looping.iter().cloned().collect(),
             parked: self.parked(),
@@ -101,7 +101,7 @@ impl Worker {
         self.parts.reporter.publish(ReconcilerReport {
             is_bootstrapped: report.is_bootstrapped,
             is_settled: report.is_settled,
-            reads_in_vain: report.reads_in_vain,
+            has_stalled_poll: report.has_stalled_poll,
         });
         self.reports.send_if_modified(|known| {
             let is_new = *known != report;

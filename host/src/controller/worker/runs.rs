@@ -20,7 +20,7 @@ use super::{EndedRun, MAX_LISTED, MAX_MACHINE_MEMORIES, MAX_MESSAGE, Worker, Wor
 use crate::controller::cleanup::{Cleanup, Cleanups, Records};
 use crate::controller::driver::{PausedWork, RunReport, drive};
 use crate::controller::machine_run::{TurnParts, take_turn};
-use crate::controller::places::{Place, PlaceNews};
+use crate::controller::places::{Place, PlaceEvent};
 use crate::observer::Notice;
 use crate::resource::FailureStatus;
 use crate::shards::{ConfiguratorClaim, Elsewhere, Permit};
@@ -108,17 +108,17 @@ impl Worker {
         }
     }
 
-    pub(super) async fn on_places(&mut self, news: Vec<PlaceNews>) {
-        for news in news {
+    pub(super) async fn on_places(&mut self, events: Vec<PlaceEvent>) {
+        for event in events {
             let now = self.now();
-            let actions = match news {
-                PlaceNews::Lent(ticket) => self.queue.lend(ticket, now),
-                PlaceNews::TakenBack(ticket) => {
+            let actions = match event {
+                PlaceEvent::Lent(ticket) => self.queue.lend(ticket, now),
+                PlaceEvent::TakenBack(ticket) => {
                     // Entries of the same machine that wait for the place continue.
                     self.reclaiming.remove(&ticket);
                     self.queue.take_back(ticket, now)
                 }
-                PlaceNews::Reclaimed(ticket, grant) => {
+                PlaceEvent::Reclaimed(ticket, grant) => {
                     self.reclaiming.insert(ticket, grant);
                     self.queue.reclaim(ticket, now)
                 }

@@ -44,7 +44,7 @@ fn check(change: impl FnOnce(&mut Value), expected: Expect) {
     }))
     .unwrap();
     let flows = FlowSet::from_iter([bind]);
-    let told = match crate::declaration::check(&resource, &flows) {
+    let actual = match crate::declaration::check(&resource, &flows) {
         Ok(configurator) => {
             let machine = configurator.machine.as_ref().unwrap().machine.clone();
             let handlers: Vec<String> = machine
@@ -56,7 +56,7 @@ fn check(change: impl FnOnce(&mut Value), expected: Expect) {
         }
         Err(error) => error.to_string(),
     };
-    expected.assert_eq(&told);
+    expected.assert_eq(&actual);
 }
 
 #[test]

@@ -73,13 +73,13 @@ impl Artifact {
             },
         };
         let config = serde_json::to_vec(&config).unwrap_or_default();
-        let said = [
+        let fields = [
             ("created", Some(&about.created)),
             ("title", about.name.as_ref()),
             ("version", about.version.as_ref()),
             ("revision", about.revision.as_ref()),
         ];
-        let annotations: BTreeMap<String, String> = said
+        let annotations: BTreeMap<String, String> = fields
             .into_iter()
             .filter_map(|(key, value)| {
                 Some((format!("org.opencontainers.image.{key}"), value?.clone()))
@@ -177,11 +177,11 @@ mod tests {
 
     fn check(manifest: &str, expected: Expect) {
         let read = Artifact::read(manifest.as_bytes().to_vec());
-        let told = read.map_or_else(
+        let actual = read.map_or_else(
             |error| error.to_string(),
             |artifact| artifact.component().to_owned(),
         );
-        expected.assert_eq(&told);
+        expected.assert_eq(&actual);
     }
 
     fn with_layers(layers: &str) -> String {

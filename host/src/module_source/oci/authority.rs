@@ -58,11 +58,11 @@ mod tests {
     use super::*;
 
     fn check(pem: &str, expected: Expect) {
-        let told = match Authority::from_pem(pem.as_bytes()) {
+        let actual = match Authority::from_pem(pem.as_bytes()) {
             Ok(Authority(certificates)) => format!("{} certificates", certificates.len()),
             Err(error) => error.to_string(),
         };
-        expected.assert_eq(&told);
+        expected.assert_eq(&actual);
     }
 
     #[test]

@@ -262,15 +262,15 @@ impl Registry {
             manifest: artifact.digest(),
             signers,
             signatures: Vec::new(),
-            trouble: None,
+            first_error: None,
         };
         within(SIGNATURES, async {
             self.tagged_signatures(artifact, &mut found).await;
             if !found.is_enough() {
                 self.bundled_signatures(artifact, &mut found).await;
             }
-            match found.trouble.take() {
-                Some(trouble) if !found.is_enough() => Err(trouble),
+            match found.first_error.take() {
+                Some(first_error) if !found.is_enough() => Err(first_error),
                 _ => Ok(found.signatures),
             }
         })
@@ -478,7 +478,7 @@ struct Found<'s> {
     signers: &'s [Signer],
     signatures: Vec<Signature>,
     /// The error that prevented fetching a signature that may exist.
-    trouble: Option<RegistryError>,
+    first_error: Option<RegistryError>,
 }
 
 impl Found<'_> {
@@ -493,7 +493,7 @@ impl Found<'_> {
             RegistryError::Unavailable(_)
             | RegistryError::Failing { .. }
             | RegistryError::NotPermitted(_) => {
-                self.trouble.get_or_insert(error);
+                self.first_error.get_or_insert(error);
             }
             _ => tracing::debug!(
                 manifest = self.manifest,

@@ -15,7 +15,7 @@ pub struct Login(Credentials);
 #[derive(Clone)]
 pub(super) enum Credentials {
     /// No credentials.
-    Nobody,
+    Anonymous,
     /// A username and password.
     User {
         /// The username.
@@ -66,7 +66,7 @@ impl Login {
     /// Returns a login without credentials.
     #[must_use]
     pub const fn anonymous() -> Self {
-        Self(Credentials::Nobody)
+        Self(Credentials::Anonymous)
     }
 
     /// Returns a login with a username and password.
@@ -121,7 +121,7 @@ impl Login {
     /// Returns whether the login has credentials.
     #[must_use]
     pub const fn has_credentials(&self) -> bool {
-        !matches!(self.0, Credentials::Nobody)
+        !matches!(self.0, Credentials::Anonymous)
     }
 
     pub(super) const fn who(&self) -> &Credentials {
@@ -132,7 +132,7 @@ impl Login {
 impl fmt::Debug for Login {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self.0 {
-            Credentials::Nobody => "anonymous",
+            Credentials::Anonymous => "anonymous",
             Credentials::User { .. } | Credentials::Identity(_) => "a login",
         })
     }
@@ -188,13 +188,13 @@ mod tests {
 
     fn check(configuration: &str, reference: &str, expected: Expect) {
         let (registry, repository) = reference.split_once('/').unwrap();
-        let told = match Login::of(configuration.as_bytes(), registry, repository) {
+        let actual = match Login::of(configuration.as_bytes(), registry, repository) {
             Ok(Some(Login(Credentials::User { name, password }))) => format!("{name} {password}"),
             Ok(Some(Login(Credentials::Identity(token)))) => format!("identity {token}"),
             Ok(_) => "nobody".to_owned(),
             Err(error) => error.to_string(),
         };
-        expected.assert_eq(&told);
+        expected.assert_eq(&actual);
     }
 
     #[test]
@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_kept_elsewhere_is_said() {
+    fn externally_stored_credentials_are_reported() {
         let text = r#"{"auths": {"example.com": {}}, "credsStore": "desktop"}"#;
         check(
             text,
@@ -265,8 +265,11 @@ mod tests {
             "s3cret",
         ] {
             let error = Login::of(text.as_bytes(), "a.com", "a").unwrap_err();
-            let told = format!("{error} {error:?}");
-            assert!(!told.contains("s3cret") && !told.contains("7373"), "{told}");
+            let actual = format!("{error} {error:?}");
+            assert!(
+                !actual.contains("s3cret") && !actual.contains("7373"),
+                "{actual}"
+            );
         }
     }
 }

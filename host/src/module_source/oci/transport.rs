@@ -53,7 +53,7 @@ pub(super) struct Transport {
     /// The idle timeout. See [`SILENCE`].
     silence: Duration,
     /// The last `Authorization` header, and the access that it was obtained for.
-    said: Mutex<Option<(Right, Option<HeaderValue>)>>,
+    last_authorization: Mutex<Option<(Right, Option<HeaderValue>)>>,
 }
 
 /// A token server's response: <https://distribution.github.io/distribution/spec/auth/token/>.
@@ -91,7 +91,7 @@ impl Transport {
             repository: reference.repository().to_owned(),
             login,
             silence: SILENCE,
-            said: Mutex::default(),
+            last_authorization: Mutex::default(),
         })
     }
 
@@ -161,13 +161,13 @@ impl Transport {
         silence: Option<Duration>,
         request: impl Fn(&Client, Url) -> RequestBuilder,
     ) -> Result<Response, RegistryError> {
-        let said = self.authorization(right).await?;
-        let sent = self.send_once(url, silence, &request, said.as_ref());
+        let auth_header = self.authorization(right).await?;
+        let sent = self.send_once(url, silence, &request, auth_header.as_ref());
         let mut answer = sent.await?;
         if answer.status() == StatusCode::UNAUTHORIZED {
             let better = self.authorized(&answer, right).await?;
-            if better.is_some() && better != said {
-                *self.said.lock().await = Some((right, better.clone()));
+            if better.is_some() && better != auth_header {
+                *self.last_authorization.lock().await = Some((right, better.clone()));
                 let sent = self.send_once(url, silence, &request, better.as_ref());
                 answer = sent.await?;
             }
@@ -184,14 +184,14 @@ impl Transport {
         url: &Url,
         silence: Option<Duration>,
         request: &impl Fn(&Client, Url) -> RequestBuilder,
-        said: Option<&HeaderValue>,
+        auth_header: Option<&HeaderValue>,
     ) -> Result<Response, RegistryError> {
         let mut url = url.clone();
         for _ in 0..=MAX_REDIRECTS {
             let client = self.client(&url)?;
             let mut outgoing = request(&client, url.clone());
-            if let Some(said) = said.filter(|_| url.origin() == self.base.origin()) {
-                outgoing = outgoing.header(AUTHORIZATION, said);
+            if let Some(auth_header) = auth_header.filter(|_| url.origin() == self.base.origin()) {
+                outgoing = outgoing.header(AUTHORIZATION, auth_header);
             }
             let outgoing = outgoing.build().map_err(|error| self.failed(&url, error))?;
             let method = outgoing.method().clone();
@@ -274,18 +274,18 @@ impl Transport {
 
     /// Returns the `Authorization` header: the cached one if it grants this access, or else one for the registry's initial challenge.
     async fn authorization(&self, right: Right) -> Result<Option<HeaderValue>, RegistryError> {
-        let mut known = self.said.lock().await;
-        if let Some((of, said)) = &*known
+        let mut known = self.last_authorization.lock().await;
+        if let Some((of, auth_header)) = &*known
             && *of >= right
         {
-            return Ok(said.clone());
+            return Ok(auth_header.clone());
         }
         let asked = |client: &Client, url: Url| client.get(url);
         let sent = self.send_once(&self.base, Some(self.silence), &asked, None);
         let answer = sent.await?;
-        let said = self.authorized(&answer, right).await?;
-        *known = Some((right, said.clone()));
-        Ok(said)
+        let auth_header = self.authorized(&answer, right).await?;
+        *known = Some((right, auth_header.clone()));
+        Ok(auth_header)
     }
 
     /// Returns the authorization for the first challenge that the login can meet. Challenges from redirect targets are ignored, because they
@@ -308,7 +308,7 @@ impl Transport {
                     let text = BASE64_STANDARD.encode(format!("{name}:{password}"));
                     return secret(&format!("Basic {text}")).map(Some);
                 }
-                (Challenge::Password, Credentials::Nobody | Credentials::Identity(_)) => {}
+                (Challenge::Password, Credentials::Anonymous | Credentials::Identity(_)) => {}
             }
         }
         Ok(None)
@@ -327,22 +327,22 @@ impl Transport {
         let mut url = Url::parse(realm).map_err(|_| strange())?;
         let client = self.client(&url)?;
         let scope = format!("repository:{}:{}", self.repository, right.actions());
-        let mut said = vec![("scope", scope.as_str())];
-        said.extend(service.map(|service| ("service", service)));
+        let mut parameters = vec![("scope", scope.as_str())];
+        parameters.extend(service.map(|service| ("service", service)));
         let request = match self.login.who() {
             Credentials::Identity(token) => {
-                said.push(("grant_type", "refresh_token"));
-                said.push(("client_id", "configurator"));
-                said.push(("refresh_token", token));
+                parameters.push(("grant_type", "refresh_token"));
+                parameters.push(("client_id", "configurator"));
+                parameters.push(("refresh_token", token));
                 let mut form = Url::parse("http://form/").map_err(|_| strange())?;
-                form.query_pairs_mut().extend_pairs(said);
+                form.query_pairs_mut().extend_pairs(parameters);
                 let form = form.query().unwrap_or_default().to_owned();
                 let kind = HeaderValue::from_static("application/x-www-form-urlencoded");
                 let request = client.post(url).header(CONTENT_TYPE, kind);
                 request.body(form)
             }
             who => {
-                url.query_pairs_mut().extend_pairs(said);
+                url.query_pairs_mut().extend_pairs(parameters);
                 let request = client.get(url);
                 match who {
                     Credentials::User { name, password } => {
@@ -518,7 +518,7 @@ mod tests {
         let access = Arc::new(Access::new(&options));
         let mut transport = Transport::new(&reference, Login::anonymous(), access).unwrap();
         transport.silence = Duration::from_millis(10);
-        transport.said = Mutex::new(Some((Right::Push, None)));
+        transport.last_authorization = Mutex::new(Some((Right::Push, None)));
         let url = transport.url("blobs/uploads/").unwrap();
         let kind = HeaderValue::from_static("application/octet-stream");
         let put = transport.put(Method::PUT, url.clone(), "bytes".into(), kind);

@@ -158,7 +158,7 @@ impl InventoryStore {
             .collect();
         let page = |index: usize| {
             let mut page = self.page(&object_set, owner, index);
-            page.booked = numbers.get(&page.sequence_key).copied().unwrap_or(0);
+            page.recorded = numbers.get(&page.sequence_key).copied().unwrap_or(0);
             page
         };
         let mut stored = Stored {

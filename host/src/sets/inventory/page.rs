@@ -26,7 +26,7 @@ pub(super) struct Page {
     pub(super) sequence_key: String,
     pub(super) sequence: u64,
     /// The sequence number recorded in the config store.
-    pub(super) booked: u64,
+    pub(super) recorded: u64,
     /// `None` if the page has not been created.
     pub(super) resource_version: Option<String>,
     pub(super) uid: String,
@@ -50,7 +50,7 @@ impl Page {
             object_set,
             sequence_key,
             sequence: 0,
-            booked: 0,
+            recorded: 0,
             resource_version: None,
             uid: String::new(),
             content: Content::default(),
@@ -88,7 +88,7 @@ impl InventoryStore {
         let what = format!("the ObjectSet {name}");
         let found = found.map_err(|error| fault_of(&what, false, &error))?;
         let Some(mut found) = found else {
-            return match page.booked {
+            return match page.recorded {
                 0 => Ok(None),
                 _ => Err(page.damaged("is missing")),
             };
@@ -103,13 +103,13 @@ impl InventoryStore {
         if !key.is_seal(&[b"inventory", text.as_bytes()], &spec.seal) {
             return Err(page.damaged("was changed by something other than a host"));
         }
-        let booked = page.booked;
-        let is_newest = spec.sequence == booked || spec.sequence == booked + 1;
+        let recorded = page.recorded;
+        let is_newest = spec.sequence == recorded || spec.sequence == recorded + 1;
         // Deleting an inventory removes the sequence number first.
-        let is_ending = booked == 0 && spec.members.is_empty();
+        let is_ending = recorded == 0 && spec.members.is_empty();
         if !is_newest && !is_ending {
             return Err(page.damaged(&format!(
-                "has the sequence number {}, but the config store has recorded {booked}",
+                "has the sequence number {}, but the config store has recorded {recorded}",
                 spec.sequence
             )));
         }
@@ -138,7 +138,7 @@ impl InventoryStore {
             return Ok(false);
         }
         // A host may have stopped before it wrote the sequence number of the stored page.
-        self.book(page, fences).await?;
+        self.record_sequence(page, fences).await?;
         // Rolling back only uids is harmless: it equals a crash before they were recorded, and the nonces still identify the members.
         spec.sequence = match stored {
             Some(stored) if stored.records == content.records => page.sequence,
@@ -171,7 +171,7 @@ impl InventoryStore {
         page.uid = written.uid;
         page.content = content;
         page.sequence = sequence;
-        self.book(page, fences).await?;
+        self.record_sequence(page, fences).await?;
         Ok(true)
     }
 
@@ -182,7 +182,7 @@ impl InventoryStore {
     pub(super) async fn delete_page(&self, page: &mut Page, fences: &[Fence]) -> Result<(), Fault> {
         let key = page.sequence_key.clone();
         self.config.write(vec![Write::Delete(key)], fences).await?;
-        page.booked = 0;
+        page.recorded = 0;
         if page.resource_version.is_none() {
             return Ok(());
         }
@@ -222,29 +222,29 @@ impl InventoryStore {
     }
 
     /// Returns the sequence number in the config store, or 0 if it is missing.
-    async fn booked(&self, key: &str) -> Result<u64, Fault> {
+    async fn read_recorded(&self, key: &str) -> Result<u64, Fault> {
         let number = self.config.get(key).await?;
         Ok(number.and_then(|number| number.parse().ok()).unwrap_or(0))
     }
 
     /// Writes the sequence number of the stored page, unless the config store already has it.
-    async fn book(&self, page: &mut Page, fences: &[Fence]) -> Result<(), Fault> {
-        if page.sequence <= page.booked {
+    async fn record_sequence(&self, page: &mut Page, fences: &[Fence]) -> Result<(), Fault> {
+        if page.sequence <= page.recorded {
             return Ok(());
         }
         let key = page.sequence_key.as_str();
-        let condition = match page.booked {
+        let condition = match page.recorded {
             0 => Condition::is_absent(key),
-            booked => Condition::is(key, booked.to_string()),
+            recorded => Condition::is(key, recorded.to_string()),
         };
         let write = Write::Put(key.to_owned(), page.sequence.to_string());
         if !self.config.write_if(vec![write], &[condition], fences).await?
             // An earlier attempt may have succeeded although its response was lost.
-            && self.booked(key).await? != page.sequence
+            && self.read_recorded(key).await? != page.sequence
         {
             return Err(page.overtaken());
         }
-        page.booked = page.sequence;
+        page.recorded = page.sequence;
         Ok(())
     }
 }

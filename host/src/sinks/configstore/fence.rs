@@ -72,16 +72,16 @@ impl CurrentFence {
 }
 
 impl Fence {
-    /// Raises this fence in place of `standing`. Returns `false` and changes nothing if another fence was raised since `standing` was read.
+    /// Raises this fence in place of `current`. Returns `false` and changes nothing if another fence was raised since `current` was read.
     ///
     /// # Errors
     /// Fails if the store cannot be written. The outcome is then unknown, but raising the fence again is safe.
     pub async fn raise(
         &self,
         store: &dyn ConfigStore,
-        standing: &CurrentFence,
+        current: &CurrentFence,
     ) -> Result<bool, Fault> {
-        let stands = match &standing.value {
+        let stands = match &current.value {
             Some(value) => Condition::is(self.key.as_str(), value.as_str()),
             None => Condition::is_absent(self.key.as_str()),
         };

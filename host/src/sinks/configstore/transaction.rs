@@ -116,7 +116,7 @@ impl ConfigTransaction {
 
     /// Returns the fences that must hold.
     #[must_use]
-    pub fn standing(&self) -> &[Fence] {
+    pub fn required_fences(&self) -> &[Fence] {
         &self.fences
     }
 

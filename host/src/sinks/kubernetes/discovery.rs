@@ -105,8 +105,14 @@ async fn ask(
     let room = AnswerReservation::default();
     let (parts, body) = sink.exchange(&what, outgoing, &room, 0).await?;
     if !parts.status.is_success() {
-        let told = sink.read_status(body, owner).await;
-        return Err(classify(&what, false, parts.status, &parts.headers, &told));
+        let status_body = sink.read_status(body, owner).await;
+        return Err(classify(
+            &what,
+            false,
+            parts.status,
+            &parts.headers,
+            &status_body,
+        ));
     }
     let unread = what.clone();
     let read = sink.read(&what, body, owner, move |body| {

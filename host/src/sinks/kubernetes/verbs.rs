@@ -298,24 +298,30 @@ impl Sender<'_> {
         if parts.status.is_success() {
             return Ok(body);
         }
-        let told = self.sink.read_status(body, self.owner).await;
-        let mut fault = classify(&what, is_mutating, parts.status, &parts.headers, &told);
-        if is_mismatch(self.request(), parts.status, &told) {
+        let status_body = self.sink.read_status(body, self.owner).await;
+        let mut fault = classify(
+            &what,
+            is_mutating,
+            parts.status,
+            &parts.headers,
+            &status_body,
+        );
+        if is_mismatch(self.request(), parts.status, &status_body) {
             fault.kind = FaultKind::ResourceConflict;
         }
         if is_mutating
             && !self.may_read
             && is_about_object(self.request().verb, parts.status)
-            && !told.is_before_reading()
+            && !status_body.is_before_reading()
         {
-            fault.message = match told.reason.as_str() {
+            fault.message = match status_body.reason.as_str() {
                 "" => format!("{what}: {}; {WITHHELD}", parts.status),
                 reason => format!("{what}: {} ({reason}); {WITHHELD}", parts.status),
             };
         }
         Err(Refusal {
             fault,
-            reason: told.reason,
+            reason: status_body.reason,
         })
     }
 }

@@ -81,7 +81,7 @@ impl Reply {
     }
 
     /// Returns the error for an unsuccessful response.
-    pub fn trouble(&self) -> VaultFailure {
+    pub fn to_failure(&self) -> VaultFailure {
         let body = self.error_body();
         let errors = self.errors(body.as_ref());
         let hint = ErrorHint::of(&errors);

@@ -48,7 +48,7 @@ fn check(nodes: &[&str], expected: Expect) {
 }
 
 #[test]
-fn a_circle_is_told_with_its_path() {
+fn a_cycle_is_reported_with_its_path() {
     check(
         &["before", "a: before b", "b: c", "c: a", "behind: a"],
         expect![[r#"entries depend on one another in a cycle: "a" → "b" → "c" → "a""#]],
@@ -60,7 +60,7 @@ fn a_circle_is_told_with_its_path() {
 }
 
 #[test]
-fn a_name_that_no_node_has_is_told() {
+fn an_unknown_node_name_is_reported() {
     check(
         &["a", "b: a c"],
         expect![[r#""b" depends on "c", and no entry has that name"#]],

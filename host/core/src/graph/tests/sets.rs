@@ -407,7 +407,7 @@ fn a_wait_names_what_it_waits_for_and_ends_at_its_timeout() {
 }
 
 #[test]
-fn a_failed_member_is_told_from_one_that_makes_progress() {
+fn a_failed_member_is_distinguished_from_a_progressing_one() {
     let graph = graph(&["db", "web: db", "cache"]);
     let mut server = Server::default();
     let failed = Health::Failed("the image does not exist".to_owned());
@@ -578,7 +578,7 @@ fn labels_that_were_taken_off_are_put_back() {
 }
 
 #[test]
-fn an_immutable_field_is_changed_by_recreation_only_if_the_entry_says_so() {
+fn an_immutable_field_is_changed_by_recreation_only_if_the_entry_allows_it() {
     let mut server = Server::default();
     let recreate = |name: &str| Entry {
         on_immutable: OnImmutable::Recreate,
@@ -615,7 +615,7 @@ fn an_immutable_field_is_changed_by_recreation_only_if_the_entry_says_so() {
 // ---- Ownership ----
 
 #[test]
-fn existing_objects_are_treated_as_their_entries_say() {
+fn existing_objects_are_treated_according_to_their_entries() {
     let existing = |name: &str, on_existing| Entry {
         on_existing,
         ..entry(name)
@@ -867,7 +867,7 @@ fn members_that_an_earlier_version_removed_are_deleted_first() {
 }
 
 #[test]
-fn members_are_kept_as_their_entries_and_the_policy_say() {
+fn members_are_kept_according_to_their_entries_and_the_policy() {
     let kept = |name: &str, on_delete| Entry {
         on_delete,
         ..entry(name)

@@ -87,7 +87,7 @@ impl<'m> Engine<'m> {
 
     fn restart(&mut self) -> Result<(), String> {
         let phase = self.machine.phase(&self.state.phase);
-        let anew = match phase.map(|phase| &phase.kind) {
+        let restart_phase = match phase.map(|phase| &phase.kind) {
             Some(PhaseKind::Active { .. }) => self.state.phase.clone(),
             Some(PhaseKind::Terminal) => self.machine.initial.clone(),
             None if self.state.phase.is_empty() => self.machine.initial.clone(),
@@ -100,7 +100,7 @@ impl<'m> Engine<'m> {
             return Err(CANNOT_CALL_OFF.to_owned());
         }
         self.in_tree(|engine, _, root| engine.cancel_node(root, None));
-        if self.start_phase(&anew) {
+        if self.start_phase(&restart_phase) {
             self.settle();
         }
         Ok(())

@@ -74,9 +74,9 @@ impl<'m> Engine<'m> {
         state: &mut NodeState,
         from: Option<RecoverFrom>,
     ) -> bool {
-        let mut is_anew = false;
+        let mut is_restarted = false;
         if state.has_succeeded() || state.start_time.is_none() {
-            return is_anew;
+            return is_restarted;
         }
         if let NodeKind::Flow(flow) = &node.kind {
             let from = from.unwrap_or(flow.recover_from);
@@ -86,7 +86,7 @@ impl<'m> Engine<'m> {
             });
             if from == RecoverFrom::FirstStep {
                 state.children = BTreeMap::new();
-                is_anew = true;
+                is_restarted = true;
             }
         }
         state.clear_failure();
@@ -102,9 +102,9 @@ impl<'m> Engine<'m> {
         state.leaf.is_unknown = false;
         for child in node.children() {
             if let Some(state) = state.children.get_mut(&child.name) {
-                is_anew |= self.reopen_node(child, state, from);
+                is_restarted |= self.reopen_node(child, state, from);
             }
         }
-        is_anew
+        is_restarted
     }
 }

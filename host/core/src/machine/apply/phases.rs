@@ -244,11 +244,11 @@ impl<'m> Engine<'m> {
         }
     }
 
-    pub(super) fn checked(&mut self, token: u64, is_so: bool) {
+    pub(super) fn checked(&mut self, token: u64, passed: bool) {
         let Some((_, index)) = self.state.checking.filter(|(of, _)| *of == token) else {
             return;
         };
-        if !is_so {
+        if !passed {
             return self.check(index + 1);
         }
         let phase = self.machine.phase(&self.state.phase);

@@ -175,7 +175,7 @@ impl<'m> Engine<'m> {
     }
 
     pub(super) fn signalled(&mut self, signal: Signal) {
-        let mut is_heard = false;
+        let mut is_delivered = false;
         self.in_tree(|_, _, root| {
             root.each_mut(&mut |node| {
                 if let Turn::Waiting { signals, .. } = &node.leaf.turn
@@ -183,12 +183,12 @@ impl<'m> Engine<'m> {
                 {
                     node.leaf.turn = Turn::Ready(Cause::Again);
                     node.leaf.signal = Some(signal.clone());
-                    is_heard = true;
+                    is_delivered = true;
                 }
             });
         });
         self.is_dirty = true;
-        if !is_heard {
+        if !is_delivered {
             push_bounded(&mut self.state.signals, signal, MAX_SIGNALS);
         }
         self.settle();

@@ -40,7 +40,7 @@ fn a_command_acts_once() {
 }
 
 #[test]
-fn a_phase_can_be_begun_anew() {
+fn a_phase_can_be_restarted() {
     let mut play = steps();
     play.command("c1", Verb::Restart);
     check(
@@ -158,7 +158,7 @@ fn the_mark_on_the_object_cancels_once() {
         is_changed,
         is_cancelled: true,
     };
-    play.tell(marked(true));
+    play.dispatch(marked(true));
     check(
         &mut play,
         expect![[r#"
@@ -168,14 +168,14 @@ fn the_mark_on_the_object_cancels_once() {
     "#]],
     );
     play.command("c1", Verb::Resume(None));
-    play.tell(marked(false));
+    play.dispatch(marked(false));
     assert_eq!(play.state.phase, "Work");
     play.observe();
-    play.tell(marked(true));
+    play.dispatch(marked(true));
     assert_eq!(play.state.phase, "Stopped");
 
     let mut play = Play::new(at_work(leaf("")));
-    play.tell(marked(true));
+    play.dispatch(marked(true));
     check(
         &mut play,
         expect![[r#"
@@ -195,7 +195,7 @@ fn a_command_that_is_refused_calls_nothing_off() {
     let children = vec![Node::new("once", once), leaf("a"), leaf("b")];
     let mut play = Play::begun(at_work(parallel("", children)));
     let token = play.running["Work/once"].token;
-    play.tell(Event::Sending { token });
+    play.dispatch(Event::Sending { token });
     play.end("Work/a", wait_for("go"));
     play.take_log();
     play.command("c1", Verb::Restart);

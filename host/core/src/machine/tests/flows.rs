@@ -277,7 +277,7 @@ fn one_write_is_enough_for_a_step() {
 }
 
 #[test]
-fn an_unfinished_flow_is_finished_given_up_or_in_the_way() {
+fn an_unfinished_flow_is_finished_abandoned_or_blocking() {
     for (when_unfinished, expected) in [
         (
             WhenUnfinished::Finish,
@@ -334,7 +334,10 @@ fn an_unfinished_flow_is_finished_given_up_or_in_the_way() {
         play.change();
         play.take_log();
         let (token, _) = play.checks.pop().unwrap();
-        play.tell(Event::Checked { token, is_so: true });
+        play.dispatch(Event::Checked {
+            token,
+            passed: true,
+        });
         let mut order = vec!["Creating/rw-pod", "Creating/ro-pods", "Modifying/m"];
         order.retain(|path| {
             let is_running = play.running.contains_key(*path);

@@ -555,7 +555,7 @@ impl Spec {
         cause: &'static str,
         signal: Option<&str>,
     ) -> bool {
-        let mut is_heard = false;
+        let mut is_delivered = false;
         for path in Self::leaves_of(machine, &self.phase.clone()) {
             if let Some(leaf) = self.leaves.get_mut(&path)
                 && is_it(&leaf.turn)
@@ -564,10 +564,10 @@ impl Spec {
                 if signal.is_some() {
                     leaf.signal = signal.map(str::to_owned);
                 }
-                is_heard = true;
+                is_delivered = true;
             }
         }
-        is_heard
+        is_delivered
     }
 
     fn changed(&mut self, machine: &Machine, version: u8) {
@@ -706,23 +706,25 @@ impl Spec {
             }
             Verb::Cancel | Verb::Resume(_) => {}
             Verb::Restart => {
-                let anew = match machine.phase(&phase).map(|phase| &phase.kind) {
+                let restart_phase = match machine.phase(&phase).map(|phase| &phase.kind) {
                     Some(PhaseKind::Active { .. }) => Some(phase.clone()),
                     Some(PhaseKind::Terminal) => Some(machine.initial.clone()),
                     None if phase.is_empty() => Some(machine.initial.clone()),
                     _ => self.unfinished.clone(),
                 };
-                let Some(anew) = anew else { return };
+                let Some(restart_phase) = restart_phase else {
+                    return;
+                };
                 let leaves = Self::leaves_of(machine, &phase);
                 if self.is_sent(&leaves) {
                     return;
                 }
                 self.call_off(&leaves, None);
-                self.forget(&anew);
-                if self.unfinished.as_ref() == Some(&anew) {
+                self.forget(&restart_phase);
+                if self.unfinished.as_ref() == Some(&restart_phase) {
                     self.unfinished = None;
                 }
-                if self.be_in(machine, &anew) {
+                if self.be_in(machine, &restart_phase) {
                     self.go_on(machine, now);
                 }
             }
@@ -803,14 +805,14 @@ enum Ending {
 }
 
 impl Ending {
-    fn told(&self) -> End {
+    fn to_end(&self) -> End {
         match self {
             Self::Done(next) => End::Output(Box::new(LeafOutput {
                 next: next.clone(),
                 ..LeafOutput::default()
             })),
             Self::Again(after) => again(*after),
-            Self::Wait(after, signal, is_for_object) => said(Outcome::Wait(Wake {
+            Self::Wait(after, signal, is_for_object) => ended_with(Outcome::Wait(Wake {
                 after: after.map(Duration::from_secs),
                 signals: signal.iter().cloned().collect(),
                 objects: is_for_object.then(object).into_iter().collect(),
@@ -996,7 +998,7 @@ impl Both {
                     },
                 };
                 self.spec.ended(&machine, &path, &ending, now);
-                self.play.end(&path, ending.told());
+                self.play.end(&path, ending.to_end());
             }
             7 if how % 3 == 0 && some_running.is_some() => {
                 let path = some_running.unwrap();
@@ -1004,18 +1006,18 @@ impl Both {
                 if self.spec.renewed(&machine, &path, now) {
                     self.play.running.remove(&path);
                 }
-                self.play.tell(Event::Renewed { token });
+                self.play.dispatch(Event::Renewed { token });
             }
             7 if some_running.is_some() => {
                 let path = some_running.unwrap();
                 let token = self.play.running[&path].token;
                 self.spec.leaves.get_mut(&path).unwrap().is_sent = true;
-                self.play.tell(Event::Sending { token });
+                self.play.dispatch(Event::Sending { token });
             }
             8 | 9 => {
                 self.play.now = now.after(Duration::from_secs(u64::from(how % 16)));
                 self.spec.tick(&machine, self.play.now);
-                self.play.tell(Event::Tick);
+                self.play.dispatch(Event::Tick);
             }
             10 => {
                 // Both return to the last stored state.
@@ -1029,7 +1031,7 @@ impl Both {
                 self.play.running.clear();
                 self.play.checks.clear();
                 self.spec.recovered(&machine, now);
-                self.play.tell(Event::Recovered);
+                self.play.dispatch(Event::Recovered);
             }
             11 => {
                 let version = how % 3;
@@ -1037,7 +1039,7 @@ impl Both {
                 self.spec.go_on(&machine, now);
                 let version = version.to_string();
                 let object = object();
-                self.play.tell(Event::Changed(Seen { object, version }));
+                self.play.dispatch(Event::Changed(Seen { object, version }));
             }
             12 => {
                 let (token, index) = match self.play.checks.last() {
@@ -1048,8 +1050,8 @@ impl Both {
                     self.check(&machine, how % 3 == 0, now);
                 }
                 self.play.checks.clear();
-                let is_so = how % 3 == 0;
-                self.play.tell(Event::Checked { token, is_so });
+                let passed = how % 3 == 0;
+                self.play.dispatch(Event::Checked { token, passed });
             }
             13 | 14 => {
                 self.orders += usize::from(which != 7);
@@ -1081,7 +1083,7 @@ impl Both {
             _ => {
                 let (is_changed, is_cancelled) = (how % 2 == 0, how % 16 == 5);
                 self.spec.observed(&machine, is_changed, is_cancelled, now);
-                self.play.tell(Event::Observed {
+                self.play.dispatch(Event::Observed {
                     is_changed,
                     is_cancelled,
                 });
@@ -1092,12 +1094,12 @@ impl Both {
         }
     }
 
-    fn check(&mut self, machine: &Machine, is_so: bool, now: Timestamp) {
+    fn check(&mut self, machine: &Machine, passed: bool, now: Timestamp) {
         let index = self.spec.checking.take().unwrap();
         let PhaseKind::Stable(checks) = &machine.phase(&self.spec.phase).unwrap().kind else {
             panic!("only stable phases are checked");
         };
-        if !is_so {
+        if !passed {
             self.spec.checking = Some(index + 1).filter(|next| *next < checks.len());
         } else if self.spec.enter(machine, &checks[index].to, now) {
             self.spec.go_on(machine, now);
@@ -1200,7 +1202,7 @@ impl Both {
             if !is_last || spec.leaf(path).turn != Does::Runs {
                 continue;
             }
-            expected += &format!("enter {path} {entry}/{attempt} {}\n", told(cause));
+            expected += &format!("enter {path} {entry}/{attempt} {}\n", cause_text(cause));
         }
         (engine, expected)
     }
@@ -1247,7 +1249,7 @@ fn word(cause: &Cause) -> &'static str {
     }
 }
 
-fn told(cause: &str) -> String {
+fn cause_text(cause: &str) -> String {
     let cause = match cause {
         "entered" => Cause::Entered,
         "retry" => Cause::Retry,
@@ -1268,7 +1270,7 @@ fn told(cause: &str) -> String {
 }
 
 #[test]
-fn the_engine_does_as_the_specification_says() {
+fn the_engine_follows_the_specification() {
     std::thread::scope(|scope| {
         for half in [b'0', b'1'] {
             scope.spawn(move || compare(half));

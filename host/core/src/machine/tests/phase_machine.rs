@@ -42,7 +42,7 @@ fn reconcile(machine: Machine, mut answer: impl FnMut(&Entry) -> End) -> Play {
 }
 
 fn all_done(_: &Entry) -> End {
-    said(Outcome::Done)
+    ended_with(Outcome::Done)
 }
 
 fn prechecks() -> Node {
@@ -128,7 +128,7 @@ fn a_serial_composite_fails_when_one_of_its_components_does() {
         match entry.handler.names().next().unwrap().name {
             // In the original document, any error other than a network error is fatal.
             "存储迁移" => failed("failed to migrate storage", true),
-            _ => said(Outcome::Done),
+            _ => ended_with(Outcome::Done),
         }
     });
     assert!(play.node(MIGRATE).failed);
@@ -145,7 +145,7 @@ fn a_serial_composite_fails_when_one_of_its_components_does() {
 }
 
 #[test]
-fn a_handler_is_told_of_its_last_state() {
+fn a_handler_receives_its_last_state() {
     let children = ["容器迁移", "实例迁移", "存储迁移", "网络迁移"];
     let migrate = serial(MIGRATE, children.into_iter().map(leaf).collect());
     let mut entered = Vec::new();
@@ -157,16 +157,16 @@ fn a_handler_is_told_of_its_last_state() {
         match entry.handler.names().next().unwrap().name {
             "容器迁移" => {
                 assert!(!last.done);
-                said(Outcome::Done)
+                ended_with(Outcome::Done)
             }
-            "实例迁移" if last.start_time.is_none() => said(Outcome::Again(None)),
+            "实例迁移" if last.start_time.is_none() => ended_with(Outcome::Again(None)),
             "存储迁移" if last.failed => {
                 assert!(!last.fatal);
                 failed("failed to migrate storage", true)
             }
             // A network error is never fatal.
             "存储迁移" => failed("connection closed", false),
-            _ => said(Outcome::Done),
+            _ => ended_with(Outcome::Done),
         }
     });
     assert!(play.node(MIGRATE).failed);

@@ -169,7 +169,7 @@ fn a_signal_that_comes_early_is_kept() {
 }
 
 #[test]
-fn who_waits_for_an_object_is_told_of_each_version_once_whatever_is_declared() {
+fn a_waiting_leaf_sees_each_object_version_once_regardless_of_the_declaration() {
     let object = ObjectKey {
         group: String::new(),
         version: "v1".into(),
@@ -178,7 +178,7 @@ fn who_waits_for_an_object_is_told_of_each_version_once_whatever_is_declared() {
         name: "web".into(),
     };
     let wait = || {
-        said(Outcome::Wait(Wake {
+        ended_with(Outcome::Wait(Wake {
             objects: vec![object.clone()],
             ..Wake::default()
         }))
@@ -191,22 +191,22 @@ fn who_waits_for_an_object_is_told_of_each_version_once_whatever_is_declared() {
     };
     let mut play = Play::begun(at_work(serial("", vec![leaf("a")])));
     play.end("Work/a", wait());
-    let told = |play: &Play| -> Vec<Option<String>> {
+    let seen_versions = |play: &Play| -> Vec<Option<String>> {
         let objects = awaited(&play.machine, &play.state);
-        let told = objects.into_iter().map(|(_, seen)| seen.map(str::to_owned));
-        told.collect()
+        let versions = objects.into_iter().map(|(_, seen)| seen.map(str::to_owned));
+        versions.collect()
     };
-    assert_eq!(told(&play), [None]);
-    play.tell(changed("1"));
+    assert_eq!(seen_versions(&play), [None]);
+    play.dispatch(changed("1"));
     play.end("Work/a", wait());
-    assert_eq!(told(&play), [Some("1".to_owned())]);
+    assert_eq!(seen_versions(&play), [Some("1".to_owned())]);
     play.take_log();
-    play.tell(changed("1"));
+    play.dispatch(changed("1"));
     check(&mut play, expect![[""]]);
 
     // A new step was declared before the leaf, so the leaf runs later. The change that woke it is stored at once.
     play.machine = at_work(serial("", vec![leaf("before"), leaf("a")]));
-    play.tell(changed("2"));
+    play.dispatch(changed("2"));
     check(
         &mut play,
         expect![[r#"
@@ -215,12 +215,12 @@ fn who_waits_for_an_object_is_told_of_each_version_once_whatever_is_declared() {
         enter Work/before 1/1 Entered
     "#]],
     );
-    assert_eq!(told(&play), []);
+    assert_eq!(seen_versions(&play), []);
 
     play.done("Work/before");
     play.end("Work/a", wait());
     play.machine = at_work(serial("", vec![leaf("other")]));
-    assert_eq!(told(&play), [], "it is not declared any more");
+    assert_eq!(seen_versions(&play), [], "it is not declared any more");
 }
 
 #[test]
@@ -418,10 +418,10 @@ fn what_may_be_sent_but_once_is_stored_before_and_is_unknown_when_its_answer_is_
     "#]],
     );
     let stale = token;
-    play.tell(Event::Sending { token: stale });
+    play.dispatch(Event::Sending { token: stale });
     check(&mut play, expect![[""]]);
     let token = play.running["Work/once"].token;
-    play.tell(Event::Sending { token });
+    play.dispatch(Event::Sending { token });
     check(
         &mut play,
         expect![[r#"
@@ -470,7 +470,7 @@ fn an_object_in_a_phase_that_does_not_exist_is_left_alone() {
     let mut play = Play::new(at_work(leaf("")));
     play.state.phase = "Elsewhere".into();
     play.change();
-    play.tell(Event::Tick);
+    play.dispatch(Event::Tick);
     check(
         &mut play,
         expect![[r#"
@@ -520,7 +520,7 @@ fn an_entry_that_is_renewed_begins_again_with_the_same_number() {
     let mut play = Play::begun(at_work(leaf("a")));
     play.take_log();
     let token = play.running.remove("Work").unwrap().token;
-    play.tell(Event::Renewed { token });
+    play.dispatch(Event::Renewed { token });
     check(
         &mut play,
         expect![[r#"
@@ -528,6 +528,6 @@ fn an_entry_that_is_renewed_begins_again_with_the_same_number() {
     "#]],
     );
     // The new entry has its own token, so events of the dropped entry are ignored.
-    play.tell(Event::Renewed { token });
+    play.dispatch(Event::Renewed { token });
     check(&mut play, expect![[""]]);
 }

@@ -49,7 +49,7 @@ fn statuses_wait_for_the_end_in_the_order_of_the_phases() {
 }
 
 #[test]
-fn what_a_handler_says_when_it_fails_is_kept() {
+fn the_effects_of_a_failing_handler_are_kept() {
     for fatal in [false, true] {
         let mut stage = Stage::new(configurator(), &["a"], |_| {
             Ok(HandlerOutput {
@@ -66,7 +66,7 @@ fn what_a_handler_says_when_it_fails_is_kept() {
 }
 
 #[test]
-fn a_trap_says_nothing() {
+fn a_trap_has_no_effects() {
     let mut stage = Stage::new(configurator(), &["a"], |call| match call.handler.as_str() {
         "root" => Ok(HandlerOutput {
             events: vec![event("Seen")],

@@ -156,7 +156,7 @@ fn an_outage_of_any_length_consumes_no_attempt() {
 }
 
 #[test]
-fn a_run_rests_at_the_sink_that_is_away() {
+fn a_run_pauses_at_an_unavailable_sink() {
     let handler = |_: &Call| {
         Ok(asks([
             get("k"),
@@ -298,7 +298,7 @@ fn attempts_of_earlier_runs_count() {
 }
 
 #[test]
-fn a_wish_to_be_left_alone_takes_the_place_of_the_backoff() {
+fn retry_after_replaces_the_backoff() {
     let handler = |_: &Call| Ok(asks([put("value", "1")]));
     let mut stage = Stage::new(phases(&["root"]), &["a"], handler);
     let patience = |kind| Fault::new(kind, "later").with_retry_after(Some(Duration::from_secs(99)));
@@ -484,7 +484,7 @@ fn a_serial_phase_stops_at_the_first_failure_that_nothing_catches() {
 }
 
 #[test]
-fn results_that_nobody_asked_for_fail_the_run() {
+fn unrequested_results_fail_the_run() {
     let (mut run, _) = Run::start(start(configurator(), &["a"]), at(0));
     let step = run.on_results(Vec::new(), at(0));
     assert!(
@@ -499,14 +499,14 @@ fn a_failure_of_the_host_waits_as_long_as_the_server_asked() {
         let fault = Fault::new(kind, "later").with_retry_after(retry_after);
         plan::Failure::of_request("status", fault)
     };
-    let wish = Some(Duration::from_secs(99));
+    let requested = Some(Duration::from_secs(99));
     let mut table = String::new();
     for (kind, retry_after) in [
         (FaultKind::ResourceConflict, None),
-        (FaultKind::ResourceConflict, wish),
-        (FaultKind::ResourceMutation, wish),
-        (FaultKind::ApiServerUnavailable, wish),
-        (FaultKind::ResourcePermission, wish),
+        (FaultKind::ResourceConflict, requested),
+        (FaultKind::ResourceMutation, requested),
+        (FaultKind::ApiServerUnavailable, requested),
+        (FaultKind::ResourcePermission, requested),
     ] {
         let (mut before, _) = Run::start(start(configurator(), &["a"]), at(0));
         let (mut after, _) = Run::start(start(configurator(), &["a"]), at(0));

@@ -89,7 +89,7 @@ fn a_run_rests_until_an_object_is_ready_and_calls_no_handler_meanwhile() {
 }
 
 #[test]
-fn each_wait_begins_anew_when_something_has_become_ready() {
+fn each_wait_restarts_when_something_becomes_ready() {
     let requests = vec![
         apply("a"),
         after(apply("b"), &["a"]),

@@ -59,7 +59,7 @@ fn check(stage: &mut Stage<'_>, expected: Expect) {
 }
 
 #[test]
-fn it_sees_what_the_machine_tells_it() {
+fn a_leaf_receives_its_input_from_the_machine() {
     let mut stage = leaf(entry(), |_| Ok(HandlerOutput::default()));
     check(
         &mut stage,

@@ -2,8 +2,8 @@
 
 use anyhow::Result;
 use configurator_core::layers::Write;
-use configurator_tests::books::RecordingConfigStore;
 use configurator_tests::machine::definition;
+use configurator_tests::recording_config_store::RecordingConfigStore;
 use configurator_tests::world::{apply, until};
 use kube::api::{Api, DeleteParams, DynamicObject, ListParams};
 use serde_json::json;
@@ -12,14 +12,14 @@ use crate::fleet::Fleet;
 
 #[tokio::test(start_paused = true)]
 async fn every_transaction_of_the_bookkeeping_carries_a_fence() -> Result<()> {
-    let mut books = None;
+    let mut recorder = None;
     let mut fleet = Fleet::open(2).await?.with_config_store(|inner| {
         let before = RecordingConfigStore::before(inner);
         let store = before.store();
-        books = Some(before);
+        recorder = Some(before);
         store
     });
-    let books = books.unwrap();
+    let recorder = recorder.unwrap();
     fleet.join("a").await?;
     fleet.join("b").await?;
     fleet.shared_out().await?;
@@ -55,7 +55,7 @@ async fn every_transaction_of_the_bookkeeping_carries_a_fence() -> Result<()> {
     fleet.done().await?;
     let stored = |prefix: &str, number: usize| {
         let is_put = |(write, _): &(Write, usize)| matches!(write, Write::Put(key, _) if key.starts_with(prefix));
-        let keys: std::collections::BTreeSet<String> = books
+        let keys: std::collections::BTreeSet<String> = recorder
             .written()
             .iter()
             .filter(|written| is_put(written))
@@ -84,7 +84,7 @@ async fn every_transaction_of_the_bookkeeping_carries_a_fence() -> Result<()> {
     fleet.join("c").await?;
     fleet.shared_out().await?;
     fleet.gone("object-1").await?;
-    let left = async |prefix: &str| anyhow::Ok(books.kept(prefix).await?.len());
+    let left = async |prefix: &str| anyhow::Ok(recorder.kept(prefix).await?.len());
     until("what went is removed", async || {
         Ok(left("revisions/").await? == 4 && left("ledger/").await? == 4)
     })
@@ -99,7 +99,7 @@ async fn every_transaction_of_the_bookkeeping_carries_a_fence() -> Result<()> {
     })
     .await?;
     fleet.stop().await?;
-    let unfenced: Vec<Write> = books
+    let unfenced: Vec<Write> = recorder
         .written()
         .into_iter()
         .filter(|(_, fences)| *fences == 0)

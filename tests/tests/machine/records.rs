@@ -2,9 +2,9 @@
 
 use anyhow::Result;
 use configurator_host::resource::ClusterConfigurator;
-use configurator_tests::books::RecordingConfigStore;
 use configurator_tests::configurator::scripted;
 use configurator_tests::machine::definition;
+use configurator_tests::recording_config_store::RecordingConfigStore;
 use configurator_tests::world::{Place, Servers, World};
 use kube::Client;
 use kube::api::{Api, DeleteParams, Patch, PatchParams};
@@ -15,9 +15,9 @@ use super::things::*;
 /// Returns servers whose config store records the host's writes.
 async fn servers() -> Result<(Servers, RecordingConfigStore)> {
     let servers = Place::default().open().await?;
-    let books = RecordingConfigStore::before(servers.config.clone());
-    let config = books.store();
-    Ok((Servers { config, ..servers }, books))
+    let recorder = RecordingConfigStore::before(servers.config.clone());
+    let config = recorder.store();
+    Ok((Servers { config, ..servers }, recorder))
 }
 
 async fn start(servers: &Servers) -> Result<World> {
@@ -46,7 +46,7 @@ async fn label(world: &World, api_version: &str, kind: &str, handled: &str) -> R
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_object_that_matches_again_stays_in_the_ledger() -> Result<()> {
-    let (servers, books) = servers().await?;
+    let (servers, recorder) = servers().await?;
     let world = start(&servers).await?;
     let put = json!({"requests": [{"name": "put", "put": {"key": "made", "value": "{run}"}}]});
     let mut configurator = scripted(
@@ -72,13 +72,13 @@ async fn an_object_that_matches_again_stays_in_the_ledger() -> Result<()> {
         configurator_tests::world::until("the handler's key", || is_made(is_there)).await
     };
     until_made(true).await?;
-    books.hold_removals();
+    recorder.hold_removals();
     label(&world, "v1", "ConfigMap", "no").await?;
     until_made(false).await?;
     label(&world, "v1", "ConfigMap", "yes").await?;
     until_made(true).await?;
     world.settled(&["recorded"]).await?;
-    books.release_removals();
+    recorder.release_removals();
     // The removal executes before the host stops.
     world.stop().await?;
     let recorded = servers.config.scan("ledger/").await?;
@@ -117,7 +117,7 @@ fn once_then_waits(place: &str) -> Value {
 }
 
 async fn keeps_its_state(place: &str) -> Result<()> {
-    let (servers, books) = servers().await?;
+    let (servers, recorder) = servers().await?;
     let world = start(&servers).await?;
     world.apply(&definition("Thing")).await?;
     let things = Things { world };
@@ -129,13 +129,13 @@ async fn keeps_its_state(place: &str) -> Result<()> {
     things.world.settled(&["things"]).await?;
     things.drop_key("sent").await?;
     let client = things.world.client.clone();
-    books.hold_removals();
+    recorder.hold_removals();
     label(&things.world, "example.org/v1", "Thing", "no").await?;
     until_objects(&client, "things", 0).await?;
     label(&things.world, "example.org/v1", "Thing", "yes").await?;
     until_objects(&client, "things", 1).await?;
     things.world.settled(&["things"]).await?;
-    books.release_removals();
+    recorder.release_removals();
     things.world.stop().await?;
     let world = start(&servers).await?;
     let things = Things { world };
