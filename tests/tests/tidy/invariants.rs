@@ -50,26 +50,8 @@ fn the_host_reads_the_system_clock_in_its_clock_and_for_the_age_of_files() {
 
 #[test]
 fn the_core_has_no_io_clock_or_global_state() {
-    let impure = r"std::(fs|net|env|process|thread)\b|(SystemTime|Instant|Timestamp|Zoned)::now|async fn|\.await|static mut|thread_local!|Mutex|Atomic";
-    check(
-        "host/core/src",
-        impure,
-        expect![[r#"
-        host/core/src/canary.rs
-        host/core/src/machine/apply.rs
-        host/core/src/machine/state/node.rs
-        host/core/src/queue.rs
-        host/core/src/queue/batches.rs
-        host/core/src/queue/canary.rs
-        host/core/src/queue/members.rs
-        host/core/src/queue/objects.rs
-        host/core/src/queue/outcomes.rs
-        host/core/src/queue/requeue.rs
-        host/core/src/queue/reruns.rs
-        host/core/src/queue/servers.rs
-        host/core/src/queue/slot.rs
-        host/core/src/queue/timers.rs"#]],
-    );
+    let impure = r"std::(fs|net|env|process|thread)\b|(SystemTime|Instant|Timestamp|Zoned)::now|async fn|\.await\b|static mut|thread_local!|Mutex|Atomic";
+    check("host/core/src", impure, expect![""]);
 }
 
 #[test]
