@@ -245,7 +245,7 @@ impl<R> Queue<R> {
 
     /// Returns whether no object is running, queued or waiting for a retry. A resync may still be scheduled. A run counts as settled if only
     /// an external change can let it progress: it waits for members of its set without a deadline, or it [has polled objects without
-    /// progress](Self::reads_in_vain).
+    /// progress](Self::has_stalled_poll).
     #[must_use]
     pub fn is_settled(&self) -> bool {
         self.is_listed
