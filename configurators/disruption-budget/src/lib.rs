@@ -1,15 +1,8 @@
 //! Gives each Deployment a PodDisruptionBudget, so that the maintenance of Nodes evicts its Pods one at a time.
 
-use configurator_sdk::kubernetes::Resource;
+use configurator_sdk::kubernetes::POD_DISRUPTION_BUDGET;
 use configurator_sdk::{Handler, HandlerError, Input, Output, Request};
 use serde_json::{Value, json};
-
-const BUDGET: Resource = Resource::new(
-    "policy",
-    "v1",
-    "poddisruptionbudgets",
-    "PodDisruptionBudget",
-);
 
 fn root(input: &Input) -> Result<Output, HandlerError> {
     let deployment: Value = input.object()?;
@@ -35,7 +28,7 @@ fn root(input: &Input) -> Result<Output, HandlerError> {
         },
         "spec": {"maxUnavailable": 1, "selector": selector},
     });
-    let apply = BUDGET.apply((namespace, name), budget);
+    let apply = POD_DISRUPTION_BUDGET.apply((namespace, name), budget);
     Ok(Output::new().request(Request::new("budget", apply)))
 }
 

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use configurator_sdk::kubernetes::{DEPLOYMENT, POD, REPLICA_SET, Resource, STATEFUL_SET};
+use configurator_sdk::kubernetes::{
+    DEPLOYMENT, POD, POD_DISRUPTION_BUDGET, REPLICA_SET, Resource, STATEFUL_SET,
+};
 use configurator_sdk::{HandlerError, Input, Output};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -12,12 +14,6 @@ use crate::api::{
 };
 use crate::reconcile::{Reconcile, items, list, list_all, read};
 
-const BUDGET: Resource = Resource::new(
-    "policy",
-    "v1",
-    "poddisruptionbudgets",
-    "PodDisruptionBudget",
-);
 /// The kinds whose `replicas` determine the expected number of Pods.
 const SCALED: [Resource; 3] = [DEPLOYMENT, REPLICA_SET, STATEFUL_SET];
 /// The seconds after which an evicted Pod that still exists counts as healthy again.
@@ -70,7 +66,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
             return Ok(reads);
         }
     }
-    let mut reconcile = Reconcile::new(input, BUDGET, &metadata)?;
+    let mut reconcile = Reconcile::new(input, POD_DISRUPTION_BUDGET, &metadata)?;
     let pods: Vec<Pod> = items(input, POD)?;
     let mut status = Status {
         observed_generation: metadata.generation,

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use configurator_sdk::kubernetes::{POD, Resource, SERVICE};
+use configurator_sdk::kubernetes::{ENDPOINT_SLICE, ENDPOINTS, POD, Resource, SERVICE};
 use configurator_sdk::{HandlerError, Input, Output};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -10,8 +10,6 @@ use serde_json::{Value, json};
 use crate::api::{IntOrString, Labels, Object, Pod, hash};
 use crate::reconcile::{Reconcile, items, list, list_where, read};
 
-const ENDPOINTS: Resource = Resource::new("", "v1", "endpoints", "Endpoints");
-const SLICE: Resource = Resource::new("discovery.k8s.io", "v1", "endpointslices", "EndpointSlice");
 /// The maximum number of endpoints in one EndpointSlice.
 const SLICE_SIZE: usize = 100;
 
@@ -62,7 +60,11 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     ]);
     let reads = [
         list(POD, &metadata.namespace, &spec.selector.clone().into()),
-        list(SLICE, &metadata.namespace, &slice_labels.clone().into()),
+        list(
+            ENDPOINT_SLICE,
+            &metadata.namespace,
+            &slice_labels.clone().into(),
+        ),
         list_where(
             ENDPOINTS,
             &metadata.namespace,
@@ -111,8 +113,8 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     });
     publish(
         &mut reconcile,
-        SLICE,
-        items(input, SLICE)?,
+        ENDPOINT_SLICE,
+        items(input, ENDPOINT_SLICE)?,
         slices.collect(),
     )?;
     Ok(reconcile.finish())

@@ -2,15 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use configurator_sdk::kubernetes::{POD, Resource};
+use configurator_sdk::kubernetes::{POD, RESOURCE_QUOTA};
 use configurator_sdk::{HandlerError, Input, Output};
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 
 use crate::api::{Object, Pod, count};
 use crate::reconcile::{Reconcile, items, list_all, read};
-
-const QUOTA: Resource = Resource::new("", "v1", "resourcequotas", "ResourceQuota");
 
 #[derive(Clone, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
@@ -50,7 +48,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     let used = limited
         .map(|(name, number)| (name.to_owned(), number.to_string()))
         .collect();
-    let mut reconcile = Reconcile::new(input, QUOTA, &metadata)?;
+    let mut reconcile = Reconcile::new(input, RESOURCE_QUOTA, &metadata)?;
     reconcile.set_status(
         &status,
         &Status {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use configurator_sdk::kubernetes::{POD, REPLICA_SET, Resource};
+use configurator_sdk::kubernetes::{POD, REPLICA_SET, REPLICATION_CONTROLLER, Resource};
 use configurator_sdk::{HandlerError, Input, Output};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -16,9 +16,6 @@ pub const FAILURE: &str = "ReplicaFailure";
 const CREATIONS: &str = "creations";
 /// The wait after the API has refused a Pod.
 const RETRY: Duration = Duration::from_secs(5);
-
-const REPLICATION_CONTROLLER: Resource =
-    Resource::new("", "v1", "replicationcontrollers", "ReplicationController");
 
 pub type ReplicaSet = Object<Spec, Status>;
 

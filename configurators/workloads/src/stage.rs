@@ -2,7 +2,7 @@
 //!
 //! A player is a ClusterConfigurator with the module `stages`. The Stages of its kind own it, so it is deleted with the last of them.
 
-use configurator_sdk::kubernetes::Resource;
+use configurator_sdk::kubernetes::{CUSTOM_RESOURCE_DEFINITION, Resource};
 use configurator_sdk::{HandlerError, Input, Output, Request};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -11,12 +11,6 @@ use crate::api::{Object, hash};
 use crate::reconcile::{items, list_all, read};
 
 const STAGE: Resource = Resource::new("kwok.x-k8s.io", "v1alpha1", "stages", "Stage");
-const DEFINITION: Resource = Resource::new(
-    "apiextensions.k8s.io",
-    "v1",
-    "customresourcedefinitions",
-    "CustomResourceDefinition",
-);
 const CONFIGURATOR: Resource = Resource::new(
     "configurator.dev",
     "v1alpha1",
@@ -51,7 +45,13 @@ struct Names {
 }
 
 pub fn handle(input: &Input) -> Result<Output, HandlerError> {
-    if let Some(reads) = read(input, [list_all(STAGE, ""), list_all(DEFINITION, "")]) {
+    if let Some(reads) = read(
+        input,
+        [
+            list_all(STAGE, ""),
+            list_all(CUSTOM_RESOURCE_DEFINITION, ""),
+        ],
+    ) {
         return Ok(reads);
     }
     let Object::<Spec> { spec, .. } = input.object()?;
@@ -64,7 +64,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
     if owners.is_empty() {
         return Ok(Output::new());
     }
-    let definitions = items::<Object<Definition>>(input, DEFINITION)?
+    let definitions = items::<Object<Definition>>(input, CUSTOM_RESOURCE_DEFINITION)?
         .into_iter()
         .map(|definition| definition.spec);
     let plurals: Value = definitions

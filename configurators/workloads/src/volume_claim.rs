@@ -1,6 +1,6 @@
 //! Binds a PersistentVolumeClaim to an existing or a new volume.
 
-use configurator_sdk::kubernetes::Resource;
+use configurator_sdk::kubernetes::STORAGE_CLASS;
 use configurator_sdk::{HandlerError, Input, Output};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -8,8 +8,6 @@ use serde_json::{Value, json};
 use crate::api::{Metadata, Object, Selector};
 use crate::reconcile::{Reconcile, items, list_all, list_where, read};
 use crate::volume::{CLAIM, Capacity, VOLUME, Volume};
-
-const CLASS: Resource = Resource::new("storage.k8s.io", "v1", "storageclasses", "StorageClass");
 
 type Claim = Object<Spec, Status>;
 
@@ -50,11 +48,11 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
         "" => list_all(VOLUME, ""),
         name => list_where(VOLUME, "", "metadata.name", name),
     };
-    if let Some(reads) = read(input, [volumes, list_all(CLASS, "")]) {
+    if let Some(reads) = read(input, [volumes, list_all(STORAGE_CLASS, "")]) {
         return Ok(reads);
     }
     let (volumes, classes): (Vec<Volume>, Vec<Class>) =
-        (items(input, VOLUME)?, items(input, CLASS)?);
+        (items(input, VOLUME)?, items(input, STORAGE_CLASS)?);
     if claim.spec.storage_class_name.is_none() {
         let defaults = classes.iter().map(|class| &class.metadata);
         let defaults = defaults.filter(|class| {

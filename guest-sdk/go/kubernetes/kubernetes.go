@@ -13,22 +13,6 @@ import configurator "configurator.dev/sdk"
 // object.
 type Resource struct{ Group, Version, Plural, Kind string }
 
-// Resources that most clusters have.
-var (
-	Pod         = Resource{"", "v1", "pods", "Pod"}
-	Node        = Resource{"", "v1", "nodes", "Node"}
-	Namespace   = Resource{"", "v1", "namespaces", "Namespace"}
-	ConfigMap   = Resource{"", "v1", "configmaps", "ConfigMap"}
-	Secret      = Resource{"", "v1", "secrets", "Secret"}
-	Service     = Resource{"", "v1", "services", "Service"}
-	Deployment  = Resource{"apps", "v1", "deployments", "Deployment"}
-	ReplicaSet  = Resource{"apps", "v1", "replicasets", "ReplicaSet"}
-	StatefulSet = Resource{"apps", "v1", "statefulsets", "StatefulSet"}
-	DaemonSet   = Resource{"apps", "v1", "daemonsets", "DaemonSet"}
-	Job         = Resource{"batch", "v1", "jobs", "Job"}
-	CronJob     = Resource{"batch", "v1", "cronjobs", "CronJob"}
-)
-
 // Option overrides a default of an operation.
 type Option func(*configurator.KubernetesOperation)
 

@@ -27,30 +27,10 @@ use crate::{Json, ObjectKey, Precondition};
 #[doc(inline)]
 pub use crate::bindings::configurator::handler::requests::{PatchType, PropagationPolicy};
 
-/// `v1` Pods.
-pub const POD: Resource = Resource::new("", "v1", "pods", "Pod");
-/// `v1` Nodes, cluster-scoped.
-pub const NODE: Resource = Resource::new("", "v1", "nodes", "Node");
-/// `v1` Namespaces, cluster-scoped.
-pub const NAMESPACE: Resource = Resource::new("", "v1", "namespaces", "Namespace");
-/// `v1` ConfigMaps.
-pub const CONFIG_MAP: Resource = Resource::new("", "v1", "configmaps", "ConfigMap");
-/// `v1` Secrets.
-pub const SECRET: Resource = Resource::new("", "v1", "secrets", "Secret");
-/// `v1` Services.
-pub const SERVICE: Resource = Resource::new("", "v1", "services", "Service");
-/// `apps/v1` Deployments.
-pub const DEPLOYMENT: Resource = Resource::new("apps", "v1", "deployments", "Deployment");
-/// `apps/v1` ReplicaSets.
-pub const REPLICA_SET: Resource = Resource::new("apps", "v1", "replicasets", "ReplicaSet");
-/// `apps/v1` StatefulSets.
-pub const STATEFUL_SET: Resource = Resource::new("apps", "v1", "statefulsets", "StatefulSet");
-/// `apps/v1` DaemonSets.
-pub const DAEMON_SET: Resource = Resource::new("apps", "v1", "daemonsets", "DaemonSet");
-/// `batch/v1` Jobs.
-pub const JOB: Resource = Resource::new("batch", "v1", "jobs", "Job");
-/// `batch/v1` CronJobs.
-pub const CRON_JOB: Resource = Resource::new("batch", "v1", "cronjobs", "CronJob");
+#[rustfmt::skip]
+mod builtin;
+
+pub use self::builtin::*;
 
 /// A kind of object, and where the API serves it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

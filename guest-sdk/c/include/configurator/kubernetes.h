@@ -25,18 +25,76 @@ typedef struct cfgr_resource {
     const char *kind;
 } cfgr_resource;
 
-extern const cfgr_resource CFGR_POD;
-extern const cfgr_resource CFGR_NODE;
-extern const cfgr_resource CFGR_NAMESPACE;
+// Built-in kinds: begin. A test generates this list from the discovery of Kubernetes.
+
+extern const cfgr_resource CFGR_API_SERVICE;
+extern const cfgr_resource CFGR_BINDING;
+extern const cfgr_resource CFGR_CSI_DRIVER;
+extern const cfgr_resource CFGR_CSI_NODE;
+extern const cfgr_resource CFGR_CSI_STORAGE_CAPACITY;
+extern const cfgr_resource CFGR_CERTIFICATE_SIGNING_REQUEST;
+extern const cfgr_resource CFGR_CLUSTER_ROLE;
+extern const cfgr_resource CFGR_CLUSTER_ROLE_BINDING;
+extern const cfgr_resource CFGR_COMPONENT_STATUS;
 extern const cfgr_resource CFGR_CONFIG_MAP;
-extern const cfgr_resource CFGR_SECRET;
-extern const cfgr_resource CFGR_SERVICE;
-extern const cfgr_resource CFGR_DEPLOYMENT;
-extern const cfgr_resource CFGR_REPLICA_SET;
-extern const cfgr_resource CFGR_STATEFUL_SET;
-extern const cfgr_resource CFGR_DAEMON_SET;
-extern const cfgr_resource CFGR_JOB;
+extern const cfgr_resource CFGR_CONTROLLER_REVISION;
 extern const cfgr_resource CFGR_CRON_JOB;
+extern const cfgr_resource CFGR_CUSTOM_RESOURCE_DEFINITION;
+extern const cfgr_resource CFGR_DAEMON_SET;
+extern const cfgr_resource CFGR_DEPLOYMENT;
+extern const cfgr_resource CFGR_DEVICE_CLASS;
+extern const cfgr_resource CFGR_ENDPOINT_SLICE;
+extern const cfgr_resource CFGR_ENDPOINTS;
+extern const cfgr_resource CFGR_EVENT;
+extern const cfgr_resource CFGR_FLOW_SCHEMA;
+extern const cfgr_resource CFGR_HORIZONTAL_POD_AUTOSCALER;
+extern const cfgr_resource CFGR_IP_ADDRESS;
+extern const cfgr_resource CFGR_INGRESS;
+extern const cfgr_resource CFGR_INGRESS_CLASS;
+extern const cfgr_resource CFGR_JOB;
+extern const cfgr_resource CFGR_LEASE;
+extern const cfgr_resource CFGR_LIMIT_RANGE;
+extern const cfgr_resource CFGR_LOCAL_SUBJECT_ACCESS_REVIEW;
+extern const cfgr_resource CFGR_MUTATING_ADMISSION_POLICY;
+extern const cfgr_resource CFGR_MUTATING_ADMISSION_POLICY_BINDING;
+extern const cfgr_resource CFGR_MUTATING_WEBHOOK_CONFIGURATION;
+extern const cfgr_resource CFGR_NAMESPACE;
+extern const cfgr_resource CFGR_NETWORK_POLICY;
+extern const cfgr_resource CFGR_NODE;
+extern const cfgr_resource CFGR_PERSISTENT_VOLUME;
+extern const cfgr_resource CFGR_PERSISTENT_VOLUME_CLAIM;
+extern const cfgr_resource CFGR_POD;
+extern const cfgr_resource CFGR_POD_DISRUPTION_BUDGET;
+extern const cfgr_resource CFGR_POD_TEMPLATE;
+extern const cfgr_resource CFGR_PRIORITY_CLASS;
+extern const cfgr_resource CFGR_PRIORITY_LEVEL_CONFIGURATION;
+extern const cfgr_resource CFGR_REPLICA_SET;
+extern const cfgr_resource CFGR_REPLICATION_CONTROLLER;
+extern const cfgr_resource CFGR_RESOURCE_CLAIM;
+extern const cfgr_resource CFGR_RESOURCE_CLAIM_TEMPLATE;
+extern const cfgr_resource CFGR_RESOURCE_QUOTA;
+extern const cfgr_resource CFGR_RESOURCE_SLICE;
+extern const cfgr_resource CFGR_ROLE;
+extern const cfgr_resource CFGR_ROLE_BINDING;
+extern const cfgr_resource CFGR_RUNTIME_CLASS;
+extern const cfgr_resource CFGR_SECRET;
+extern const cfgr_resource CFGR_SELF_SUBJECT_ACCESS_REVIEW;
+extern const cfgr_resource CFGR_SELF_SUBJECT_REVIEW;
+extern const cfgr_resource CFGR_SELF_SUBJECT_RULES_REVIEW;
+extern const cfgr_resource CFGR_SERVICE;
+extern const cfgr_resource CFGR_SERVICE_ACCOUNT;
+extern const cfgr_resource CFGR_SERVICE_CIDR;
+extern const cfgr_resource CFGR_STATEFUL_SET;
+extern const cfgr_resource CFGR_STORAGE_CLASS;
+extern const cfgr_resource CFGR_SUBJECT_ACCESS_REVIEW;
+extern const cfgr_resource CFGR_TOKEN_REVIEW;
+extern const cfgr_resource CFGR_VALIDATING_ADMISSION_POLICY;
+extern const cfgr_resource CFGR_VALIDATING_ADMISSION_POLICY_BINDING;
+extern const cfgr_resource CFGR_VALIDATING_WEBHOOK_CONFIGURATION;
+extern const cfgr_resource CFGR_VOLUME_ATTACHMENT;
+extern const cfgr_resource CFGR_VOLUME_ATTRIBUTES_CLASS;
+
+// Built-in kinds: end.
 
 /* Returns the `apiVersion` of an object: `group/version`, or only the version in the core group. */
 const char *cfgr_api_version(cfgr_resource resource);

@@ -1,18 +1,11 @@
 //! The field references in the documentation are generated from the resource schemas.
 
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    clippy::indexing_slicing,
-    reason = "tests"
-)]
-
 use std::fmt::Write as _;
 
 use configurator_host::resource::definitions;
-use configurator_tests::guests::workspace;
 use serde_json::Value;
+
+use crate::check_generated;
 
 const BEGIN: &str = "<!-- fields: begin -->\n";
 const END: &str = "<!-- fields: end -->\n";
@@ -23,18 +16,8 @@ type Section = (&'static str, &'static str, &'static str);
 /// Checks a page against the schemas. With `UPDATE_EXPECT=1`, regenerates its reference.
 #[track_caller]
 fn check(page: &str, sections: &[Section]) {
-    let file = workspace().join("docs").join(page);
-    let text = std::fs::read_to_string(&file).unwrap();
-    let (before, rest) = text.split_once(BEGIN).unwrap();
-    let (is, after) = rest.split_once(END).unwrap();
-    let should: String = sections.iter().map(section).collect();
-    if is == should {
-        return;
-    }
-    if std::env::var_os("UPDATE_EXPECT").is_some() {
-        return std::fs::write(&file, [before, BEGIN, &should, END, after].concat()).unwrap();
-    }
-    panic!("docs/{page} says other fields than the schemas do: run this test with UPDATE_EXPECT=1");
+    let generated: String = sections.iter().map(section).collect();
+    check_generated(&format!("docs/{page}"), [BEGIN, END], &generated);
 }
 
 /// Returns the JSON pointer of an object in the schema.
