@@ -44,7 +44,7 @@ use std::process::ExitCode;
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use configurator_guest::compiler::compile;
 
-use self::configurators::{ConfiguratorArgs, control, events, get, rollback, status};
+use self::configurators::{ConfiguratorArgs, control, events, get, logs, rollback, status};
 use self::connection::NamespaceArgs;
 
 /// The file name under which kubectl finds the program as a plugin.
@@ -99,6 +99,8 @@ enum Command {
     Status(ConfiguratorArgs),
     /// List the Events of a Configurator and of the kind that it watches.
     Events(events::EventsArgs),
+    /// Print the log lines of a Configurator and its handlers, from the Pods of all hosts.
+    Logs(logs::LogsArgs),
     /// Retry the objects of a Configurator that failed permanently.
     Retry(ConfiguratorArgs),
     /// Stop a Configurator from starting runs.
@@ -215,6 +217,7 @@ pub fn main() -> ExitCode {
         Command::Get(args) => get::get(&args),
         Command::Status(args) => status::status(&args),
         Command::Events(args) => events::events(&args),
+        Command::Logs(args) => logs::logs(&args),
         Command::Retry(args) => control::retry(&args),
         Command::Suspend(args) => control::set_suspended(&args, true),
         Command::Resume(args) => control::set_suspended(&args, false),

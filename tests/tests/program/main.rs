@@ -22,6 +22,7 @@ mod offline;
 mod operating;
 mod place;
 mod plan;
+mod pod_logs;
 mod probes;
 mod refusals;
 mod rollback;

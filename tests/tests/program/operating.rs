@@ -14,7 +14,7 @@ use crate::kubectl::Cluster;
 use crate::place::Place;
 
 /// A ClusterConfigurator that reads the ConfigMap `source` for the Pod `web-1`. It fails until `source` exists.
-const READER: &str = r#"
+pub const READER: &str = r#"
 apiVersion: configurator.dev/v1alpha1
 kind: ClusterConfigurator
 metadata: {name: reader}

@@ -3,6 +3,7 @@
 pub mod control;
 pub mod events;
 pub mod get;
+pub mod logs;
 pub mod rollback;
 pub mod status;
 

@@ -1,0 +1,103 @@
+//! `configurator logs`. No test server has a kubelet, so a scripted API serves the logs.
+
+use std::sync::OnceLock;
+
+use anyhow::Result;
+use configurator_tests::endpoint;
+use configurator_tests::program::Program;
+use expect_test::{Expect, expect};
+use serde_json::{Value, json};
+
+use crate::operating::READER;
+use crate::place::Place;
+
+const FIRST: &str = r#"
+{"timestamp":"T1","level":"INFO","target":"guest","message":"two\nlines","configurator":"reader","run":"1","fields":""}
+{"timestamp":"T3","level":"INFO","target":"run","message":"ended","configurator":"reader","run":"1","object":"shop/a"}
+{"timestamp":"T4","level":"INFO","target":"run","message":"ended","configurator":"shop/reader"}
+"#;
+const SECOND: &str = r#"{"timestamp":"T2","level":"WARN","target":"run","message":"ended","configurator":"reader","run":"2","object":"shop/b"}"#;
+
+/// The log of a real host.
+static REAL: OnceLock<String> = OnceLock::new();
+
+/// Responds like an API in which the name of a namespace lists its Pods: `a-b` has the Pods `a` and `b`.
+fn respond(url: &str) -> Option<Vec<u8>> {
+    let (path, query) = url.split_once('?').unwrap_or((url, ""));
+    let (status, body) = match Vec::from_iter(path.split('/'))[..] {
+        [.., "clusterconfigurators", "reader"] => (
+            200,
+            serde_saphyr::from_str::<Value>(READER).unwrap().to_string(),
+        ),
+        [.., namespace, "pods"] => {
+            let pods = namespace.split('-').filter(|pod| *pod != "configurator");
+            let pods = Vec::from_iter(pods.map(|pod| json!({"metadata": {"name": pod}})));
+            (200, json!({"metadata": {}, "items": pods}).to_string())
+        }
+        [.., "a", "log"] => (200, FIRST.to_owned()),
+        [.., "b", "log"] => (200, SECOND.to_owned()),
+        [.., "echo", "log"] => (200, SECOND.replace("ended", query)),
+        [.., "text", "log"] => (200, "WARN a line of text".to_owned()),
+        [.., "real", "log"] => (200, REAL.get().unwrap().clone()),
+        _ => (
+            400,
+            json!({"status": "Failure", "code": 400, "message": "waiting to start"}).to_string(),
+        ),
+    };
+    let head = format!(
+        "HTTP/1.1 {status} -\r\nconnection: close\r\ncontent-length: {}",
+        body.len()
+    );
+    Some(format!("{head}\r\n\r\n{body}").into_bytes())
+}
+
+fn logs(place: &Place, arguments: &str) -> Result<Program> {
+    let kubeconfig = json!({
+        "current-context": "c",
+        "contexts": [{"name": "c", "context": {"cluster": "c"}}],
+        "clusters": [{"name": "c", "cluster": {"server": endpoint::plain(respond)}}],
+    });
+    place.write("kubeconfig", &kubeconfig.to_string())?;
+    Ok(place
+        .program("logs", "/reader --kubeconfig kubeconfig")
+        .args(arguments))
+}
+
+fn check(arguments: &str, expected: Expect) -> Result<()> {
+    let place = Place::new()?;
+    let output = logs(&place, arguments)?.output()?;
+    let printed = String::from_utf8([output.stdout, output.stderr].concat())?;
+    expected.assert_eq(&format!("{printed}{}\n", output.status));
+    Ok(())
+}
+
+#[test]
+fn the_lines_of_all_hosts_are_merged_filtered_and_escaped() -> Result<()> {
+    check("--host-namespace a-b", expect![[""]])?;
+    check("--host-namespace a-b --run 1", expect![[""]])?;
+    check("--host-namespace a-b --object shop/b --json", expect![[""]])?;
+    check("--host-namespace echo --follow --since 2m", expect![[""]])
+}
+
+#[test]
+fn missing_pods_and_unreadable_logs_are_reported() -> Result<()> {
+    check("", expect![[""]])?;
+    check("--host-namespace pending-b", expect![[""]])?;
+    check("--host-namespace text", expect![[""]])
+}
+
+#[test]
+fn the_log_of_a_real_host_is_understood() -> Result<()> {
+    let place = Place::new()?;
+    place.write("reader.yaml", READER)?;
+    let host = place.host("-f shop.yaml -f reader.yaml");
+    let host = host.env("CONFIGURATOR_LOG_FORMAT", "json").start()?;
+    host.until_printed("a run ended")?;
+    REAL.get_or_init(|| host.stdout());
+    let printed = logs(&place, "--host-namespace real --object shop/web-1")?.succeeds()?;
+    assert!(
+        printed.contains("real INFO configurator::run: a run ended"),
+        "{printed}"
+    );
+    Ok(())
+}
