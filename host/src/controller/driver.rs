@@ -145,8 +145,8 @@ impl Drive {
                     if let Pause::Members { .. } | Pause::Unready { .. } = pause
                         && let Some(failure) = self.publish_statuses().await
                     {
-                        step = Step::Finish(self.run.begin_again(failure));
-                        continue;
+                        let finish = self.run.begin_again(failure);
+                        return self.end(RunEnd::Finished(finish)).await;
                     }
                     let size = self.run.size_of_answers();
                     if let Some(kept) = self.answers.rest(size) {

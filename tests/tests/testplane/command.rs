@@ -1,8 +1,10 @@
 //! `configurator test`.
 
+use std::sync::atomic::{AtomicUsize, Ordering};
+
 use anyhow::Result;
-use configurator_tests::guests;
 use configurator_tests::world::read;
+use configurator_tests::{endpoint, guests};
 use expect_test::expect;
 
 use crate::program::{Folder, SUBJECT, check, shown};
@@ -72,6 +74,31 @@ fn each_verdict_has_its_mark_and_is_in_the_reports() {
         assert!(page.contains(part), "{part} is not in {page}");
     }
     assert!(!page.contains("<script") && !page.contains("src=") && !page.contains("href="));
+}
+
+#[test]
+fn until_failure_repeats_a_test_until_it_fails() {
+    static REQUESTS: AtomicUsize = AtomicUsize::new(0);
+    let url = endpoint::plain(|_| {
+        let passed = REQUESTS.fetch_add(1, Ordering::Relaxed) < 2;
+        let head = "HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: 16";
+        Some(format!("{head}\r\n\r\n{{\"passed\":{passed:5}}}").into_bytes())
+    });
+    let spec = format!(
+        "asks: {{expectations: {{timeoutSeconds: 1, allOf: [{{function: Ask, webhook: '{url}'}}]}}}}"
+    );
+    let folder = Folder::new().with_tests("IntegrationTest", &spec);
+    let program =
+        folder.test("suite.yaml --no-workloads --on embedded --record runs --until-failure");
+    let shown = shown(
+        program
+            .arg("--inner-host")
+            .arg(url.trim_start_matches("http://")),
+    );
+    assert!(
+        shown.ends_with("2 passed, 1 failed\nexit status: 1\n"),
+        "{shown}"
+    );
 }
 
 #[test]

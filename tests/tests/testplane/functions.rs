@@ -162,6 +162,19 @@ async fn functions_of_workloads_pass_only_when_their_controllers_have_run() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn pod_complete_passes_for_a_pod_that_has_succeeded() {
+    let manifest = r#"
+{$Pod, metadata: {name: p, annotations: {workloads.configurator.dev/behavior: succeed}},
+ spec: {restartPolicy: Never, containers: [{name: c, image: job}]}}
+"#;
+    let scene = Scene::integration().await.with_workloads().await;
+    let expected = expect![[r#"
+        true PodComplete: Pod p: the phase is "Succeeded"
+    "#]];
+    check(scene, manifest, "[{function: PodComplete}]", expected).await;
+}
+
+#[tokio::test(start_paused = true)]
 async fn the_values_of_a_secret_are_withheld() {
     let manifest = r#"
 {apiVersion: v1, kind: Secret, metadata: {name: s}, stringData: {key: hunter22}}

@@ -35,6 +35,12 @@ durationSeconds: 30
         .await;
     expect!["Progressing=False TargetReady=True WorkloadReady=True ExpectationsMet=True Complete=True Ready=True"].assert_eq(&conditions(&status));
     expect!["LoadTestStarted TargetApplied TargetReady WorkloadApplied LoadTestRunning ExpectationPassed LoadTestSucceeded"].assert_eq(&scene.events().await);
+    let events = scene.list("{apiVersion: v1, kind: Event}").await;
+    let mut messages = events.iter().map(|event| &event["message"]);
+    assert!(
+        messages.any(|message| message == "Pending → Initializing"),
+        "{events:#?}"
+    );
 }
 
 #[tokio::test(start_paused = true)]

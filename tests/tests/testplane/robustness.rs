@@ -259,7 +259,7 @@ fn a_webhook_that_hangs_or_answers_html_or_ten_megabytes_is_an_error() {
     );
     let host = url.trim_start_matches("http://");
     let program = folder
-        .test("suite.yaml --no-workloads --on embedded --record runs")
+        .test("suite.yaml --no-workloads --on embedded --record runs --json report.json")
         .arg("--inner-host")
         .arg(host);
     expect![[r#"
@@ -276,6 +276,7 @@ fn a_webhook_that_hangs_or_answers_html_or_ten_megabytes_is_an_error() {
         exit status: 3
     "#]]
     .assert_eq(&crate::program::shown(program).replace(host, "HOST"));
+    assert!(folder.read("report.json").contains("no answer within 10s"));
 }
 
 #[test]

@@ -1,13 +1,18 @@
 //! The steps, rounds and errors of an IntegrationTest.
 
 use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex};
 
 use configurator_core::fault::FaultKind;
 use configurator_host::objects::text;
+use configurator_host::testplane::INTEGRATION_TEST;
 use expect_test::expect;
+use http::{Request, Response};
+use kube::Client;
+use kube::client::Body;
 use serde_json::Value;
 
-use crate::scene::{Scene, check, conditions};
+use crate::scene::{Customize, Scene, check, conditions};
 
 #[tokio::test(start_paused = true)]
 async fn a_terminal_phase_sends_nothing_and_changes_nothing() {
@@ -524,6 +529,61 @@ steps: [{name: a, resource: {manifest: {apiVersion: v1, kind: ConfigMpa, metadat
         "#]],
     )
     .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_refused_deletion_fails_at_once() {
+    let spec = r#"
+steps:
+  - {name: a, resource: {manifest: {$Map, metadata: {name: a}}}}
+  - {name: wait, waitSeconds: 10}
+  - {name: b, resource: {action: Delete, manifest: {$Map, metadata: {name: a}}}}
+"#;
+    let scene = Scene::integration().await.start(spec).await;
+    scene.at(5).await;
+    scene.traffic().fault = Some((FaultKind::ResourceMutation, 0));
+    let status = scene.check(expect![[""]]).await;
+    assert_eq!(status["steps"][2]["finishedAt"], status["completionTime"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_event_follows_its_status_once_even_if_the_first_write_fails() {
+    let log = Arc::<Mutex<Vec<&str>>>::default();
+    let shared = log.clone();
+    let customize: Customize = Arc::new(move |builder, client| {
+        builder.client(refusing_first_start(client, shared.clone()))
+    });
+    let scene = Scene::customized(INTEGRATION_TEST, customize).await;
+    let scene = scene.start("steps: [{name: a, waitSeconds: 30}]").await;
+    assert_eq!(scene.end().await["verdict"], "Passed");
+    assert_eq!(*log.lock().unwrap(), ["refused", "status", "event"]);
+}
+
+/// Returns a client that refuses the first status with a start time. It logs that status, its repetition, and each Event of the start.
+fn refusing_first_start(client: Client, log: Arc<Mutex<Vec<&'static str>>>) -> Client {
+    let send = move |request: Request<Body>| {
+        let (client, log) = (client.clone(), log.clone());
+        async move {
+            let (parts, body) = request.into_parts();
+            let body = body.collect_bytes().await?;
+            let has = |path, word| {
+                parts.uri.path().contains(path) && String::from_utf8_lossy(&body).contains(word)
+            };
+            if has("/events", "IntegrationTestStarted") {
+                log.lock().unwrap().push("event");
+            } else if has("/t/status", "startTime") {
+                let mut log = log.lock().unwrap();
+                if !log.contains(&"refused") {
+                    log.push("refused");
+                    return Ok(Response::builder().status(500).body(Body::empty()).unwrap());
+                } else if !log.contains(&"status") {
+                    log.push("status");
+                }
+            }
+            client.send(Request::from_parts(parts, body.into())).await
+        }
+    };
+    Client::new(tower::service_fn(send), "default")
 }
 
 #[tokio::test(start_paused = true)]

@@ -13,13 +13,14 @@ use super::Drive;
 use crate::events::{CONFIGURE, HostEvent, Subject};
 
 impl Drive {
-    /// Publishes the handlers' Events and statuses. If a status cannot be written, an otherwise successful run restarts.
+    /// Publishes the handlers' statuses, and then their Events. If a status cannot be written, an otherwise successful run restarts. Its
+    /// Events are then dropped, because the next attempt returns them again.
     pub(super) async fn settle(&mut self, finish: Finish) -> Finish {
-        self.publish_events();
-        match (self.publish_statuses().await, finish) {
-            (Some(failure), Finish::Succeeded) => self.run.begin_again(failure),
-            (_, finish) => finish,
+        if let (Some(failure), Finish::Succeeded) = (self.publish_statuses().await, &finish) {
+            return self.run.begin_again(failure);
         }
+        self.publish_events();
+        finish
     }
 
     pub(super) fn publish_events(&mut self) {
