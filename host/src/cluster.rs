@@ -6,6 +6,7 @@
 //! safe to repeat.
 
 mod batching;
+mod socket;
 
 use std::pin::Pin;
 use std::sync::atomic::{AtomicUsize, Ordering};

@@ -12,9 +12,10 @@ use http::Uri;
 use hyper_util::client::legacy::connect::{Connected, Connection, HttpConnector};
 use hyper_util::rt::TokioIo;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
-use tokio::net::TcpStream;
 use tokio::time::{Sleep, sleep};
 use tower::{BoxError, Service};
+
+use super::socket::{Deregister, Socket};
 
 /// The pause after a small batch. It delays the events that arrive meanwhile.
 const PAUSE: Duration = Duration::from_millis(20);
@@ -38,7 +39,7 @@ pub(super) struct Connector {
 }
 
 impl Service<Uri> for Connector {
-    type Response = TokioIo<Stream<TcpStream>>;
+    type Response = TokioIo<Stream<Socket>>;
     type Error = BoxError;
     type Future = BoxFuture<'static, Result<Self::Response, BoxError>>;
 
@@ -49,7 +50,7 @@ impl Service<Uri> for Connector {
     fn call(&mut self, uri: Uri) -> Self::Future {
         let (connecting, reads) = (self.tcp.call(uri), self.reads);
         Box::pin(async move {
-            let socket = connecting.await?.into_inner();
+            let socket = Socket::Registered(connecting.await?.into_inner());
             Ok(TokioIo::new(Stream::new(socket, reads)))
         })
     }
@@ -75,7 +76,7 @@ impl<S> Stream<S> {
     }
 }
 
-impl<S: AsyncRead + Unpin> AsyncRead for Stream<S> {
+impl<S: AsyncRead + Deregister + Unpin> AsyncRead for Stream<S> {
     fn poll_read(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
@@ -91,6 +92,7 @@ impl<S: AsyncRead + Unpin> AsyncRead for Stream<S> {
             self.batch = self.batch.saturating_add(room - buffer.remaining());
             let is_empty = buffer.remaining() > 0;
             if is_empty && std::mem::take(&mut self.batch) < LARGE_BATCH {
+                self.socket.deregister()?;
                 self.pause = Some(Box::pin(sleep(PAUSE)));
             }
         }
@@ -128,19 +130,25 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for Stream<S> {
     }
 }
 
-impl Connection for Stream<TcpStream> {
+impl Connection for Stream<Socket> {
     fn connected(&self) -> Connected {
-        self.socket.connected()
+        Connected::new()
     }
 }
 
 #[cfg(test)]
 mod tests {
     use expect_test::{Expect, expect};
-    use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, duplex};
+    use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, DuplexStream, duplex};
     use tokio::time::Instant;
 
     use super::*;
+
+    impl Deregister for DuplexStream {
+        fn deregister(&mut self) -> io::Result<()> {
+            Ok(())
+        }
+    }
 
     /// Sends packets of this size after these waits in milliseconds, and lists the reads in virtual time.
     async fn check(reads: Reads, size: usize, waits: &'static [u64], expected: Expect) {
