@@ -9,7 +9,7 @@ use kube::api::{
     Api, ApiResource, DynamicObject, GetParams, ListMeta, ListParams, Patch, PatchParams,
 };
 use kube::core::{GroupVersionKind, Request, Status};
-use kube::discovery::{self, Scope};
+use kube::discovery::{self, ApiCapabilities, Scope};
 use kube::{Client, ResourceExt};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -78,6 +78,22 @@ pub async fn api(
             Api::namespaced_with(client.clone(), namespace, &resource)
         }
     })
+}
+
+/// Finds a kind in the preferred version of its group, or else in the most stable version that has it. Returns `None` if no version has it.
+///
+/// # Errors
+/// Fails if the API has no such group, or is unreachable.
+pub async fn preferred_kind(
+    client: &Client,
+    group: &str,
+    kind: &str,
+) -> Result<Option<(ApiResource, ApiCapabilities)>, kube::Error> {
+    let group = discovery::group(client, group).await?;
+    Ok(group.recommended_kind(kind).or_else(|| {
+        let mut all = group.resources_by_stability().into_iter();
+        all.find(|(resource, _)| resource.kind == kind)
+    }))
 }
 
 /// Returns whether the error means that the API has no such group, version or kind.

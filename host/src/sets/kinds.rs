@@ -145,10 +145,7 @@ impl ServedKinds {
                 let kind = GroupVersionKind::gvk(group, version, kind);
                 Some(discovery::pinned_kind(&self.client, &kind).await?)
             }
-            None => {
-                let found = discovery::group(&self.client, group).await?;
-                found.recommended_kind(kind)
-            }
+            None => objects::preferred_kind(&self.client, group, kind).await?,
         };
         Ok(found.map(|(resource, capabilities)| served(&resource, &capabilities)))
     }
@@ -165,5 +162,34 @@ fn served(resource: &ApiResource, capabilities: &ApiCapabilities) -> ServedKind 
         kind: resource.kind.clone(),
         plural: resource.plural.clone(),
         is_namespaced: capabilities.scope == Scope::Namespaced,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use http::{Request, Response};
+    use kube::client::Body;
+
+    use super::*;
+
+    async fn find_with(status: u16) -> Result<Option<ServedKind>, Fault> {
+        let serve = move |_: Request<Body>| async move {
+            Response::builder().status(status).body(Body::empty())
+        };
+        let kinds = ServedKinds::new(Client::new(tower::service_fn(serve), "default"));
+        let name = KindName {
+            group: "example.org".to_owned(),
+            kind: "Widget".to_owned(),
+            version: Some("v1".to_owned()),
+        };
+        kinds.find(&name).await
+    }
+
+    #[tokio::test]
+    async fn a_failed_discovery_does_not_count_as_a_missing_kind() {
+        assert_eq!(find_with(404).await.unwrap(), None);
+        for status in [403, 500, 503] {
+            assert_eq!(find_with(status).await.unwrap_err().status, Some(status));
+        }
     }
 }

@@ -103,3 +103,37 @@ on_both!(
         scene.world.stop().await
     }
 );
+
+on_both!(
+    /// Row 43: the group prefers `v1`, but serves the member's kind only in `v1alpha1`.
+    a_member_outside_the_preferred_version_is_pruned,
+    async |scene: Scene| {
+        let group = "versions.example";
+        let schema = json!({"type": "object", "x-kubernetes-preserve-unknown-fields": true});
+        for (kind, plural, version) in [("Tool", "tools", "v1"), ("Part", "parts", "v1alpha1")] {
+            let definition = json!({
+                "apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
+                "metadata": {"name": format!("{plural}.{group}")},
+                "spec": {
+                    "group": group, "scope": "Namespaced", "names": {"kind": kind, "plural": plural},
+                    "versions": [{"name": version, "served": true, "storage": true, "schema": {"openAPIV3Schema": schema}}],
+                },
+            });
+            scene.world.apply(&definition).await?;
+        }
+        scene.configure(|object| grant(object, group, &["get", "apply", "delete", "watch"])).await?;
+        let version = format!("{group}/v1alpha1");
+        let part = json!({"name": "part", "object": {"apiVersion": version, "kind": "Part", "metadata": {"name": "part"}}});
+        scene.ready(json!([part, entry("a", "1")])).await?;
+        scene.owner("web", json!([entry("a", "1")])).await?;
+        // A real garbage collector takes up to 30 seconds to discover a new kind and complete the deletion.
+        scene
+            .world
+            .until("the Part is deleted", || async {
+                let found = scene.object(&version, "Part", "part").await?;
+                Ok(found.is_none_or(|found| found["metadata"].get("deletionTimestamp").is_some()))
+            })
+            .await?;
+        scene.world.stop().await
+    }
+);

@@ -10,7 +10,6 @@ use configurator_host::sinks::configstore::{ConfigStore as _, is_host_key};
 use configurator_host::sinks::secretstore::is_host_secret;
 use k8s_openapi::api::events::v1::Event;
 use kube::api::{Api, ApiResource, ListParams};
-use kube::discovery;
 use serde_json::Value;
 
 use super::{Failed, World};
@@ -160,8 +159,8 @@ impl World<'_> {
         if member.store != StoreSpec::Kubernetes {
             return Ok(None);
         }
-        let group = discovery::group(&self.client, &member.group).await?;
-        let Some((resource, _)) = group.recommended_kind(&member.kind) else {
+        let kind = objects::preferred_kind(&self.client, &member.group, &member.kind);
+        let Some((resource, _)) = kind.await? else {
             return Ok(None);
         };
         let api = objects::of(self.client.clone(), &resource, &member.namespace);
