@@ -239,11 +239,48 @@ pub fn is_uid_mismatch(status: &kube::core::Status) -> bool {
     }
 }
 
+/// Returns whether a server has refused a change to an immutable field. Kubernetes has no status reason for this, so the message decides.
+pub(crate) fn is_immutable(fault: &Fault) -> bool {
+    /// The messages of built-in kinds that lack the word "immutable".
+    const PHRASES: [&str; 4] = [
+        "updates to statefulset spec",
+        "pod updates may not change",
+        "cannot change roleRef",
+        "may not change once set",
+    ];
+    // The name of the object comes first, and may contain any word.
+    let message = &*fault.message;
+    let causes = message
+        .split_once(" is invalid: ")
+        .map_or(message, |(_, causes)| causes);
+    let mut words = causes.split([' ', '.', ',', ';', ':', ']']);
+    fault.status == Some(422)
+        && (words.any(|word| word == "immutable")
+            || PHRASES.iter().any(|phrase| causes.contains(phrase)))
+}
+
 #[cfg(test)]
 mod tests {
     use expect_test::expect;
 
     use super::*;
+
+    #[test]
+    fn a_name_or_a_value_does_not_make_a_field_immutable() {
+        for (cause, expected) in [
+            ("spec.selector: Invalid value: {}: field is immutable", true),
+            ("roleRef: Invalid value: {}: cannot change roleRef", true),
+            (r#"spec.type: Unsupported value: "immutable""#, false),
+        ] {
+            let message =
+                format!(r#"apply widgets immutable: Widget "immutable" is invalid: {cause}"#);
+            let fault = Fault {
+                status: Some(422),
+                ..Fault::new(FaultKind::ResourceMutation, message)
+            };
+            assert_eq!(is_immutable(&fault), expected, "{cause}");
+        }
+    }
 
     #[test]
     fn every_status_has_a_kind() {

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt::{self, Write as _};
 
 use serde::de::{DeserializeSeed, Deserializer, Error as _, MapAccess, SeqAccess, Visitor};
+use serde_json::map::Entry;
 use serde_json::{Map, Number, Value};
 
 /// The maximum total size in bytes of the paths that [`parse`] returns. The first path is returned even if it is longer.
@@ -135,8 +136,12 @@ impl<'de> Visitor<'de> for Reader<'_> {
                 self.path.push('.');
             }
             self.path.push_str(&name);
-            let before = map.remove(&name);
-            let is_repeated = before.is_some() && !inherited.remove(&name);
+            let mut entry = map.entry(name);
+            let before = match &mut entry {
+                Entry::Occupied(earlier) => Some(earlier.get_mut().take()),
+                Entry::Vacant(_) => None,
+            };
+            let is_repeated = before.is_some() && !inherited.remove(entry.key());
             let is_ignored = self.is_ignored || !(self.field)(self.path, is_repeated);
             let value = fields
                 .next_value_seed(Reader {
@@ -147,7 +152,7 @@ impl<'de> Visitor<'de> for Reader<'_> {
                 })
                 .map_err(A::Error::custom)?;
             self.path.truncate(length);
-            map.insert(name, value);
+            *entry.or_insert(Value::Null) = value;
         }
         Ok(Value::Object(map))
     }

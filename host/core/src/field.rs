@@ -1,5 +1,8 @@
 //! Looks up fields of JSON values by path.
 
+use std::borrow::Cow;
+
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 /// Returns the field at a path such as `/metadata/name` or `/items/0`, or `None` if it is missing.
@@ -7,7 +10,8 @@ use serde_json::Value;
 /// This works like [`Value::pointer`] without escapes, so a name cannot contain `/`. It does not allocate.
 #[must_use]
 pub fn at<'v>(value: &'v Value, path: &str) -> Option<&'v Value> {
-    let mut names = path.split('/').skip(1);
+    // For short names, the search for a set of characters is faster than the search for one.
+    let mut names = path.split(['/']).skip(1);
     names.try_fold(value, |value, name| match value {
         Value::Array(items) => items.get(name.parse::<usize>().ok()?),
         value => value.get(name),
@@ -18,6 +22,16 @@ pub fn at<'v>(value: &'v Value, path: &str) -> Option<&'v Value> {
 #[must_use]
 pub fn text<'v>(value: &'v Value, path: &str) -> &'v str {
     at(value, path).and_then(Value::as_str).unwrap_or_default()
+}
+
+/// The name of a field. It borrows from the JSON text unless it contains escapes.
+#[derive(Serialize, Deserialize, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Name<'a>(#[serde(borrow)] pub(crate) Cow<'a, str>);
+
+impl<'a> From<&'a str> for Name<'a> {
+    fn from(name: &'a str) -> Self {
+        Self(name.into())
+    }
 }
 
 #[cfg(test)]

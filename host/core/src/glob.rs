@@ -7,8 +7,11 @@ pub fn matches(pattern: &str, text: &str) -> bool {
     if text.is_empty() {
         return pattern.bytes().all(|byte| byte == b'*');
     }
+    if pattern == text || pattern == "*" {
+        return true;
+    }
     let Some((head, rest)) = pattern.split_once('*') else {
-        return pattern == text;
+        return false;
     };
     let Some(mut remaining) = text.strip_prefix(head) else {
         return false;

@@ -181,6 +181,12 @@ impl Node {
 
     /// The field that is declared under this name.
     pub(crate) fn property(&self, name: &str) -> Option<&Arc<Node>> {
+        // Most names differ in length, so a scan of a short list compares fewer bytes than a binary search.
+        const SHORT: usize = 32;
+        if self.properties.len() <= SHORT {
+            let mut properties = self.properties.iter();
+            return properties.find_map(|(own, node)| (**own == *name).then_some(node));
+        }
         let at = self
             .properties
             .binary_search_by(|(n, _)| n.as_ref().cmp(name))

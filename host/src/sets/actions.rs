@@ -94,6 +94,8 @@ pub(super) struct Entry {
 pub(super) enum Done {
     /// The member as it was read, or `None` if it does not exist.
     Seen(Option<Box<Value>>, ReadFor),
+    /// The response to a creation. It is parsed after the next requests are sent, while the server works on them.
+    Created(Document),
     /// A drifted member was repaired. If another manager owned its fields, the string holds the server's conflict message.
     Repaired(Box<Value>, Option<String>),
     /// The API does not serve the kind.
@@ -345,8 +347,8 @@ impl MemberActions<'_> {
     ) -> Result<Done, Fault> {
         let operation = self.apply(at, entry, Target::Absent, entry.forces());
         start.await;
-        match self.send(at.0, &operation?).await {
-            Ok(Some(object)) => Ok(Done::Seen(Some(Box::new(object)), ReadFor::Write)),
+        match self.object(at.0, &operation?).await {
+            Ok(Some(object)) => Ok(Done::Created(object)),
             Err(fault) if fault.kind != FaultKind::ResourceConflict => Err(fault),
             // A conflict means that the object exists, even if the server reports a field manager conflict.
             Ok(None) | Err(_) => Box::pin(self.look(at)).await,
@@ -422,9 +424,7 @@ impl MemberActions<'_> {
         operation: &AuthorizedOperation,
     ) -> Result<Option<Value>, Fault> {
         let object = self.object(name, operation).await?;
-        let object = object.and_then(|object| without_managed_fields(object.as_str()).ok());
-        // A server may respond to a deletion with a `Status` instead of the object.
-        Ok(object.filter(|object| !text(object, "/metadata/uid").is_empty()))
+        Ok(object.as_ref().and_then(object_in))
     }
 
     async fn object(
@@ -482,6 +482,12 @@ impl Entry {
         self.declared()
             .is_some_and(|entry| entry.on_conflict == OnConflict::Force)
     }
+}
+
+/// Parses the object in a response, without `managedFields`. Returns `None` for anything else, such as the `Status` of a deletion.
+pub(super) fn object_in(response: &Document) -> Option<Value> {
+    let object = without_managed_fields(response.as_str()).ok();
+    object.filter(|object| !text(object, "/metadata/uid").is_empty())
 }
 
 /// Returns whether a server rejected an apply because other managers own its fields.

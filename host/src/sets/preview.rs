@@ -78,7 +78,12 @@ impl SetRun<'_> {
             }
             _ => self.actions().perform(prepared, async {}).await?,
         };
-        if let Done::Seen(Some(object), ReadFor::Write) = &done
+        let written = match &done {
+            Done::Created(response) => Some(&response.to_value()),
+            Done::Seen(object, ReadFor::Write) => object.as_deref(),
+            _ => None,
+        };
+        if let Some(object) = written
             && text(object, "/kind") == "CustomResourceDefinition"
         {
             self.sets.kinds.assume(object);

@@ -300,9 +300,15 @@ impl<'a> SetRun<'a> {
     ) -> Result<Wanted, Fault> {
         let set = &request.set;
         let mut served: HashMap<(String, String), Option<ServedKind>> = HashMap::new();
-        let mut kinds = Vec::with_capacity(set.entries.len());
+        let mut kinds: Vec<Option<ServedKind>> = Vec::with_capacity(set.entries.len());
+        let mut previous = None;
         for entry in &set.entries {
             let name = KindName::of(entry);
+            if name == previous {
+                kinds.push(kinds.last().cloned().flatten());
+                continue;
+            }
+            previous.clone_from(&name);
             let kind = match &name {
                 Some(name) => self.sets.kinds.find(name).await?,
                 None => None,

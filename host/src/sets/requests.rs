@@ -203,16 +203,10 @@ impl<'a> MemberRequests<'a> {
 }
 
 fn request(verb: KubernetesVerb, key: &MemberKey, kind: &ServedKind) -> KubernetesRequest {
-    let (namespace, name) = match key {
-        MemberKey::Kubernetes {
-            namespace, name, ..
-        } => (namespace.as_str(), name.as_str()),
-        MemberKey::Config { .. } | MemberKey::Secret { .. } => ("", ""),
-    };
     KubernetesRequest {
         kind: kind.kind.clone(),
-        namespace: namespace.to_owned(),
-        name: name.to_owned(),
+        namespace: key.namespace().to_owned(),
+        name: key.name().to_owned(),
         ..KubernetesRequest::new(verb, &kind.group, &kind.version, &kind.plural)
     }
 }

@@ -1,5 +1,6 @@
 //! Checks that the Configurator may do everything that a set needs, before anything is written.
 
+use std::borrow::Cow;
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fmt::Write as _;
@@ -51,8 +52,8 @@ pub(super) fn check(run: &Run, wanted: &Wanted) -> Result<(), Fault> {
     let defined = LazyCell::new(|| DefinedKinds::of(wanted));
     for (entry, key, served) in wanted.members() {
         let kind = match served {
-            Some(kind) => Some(kind.clone()),
-            None => KindName::of(entry).and_then(|name| defined.find(&name)),
+            Some(kind) => Some(Cow::Borrowed(kind)),
+            None => KindName::of(entry).and_then(|name| defined.find(&name).map(Cow::Owned)),
         };
         let asked = match &kind {
             Some(kind) => {
@@ -80,7 +81,7 @@ pub(super) fn check(run: &Run, wanted: &Wanted) -> Result<(), Fault> {
                 (Some(kind), _) => Subject::Kind {
                     group: kind.group.clone(),
                     plural: kind.plural.clone(),
-                    namespace: namespace_of(key),
+                    namespace: key.namespace().to_owned(),
                 },
                 (None, MemberKey::Config { key, .. }) => Subject::Key {
                     key: key.clone(),
@@ -147,19 +148,12 @@ impl DefinedKinds {
     }
 }
 
-fn namespace_of(key: &MemberKey) -> String {
-    match key {
-        MemberKey::Kubernetes { namespace, .. } => namespace.clone(),
-        MemberKey::Config { .. } | MemberKey::Secret { .. } => String::new(),
-    }
-}
-
 fn object_key(key: &MemberKey, kind: &ServedKind) -> ObjectKey {
     ObjectKey {
         group: kind.group.clone(),
         version: kind.version.clone(),
         plural: kind.plural.clone(),
-        namespace: namespace_of(key),
+        namespace: key.namespace().to_owned(),
         name: key.name().to_owned(),
     }
 }

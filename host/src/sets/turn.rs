@@ -18,10 +18,10 @@ use configurator_core::retry::{self, Decision};
 use configurator_core::time::Timestamp;
 use serde_json::Value;
 
-use super::actions::{Done, FIELDS_OF_OTHERS, Prepared};
+use super::actions::{Done, FIELDS_OF_OTHERS, Prepared, object_in};
 use super::kinds::KindName;
 use super::live::{LiveSet, Wanted};
-use super::reconcile::{SetRun, generation_of};
+use super::reconcile::{SetRun, generation_of, invalid};
 use super::registry::{Inbox, WatchedKind};
 use super::rest::{PlannedState, Rest, at_rest, counts};
 use super::seen::ReadFor;
@@ -29,12 +29,15 @@ use super::status;
 use super::window::{Starts, Window};
 use crate::clock::until;
 use crate::events::HostEvent;
+use crate::kubernetes_faults::is_immutable;
 use crate::metrics::{MemberCounts, SetCounts};
 use crate::resource::object_set::ObjectSetStatus;
-use crate::seal::random;
 
 /// The interval at which a long attempt publishes the status of its set.
 const PROGRESS: Duration = Duration::from_secs(5);
+
+/// The number of random bytes in a nonce.
+const NONCE_SIZE: usize = 12;
 
 /// The next actions for a set.
 pub(super) struct Planned<'a> {
@@ -100,19 +103,8 @@ impl SetRun<'_> {
                 .into_iter()
                 .partition(Action::is_inventory_write);
             let has_records = !records.is_empty();
-            let mut is_new = false;
-            for record in records {
-                is_new |= matches!(&record, Action::Record(key, _)
-                    if set.members.get(key).is_none_or(|known| known.member.is_none()));
-                let nonce = match is_new {
-                    true => URL_SAFE_NO_PAD.encode(random::<12>()?),
-                    false => String::new(),
-                };
-                set.members.record(record, || nonce);
-            }
+            has_new_members |= record_all(set, records)?;
             is_dirty |= has_records;
-            set.is_watched &= !has_records;
-            has_new_members |= is_new;
             if has_records {
                 continue;
             }
@@ -157,6 +149,10 @@ impl SetRun<'_> {
             loop {
                 tokio::select! {
                     (outcomes, is_plan_due) = window.next() => {
+                        if self.yields && window.has_just_started() {
+                            // Let the new requests reach the server first.
+                            tokio::task::yield_now().await;
+                        }
                         for outcome in outcomes {
                             let (key, done) = outcome?;
                             self.on_done(set, &key, done);
@@ -234,6 +230,13 @@ impl SetRun<'_> {
                 set.observe(key, object.as_deref(), read_for, now);
                 None
             }
+            Done::Created(response) => {
+                match object_in(&response) {
+                    Some(object) => drop(set.observe(key, Some(&object), ReadFor::Write, now)),
+                    None => set.doubt(key),
+                }
+                None
+            }
             Done::Repaired(object, message) => {
                 set.observe(key, Some(&object), ReadFor::Write, now);
                 let is_fight = set.corrected(key, now);
@@ -263,7 +266,7 @@ impl SetRun<'_> {
         now: Timestamp,
     ) -> Rejection {
         let tries = set.tries.entry(key.clone()).or_default();
-        let is_immutable = fault.status == Some(422) && fault.message.contains("immutable");
+        let is_immutable = is_immutable(&fault);
         // Waiting does not resolve a conflict with another field manager.
         let is_conflict = fault.kind == FaultKind::ResourceConflict;
         let mut failure = Failure::of_request(key.to_string(), fault);
@@ -367,8 +370,11 @@ impl SetRun<'_> {
         }
         let wanted = set.wanted.as_ref();
         let members = wanted.into_iter().flat_map(Wanted::members);
+        let mut members = Vec::from_iter(members.filter_map(|(_, key, kind)| Some((kind?, key))));
+        members.dedup_by_key(|(kind, key)| (*kind, key.namespace()));
         let mut watched: BTreeSet<WatchedKind> = members
-            .filter_map(|(_, key, kind)| WatchedKind::of(kind?, key))
+            .into_iter()
+            .filter_map(|(kind, key)| WatchedKind::of(kind, key))
             .collect();
         for (key, _) in set.members.inventory() {
             if wanted.is_none_or(|wanted| wanted.entry_of(key).is_none())
@@ -382,4 +388,26 @@ impl SetRun<'_> {
         set.is_watched = wanted.next().is_none();
         Ok(())
     }
+}
+
+/// Changes the inventory in memory, and returns whether it has gained a member.
+fn record_all(set: &mut LiveSet, records: Vec<Action>) -> Result<bool, Fault> {
+    set.is_watched &= records.is_empty();
+    // One system call provides all nonces.
+    let mut nonces = vec![[0; NONCE_SIZE]; records.len()];
+    if records
+        .iter()
+        .any(|record| matches!(record, Action::Record(..)))
+    {
+        getrandom::fill(nonces.as_flattened_mut())
+            .map_err(|error| invalid(format!("cannot generate nonces: {error}")))?;
+    }
+    let mut has_gained = false;
+    for (record, nonce) in records.into_iter().zip(nonces) {
+        set.members.record(record, || {
+            has_gained = true;
+            URL_SAFE_NO_PAD.encode(nonce)
+        });
+    }
+    Ok(has_gained)
 }

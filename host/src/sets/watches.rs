@@ -10,8 +10,8 @@ use configurator_core::desired::marks::{self, CONFIGURATOR};
 use configurator_core::graph::member::MemberKey;
 use configurator_core::request::{ObjectRef, api_version};
 use configurator_core::time::Timestamp;
-use futures::stream::{self, BoxStream};
-use futures::{Stream, StreamExt};
+use futures::stream::{self, BoxStream, Fuse};
+use futures::{FutureExt as _, Stream, StreamExt};
 use kube::Client;
 use kube::api::{Api, ApiResource, ListParams};
 use kube::runtime::watcher::{self, Event};
@@ -30,6 +30,8 @@ const WIDE_FROM: usize = 8;
 const PAGE: u32 = 500;
 /// The number of listings after a refused watch before the host tries to watch the kind again.
 const LISTINGS: u32 = 10;
+/// The maximum number of events that a worker applies before it polls its other sources.
+const BATCH: usize = 32;
 
 type WatchResult = watcher::Result<Event<LazyObject>>;
 
@@ -60,7 +62,7 @@ pub(crate) struct MemberWatches {
 
 struct Watch {
     means: Means,
-    events: BoxStream<'static, WatchResult>,
+    events: Fuse<BoxStream<'static, WatchResult>>,
     /// The objects of the listing in progress.
     listing: HashSet<MemberKey>,
 }
@@ -165,7 +167,7 @@ impl MemberWatches {
         };
         let watch = Watch {
             means,
-            events,
+            events: events.fuse(),
             listing: HashSet::new(),
         };
         self.watches.insert(watched, watch);
@@ -195,14 +197,33 @@ impl MemberWatches {
         }
     }
 
-    /// Applies an event, and returns the owners that need a run because of it.
+    /// Applies an event, and the events that its watch has ready. Returns the owners that need a run because of them.
     pub(crate) fn take_in(
         &mut self,
-        MemberEvent { watched, event }: MemberEvent,
+        first: MemberEvent,
         sets: &Sets,
         now: Timestamp,
     ) -> Vec<ObjectRef> {
-        let Some(watch) = self.watches.get_mut(&watched) else {
+        let MemberEvent { watched, event } = first;
+        let mut owners = self.apply(&watched, event, sets, now);
+        for _ in 1..BATCH {
+            let watch = self.watches.get_mut(&watched);
+            let Some(event) = watch.and_then(|watch| watch.events.next().now_or_never()?) else {
+                break;
+            };
+            owners.extend(self.apply(&watched, event, sets, now));
+        }
+        owners
+    }
+
+    fn apply(
+        &mut self,
+        watched: &WatchedKind,
+        event: WatchResult,
+        sets: &Sets,
+        now: Timestamp,
+    ) -> Vec<ObjectRef> {
+        let Some(watch) = self.watches.get_mut(watched) else {
             return Vec::new();
         };
         match event {
@@ -211,23 +232,23 @@ impl MemberWatches {
                 Vec::new()
             }
             Ok(Event::InitApply(object)) => {
-                watch.listing.insert(key_of(&watched, &object));
-                show(&watched, object, sets, now).into_iter().collect()
+                watch.listing.insert(key_of(watched, &object));
+                show(watched, object, sets, now).into_iter().collect()
             }
             Ok(Event::InitDone) => {
                 let listed = std::mem::take(&mut watch.listing);
-                sets.listed(&watched, listed, now)
+                sets.listed(watched, listed, now)
             }
-            Ok(Event::Apply(object)) => show(&watched, object, sets, now).into_iter().collect(),
+            Ok(Event::Apply(object)) => show(watched, object, sets, now).into_iter().collect(),
             Ok(Event::Delete(object)) => {
-                let key = key_of(&watched, &object);
+                let key = key_of(watched, &object);
                 let id = object.label(marks::PART_OF);
                 id.and_then(|id| sets.show(&id, key, MemberObservation::Unselected, now))
                     .into_iter()
                     .collect()
             }
             Err(error) => {
-                self.on_error(watched, &error);
+                self.on_error(watched.clone(), &error);
                 Vec::new()
             }
         }

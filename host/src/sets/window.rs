@@ -35,6 +35,7 @@ pub(super) struct Window<'a, F: Future> {
     /// The number of free slots that are not yet offered to waiting actions.
     free: usize,
     outcomes: Vec<F::Output>,
+    has_just_started: bool,
 }
 
 impl<'a, F: Future> Window<'a, F> {
@@ -45,6 +46,7 @@ impl<'a, F: Future> Window<'a, F> {
             parallel,
             free: 0,
             outcomes: Vec::new(),
+            has_just_started: false,
         }
     }
 
@@ -90,12 +92,18 @@ impl<'a, F: Future> Window<'a, F> {
         }
         self.collect();
         let is_due = !is_full || self.actions.is_empty() || self.free >= self.parallel / 4;
+        self.has_just_started = is_due && self.actions.len() + self.free > self.parallel;
         if is_due {
             // Send the next requests before the caller handles the outcomes.
             self.fill();
             self.collect();
         }
         (std::mem::take(&mut self.outcomes), is_due)
+    }
+
+    /// Returns whether the last call of [`next`](Self::next) has started waiting actions.
+    pub(super) const fn has_just_started(&self) -> bool {
+        self.has_just_started
     }
 
     /// Polls the actions, and collects the outcomes of finished ones.

@@ -29,6 +29,27 @@ on_both!(
 );
 
 on_both!(
+    /// Rows 28 and 36: only the repair of an unchanged entry takes a field back without `force`.
+    an_entry_that_changes_before_a_repair_follows_on_conflict,
+    async |scene: Scene| {
+        scene.ready(json!([entry("a", "1")])).await?;
+        scene.suspend("web", true).await?;
+        scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"text": "theirs"}})).await?;
+        let mut changed = entry("a", "2");
+        scene.owner("web", json!([changed])).await?;
+        scene.suspend("web", false).await?;
+        scene.until_state("web", "Failed").await?;
+        let failure = scene.failure("web").await?;
+        assert!(failure.contains("meddler") && failure.contains(".data.text"), "{failure}");
+        assert_eq!(scene.config_map("a").await?.unwrap()["data"]["text"], "theirs");
+        changed["force"] = json!(true);
+        scene.ready(json!([changed])).await?;
+        assert_eq!(scene.config_map("a").await?.unwrap()["data"]["text"], "2");
+        scene.world.stop().await
+    }
+);
+
+on_both!(
     /// Row 29: a field that another manager has set to the same value belongs to both, and remains when the set releases it.
     a_field_with_the_same_value_belongs_to_both,
     async |scene: Scene| {
@@ -80,6 +101,53 @@ on_both!(
         let after = scene.config_map("a").await?.unwrap();
         assert_eq!(after["data"]["text"], "2");
         assert_ne!(after["metadata"]["uid"], before["metadata"]["uid"]);
+        scene.world.stop().await
+    }
+);
+
+on_both!(
+    /// Row 35: the server refuses each of these changes with a message that lacks the word "immutable".
+    built_in_kinds_are_recreated_when_an_immutable_field_changes,
+    async |scene: Scene| {
+        let rule = json!({
+            "apiGroups": ["", "apps", "rbac.authorization.k8s.io"], "resources": ["services", "statefulsets", "rolebindings"],
+            "namespaces": ["*"], "verbs": ["get", "apply", "delete", "watch"],
+        });
+        scene.configure(|object| object["spec"]["capabilities"]["kubernetes"].as_array_mut().unwrap().push(rule)).await?;
+        let labels = json!({"app": "db"});
+        let mut entries = json!([
+            {"name": "workload", "recreate": true, "readyWhen": "exists", "object": {
+                "apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "db"},
+                "spec": {
+                    "replicas": 0, "serviceName": "old", "selector": {"matchLabels": labels},
+                    "template": {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "db", "image": "db:1"}]}},
+                },
+            }},
+            {"name": "binding", "recreate": true, "object": {
+                "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "RoleBinding", "metadata": {"name": "db"},
+                "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "Role", "name": "old"},
+            }},
+            {"name": "service", "recreate": true, "object": {
+                "apiVersion": "v1", "kind": "Service", "metadata": {"name": "db"},
+                "spec": {"selector": labels, "ports": [{"port": 80}]},
+            }},
+        ]);
+        scene.ready(entries.clone()).await?;
+        let members = scene.object_set("web").await?.unwrap().spec.members;
+        let old_uids: Vec<Value> = members.into_iter().map(|member| json!(member.uid.unwrap())).collect();
+        entries[0]["object"]["spec"]["serviceName"] = json!("new");
+        entries[1]["object"]["roleRef"]["name"] = json!("new");
+        entries[2]["object"]["spec"]["clusterIP"] = json!("None");
+        scene.owner("web", entries).await?;
+        for (kind, pointer, value) in [
+            (("apps/v1", "StatefulSet"), "/spec/serviceName", "new"),
+            (("rbac.authorization.k8s.io/v1", "RoleBinding"), "/roleRef/name", "new"),
+            (("v1", "Service"), "/spec/clusterIP", "None"),
+        ] {
+            let object = scene.until_field(kind, "db", pointer, json!(value)).await?;
+            assert!(!old_uids.contains(&object["metadata"]["uid"]), "{object}");
+        }
+        scene.until_state("web", "Ready").await?;
         scene.world.stop().await
     }
 );

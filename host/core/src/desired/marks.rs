@@ -1,16 +1,15 @@
 //! The marks that the host puts on Kubernetes objects which are members of a set.
 
-use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::fmt;
 
-use serde::Serialize;
+use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
 use serde_json::value::RawValue;
 use sha2::{Digest as _, Sha256};
 
 use crate::document::{Document, DocumentError};
-use crate::field;
+use crate::field::{self, Name};
 use crate::graph::observation::MemberOwner;
 use crate::request::ObjectRef;
 
@@ -142,7 +141,7 @@ impl Marks<'_> {
             (NONCE, self.nonce),
             (DIGEST, self.digest),
         ];
-        let mut fields = Field::parse(object.as_str())
+        let mut fields: Fields<'_> = serde_json::from_str(object.as_str())
             .map_err(|error| DocumentError::Malformed(error.to_string()))?;
         let mut metadata = Field::take_object(&mut fields, "metadata");
         for (field, marks) in [("labels", &labels[..]), ("annotations", &annotations)] {
@@ -169,19 +168,19 @@ enum Field<'a> {
     Object(Fields<'a>),
 }
 
-type Fields<'a> = BTreeMap<Cow<'a, str>, Field<'a>>;
+type Fields<'a> = BTreeMap<Name<'a>, Field<'a>>;
+
+impl<'de: 'a, 'a> Deserialize<'de> for Field<'a> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        Deserialize::deserialize(deserializer).map(Self::Raw)
+    }
+}
 
 impl<'a> Field<'a> {
-    fn parse(object: &'a str) -> serde_json::Result<Fields<'a>> {
-        let fields: BTreeMap<Cow<'a, str>, &RawValue> = serde_json::from_str(object)?;
-        let fields = fields.into_iter();
-        Ok(fields.map(|(name, raw)| (name, Self::Raw(raw))).collect())
-    }
-
     /// Removes a field and returns its nested fields. The result is empty unless the value is an object.
-    fn take_object(fields: &mut Fields<'a>, name: &str) -> Fields<'a> {
-        match fields.remove(name) {
-            Some(Self::Raw(raw)) => Self::parse(raw.get()).unwrap_or_default(),
+    fn take_object(fields: &mut Fields<'a>, name: &'a str) -> Fields<'a> {
+        match fields.remove(&name.into()) {
+            Some(Self::Raw(raw)) => serde_json::from_str(raw.get()).unwrap_or_default(),
             _ => Fields::new(),
         }
     }

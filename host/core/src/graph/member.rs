@@ -48,6 +48,15 @@ impl MemberKey {
         }
     }
 
+    /// Returns the namespace of a Kubernetes object. It is empty for a cluster-scoped object, and for a member of a store.
+    #[must_use]
+    pub fn namespace(&self) -> &str {
+        match self {
+            Self::Kubernetes { namespace, .. } => namespace,
+            Self::Config { .. } | Self::Secret { .. } => "",
+        }
+    }
+
     /// Returns the name of the object or secret, or the config store key.
     #[must_use]
     pub fn name(&self) -> &str {

@@ -14,6 +14,7 @@ use super::handle::Renewal;
 use super::{EndedRun, ObjectStream, OrderStream, RelatedStream, ScopedEvent, Worker};
 use crate::clock::until;
 use crate::controller::awaited::Awaited;
+use crate::controller::call_mode::CallMode;
 use crate::controller::commands::CommandEvent;
 use crate::controller::inbox::Wake;
 use crate::controller::places::PlaceEvent;
@@ -169,6 +170,10 @@ impl Worker {
             }
             WorkerEvent::Drift(owner) => self.on_members(owner).await,
             WorkerEvent::Member(event) => {
+                if let CallMode::Parallel = self.parts.context.call_mode {
+                    // Most events only confirm a write, so runs may send their next requests first.
+                    tokio::task::yield_now().await;
+                }
                 let now = self.now();
                 let (Some(sets), Some(watches)) =
                     (&self.parts.context.sets, &mut self.member_watches)
