@@ -7,6 +7,8 @@ use clap::Subcommand;
 
 use crate::{cargo, chainsaw, controlplane, debian, guests, languages};
 
+const GRAPH_PARTS: [&str; 3] = ["plan", "embedded", "real"];
+
 /// Runs a benchmark. Each one prints a table, followed by a line `name: value` for each figure.
 #[derive(clap::Args)]
 pub struct Bench {
@@ -48,7 +50,11 @@ enum What {
         kinds: Vec<String>,
     },
     /// Measure the planning of large sets, and sets on the embedded API and on a real control plane.
-    Graph,
+    Graph {
+        /// Parts to measure.
+        #[arg(value_parser = GRAPH_PARTS, default_values = GRAPH_PARTS)]
+        parts: Vec<String>,
+    },
     /// Measure 200 database Clusters on one host: the CPU time of one change, and the order of 50 deletions.
     Cluster,
     /// Measure 100,000 objects on a real control plane: the time until ready, compared with a bare watcher, and the memory per idle object.
@@ -108,10 +114,12 @@ impl Bench {
                     .chain(kinds)
                     .collect()
             }
-            What::Graph => {
-                controlplane::build()?;
-                controlplane::clients()?;
-                vec!["graph".to_owned()]
+            What::Graph { parts } => {
+                if parts.iter().any(|part| part == "real") {
+                    controlplane::build()?;
+                    controlplane::clients()?;
+                }
+                parts.iter().map(|part| format!("graph-{part}")).collect()
             }
             What::Cluster => {
                 guests::build(&["cluster"])?;

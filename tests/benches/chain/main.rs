@@ -165,9 +165,13 @@ fn main() -> Result<()> {
             runtime.block_on(shares::measure(&mut figures))?;
         }
     }
-    if is_named("graph") {
+    if is_named("graph-plan") {
         graph::measure(&mut figures);
+    }
+    if is_named("graph-embedded") {
         runtime.block_on(sets::embedded(&mut figures))?;
+    }
+    if is_named("graph-real") {
         runtime.block_on(sets::real(&mut figures))?;
     }
     if is_named("cluster") {

@@ -18,10 +18,12 @@ use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
 use configurator_tests::guests;
 use configurator_tests::program::Running;
 use configurator_tests::world::{Place, World};
+use futures::stream::FuturesUnordered;
 use futures::{StreamExt as _, TryStreamExt as _};
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::Client;
 use kube::api::{Api, Patch, PatchParams, PostParams};
+use kube::config::Kubeconfig;
 use serde_json::{Value, json};
 use tokio::sync::Notify;
 
@@ -31,6 +33,8 @@ use crate::row;
 
 const MEMBERS: usize = 100;
 const FEW_MEMBERS: usize = 20;
+/// The number of sets that a busy host creates concurrently.
+const BUSY_OWNERS: usize = 16;
 const ROUNDS: usize = 15;
 /// Rounds on the embedded API, where each takes milliseconds and depends on the disk.
 const EMBEDDED_ROUNDS: usize = 51;
@@ -44,6 +48,9 @@ const WATCHED: &str = "bench";
 const PATIENCE: Duration = Duration::from_secs(600);
 /// The time for watches to catch up with the writes and for the host to become idle.
 const REST: Duration = Duration::from_millis(500);
+
+/// The time within which a host writes the status of a Configurator after a run.
+const STATUS_DELAY: Duration = Duration::from_secs(1);
 
 /// The successful runs of each owner.
 #[derive(Clone, Default)]
@@ -99,17 +106,29 @@ impl Runs {
 #[derive(Debug, Clone, Copy)]
 enum Side {
     Host,
+    /// Applies the objects through the host's client, which uses HTTP/2.
     Bare,
     Replay,
     /// Creates only an owner that no host watches. This is the user's work, so its cost is subtracted from the host and the replay.
     Owner,
+    /// Applies the objects through the default client of kube-rs, which uses HTTP/1.1. Only on a real API.
+    DefaultClient,
 }
+
+/// The cost of each turn, by side.
+type Costs = [Vec<f64>; 5];
 
 /// Returns each side once per round, in a rotating order, with a unique name.
 fn turns(rounds: usize, members: usize) -> impl Iterator<Item = (Side, String)> {
     (0..rounds).flat_map(move |round| {
-        let mut sides = [Side::Host, Side::Bare, Side::Replay, Side::Owner];
-        sides.rotate_left(round % 4);
+        let mut sides = [
+            Side::Host,
+            Side::Bare,
+            Side::Replay,
+            Side::Owner,
+            Side::DefaultClient,
+        ];
+        sides.rotate_left(round % 5);
         sides.map(|side| (side, format!("{side:?}-{members}-{round}").to_lowercase()))
     })
 }
@@ -119,16 +138,22 @@ impl Side {
     fn owner(self, name: &str, members: usize) -> Value {
         match self {
             Self::Host => owner_of(name, WATCHED, members),
-            Self::Bare | Self::Replay | Self::Owner => owner_of(name, "nobody", members),
+            _ => owner_of(name, "nobody", members),
         }
     }
 }
 
-/// Returns the costs of the host, the bare client and the replay, without the creation of the owner.
-fn without_owner([host, bare, replay, owner]: [Vec<f64>; 4]) -> [Vec<f64>; 3] {
-    let owner = median(owner);
+/// Subtracts the creation of the owner from the costs of the host and the replay.
+fn without_owner([host, bare, replay, owners, default_client]: Costs) -> Costs {
+    let owner = median(owners.clone());
     let subtract = |costs: Vec<f64>| costs.iter().map(|cost| cost - owner).collect();
-    [subtract(host), bare, subtract(replay)]
+    [
+        subtract(host),
+        bare,
+        subtract(replay),
+        owners,
+        default_client,
+    ]
 }
 
 fn median_ratio(dividends: &[f64], divisors: &[f64]) -> f64 {
@@ -285,7 +310,7 @@ pub async fn embedded(figures: &mut Vec<(String, f64)>) -> Result<()> {
     let host = Host::start(world, runs).await?;
     let maps = host.maps();
     let replay = Replay::of(&host.world, "warm", MEMBERS).await?;
-    let mut times: [Vec<f64>; 4] = Default::default();
+    let mut times = Costs::default();
     for (side, name) in turns(EMBEDDED_ROUNDS, MEMBERS) {
         let owner = side.owner(&name, MEMBERS);
         let since = Instant::now();
@@ -294,6 +319,7 @@ pub async fn embedded(figures: &mut Vec<(String, f64)>) -> Result<()> {
             Side::Bare => send(&name, MEMBERS, async |object| create(&maps, &object).await).await?,
             Side::Replay => replay.play(&name, &owner).await?,
             Side::Owner => create(&maps, &owner).await?,
+            Side::DefaultClient => continue,
         }
         times[side as usize].push(since.elapsed().as_secs_f64());
     }
@@ -305,7 +331,7 @@ pub async fn embedded(figures: &mut Vec<(String, f64)>) -> Result<()> {
             median(times[Side::Owner as usize].clone()) * 1e3
         ),
     );
-    let [by_set, plain, replayed] = without_owner(times);
+    let [by_set, plain, replayed, ..] = without_owner(times);
     let ratio = median_ratio(&plain, &by_set);
     figures.push((
         "replayed set traffic ratio to plain creates".into(),
@@ -372,67 +398,14 @@ pub async fn real(figures: &mut Vec<(String, f64)>) -> Result<()> {
     let observer = runs.clone();
     let world = World::start_on(servers, |builder| builder.observer(observer)).await?;
     let host = Host::start(world, runs).await?;
-    let rest = cpu_time();
-    tokio::time::sleep(REST * 10).await;
-    let rest = (cpu_time() - rest).as_secs_f64() / (REST * 10).as_secs_f64();
-    let mut of_many = 0.0;
-    for members in [MEMBERS, FEW_MEMBERS] {
-        let model = format!("model-{members}");
-        host.set(&model, members).await?;
-        let replay = Replay::of(&host.world, &model, members).await?;
-        let mut costs: [Vec<f64>; 4] = Default::default();
-        let requests = host.requests();
-        for (side, name) in turns(ROUNDS, members) {
-            let owner = side.owner(&name, members);
-            let (wall, cpu) = (Instant::now(), cpu_time());
-            match side {
-                Side::Host => host.create_owner(&name, &owner).await?,
-                Side::Bare => apply_bare(&host.maps(), &name, members).await?,
-                Side::Replay => replay.play(&name, &owner).await?,
-                Side::Owner => create(&host.maps(), &owner).await?,
-            }
-            tokio::time::sleep(REST).await;
-            let idle_host = match side {
-                Side::Host => 0.0,
-                Side::Bare | Side::Replay | Side::Owner => rest * wall.elapsed().as_secs_f64(),
-            };
-            costs[side as usize]
-                .push(((cpu_time() - cpu).as_secs_f64() - idle_host) * 1e6 / members as f64);
-        }
-        row(
-            "the creation of an owner, which is subtracted",
-            &format!(
-                "{:.0} CPU-µs a member",
-                median(costs[Side::Owner as usize].clone())
-            ),
-        );
-        let [by_host, bare, replayed] = without_owner(costs);
-        let sent = (host.requests() - requests) as f64 / (ROUNDS * members) as f64;
-        let ratio = median_ratio(&by_host, &bare);
-        figures.push((
-            format!("replayed set traffic cpu ratio to bare loop at {members} members"),
-            median_ratio(&replayed, &bare),
-        ));
-        let us = median(by_host);
-        if members == MEMBERS {
-            of_many = us;
-        }
-        row(
-            &format!("a set of {members} objects on a real API"),
-            &format!("{us:.0} CPU-µs a member, {sent:.2} requests a member"),
-        );
-        row(
-            "a bare loop that applies the same objects",
-            &format!("{:.0} CPU-µs a member", median(bare)),
-        );
-        figures.push((
-            match members {
-                MEMBERS => "graph cpu ratio to bare loop".to_owned(),
-                _ => format!("graph cpu ratio to bare loop at {members} members"),
-            },
-            ratio,
-        ));
-    }
+    let config = Kubeconfig::read_from(&plane.about().kubernetes.kubeconfig)?;
+    let config = kube::Config::from_custom_kubeconfig(config, &Default::default()).await?;
+    let comparison = CpuComparison::new(&host, config.try_into()?).await;
+    let of_many = comparison.measure(1, MEMBERS, figures).await?;
+    comparison.measure(1, FEW_MEMBERS, figures).await?;
+    comparison
+        .measure(BUSY_OWNERS, FEW_MEMBERS, figures)
+        .await?;
     let operator = operator_us(&host, &plane.about().kubernetes.kubeconfig).await?;
     row(
         "a program of controller-runtime that keeps the same set",
@@ -449,6 +422,114 @@ pub async fn real(figures: &mut Vec<(String, f64)>) -> Result<()> {
     );
     figures.push(("graph bytes of our own per idle member".into(), bytes));
     host.world.kill().await
+}
+
+/// Compares the CPU time of the sides on a real API.
+struct CpuComparison<'a> {
+    host: &'a Host,
+    default_client: Api<ConfigMap>,
+    /// The CPU seconds that the idle host uses per second.
+    idle: f64,
+}
+
+impl<'a> CpuComparison<'a> {
+    async fn new(host: &'a Host, default_client: Client) -> Self {
+        tokio::time::sleep(REST + STATUS_DELAY).await;
+        let before = cpu_time();
+        tokio::time::sleep(REST * 10).await;
+        Self {
+            idle: (cpu_time() - before).as_secs_f64() / (REST * 10).as_secs_f64(),
+            host,
+            default_client: Api::namespaced(default_client, NAMESPACE),
+        }
+    }
+
+    /// Measures turns in which `owners` sets are created concurrently. Returns the host's CPU time per member, in µs.
+    async fn measure(
+        &self,
+        owners: usize,
+        members: usize,
+        figures: &mut Vec<(String, f64)>,
+    ) -> Result<f64> {
+        let model = format!("model-{members}-{owners}");
+        self.host.set(&model, members).await?;
+        let replay = Replay::of(&self.host.world, &model, members).await?;
+        let mut costs = Costs::default();
+        let requests = self.host.requests();
+        for (side, name) in turns(ROUNDS, members) {
+            let names = (0..owners).map(|number| format!("{name}-{number}-of-{owners}"));
+            let seconds = self.turn(side, names, members, &replay).await?;
+            costs[side as usize].push(seconds * 1e6 / (owners * members) as f64);
+        }
+        let sent = (self.host.requests() - requests) as f64 / (ROUNDS * owners * members) as f64;
+        let [by_host, bare, replayed, owner, default_client] = without_owner(costs);
+        let cost = |costs: &[f64]| format!("{:.0} CPU-µs a member", median(costs.to_vec()));
+        row(
+            &format!("sets of {members} objects on a real API, {owners} at a time"),
+            &format!("{}, {sent:.2} requests a member", cost(&by_host)),
+        );
+        row(
+            "the creation of an owner, which is subtracted",
+            &cost(&owner),
+        );
+        row("a bare loop that applies the same objects", &cost(&bare));
+        row(
+            "the same with the default client of kube-rs",
+            &cost(&default_client),
+        );
+        let case = match (owners, members) {
+            (1, MEMBERS) => String::new(),
+            (1, _) => format!(" at {members} members"),
+            _ => format!(" at {members} members and {owners} owners"),
+        };
+        for (name, dividends, divisors) in [
+            (
+                "replayed set traffic cpu ratio to bare loop",
+                &replayed,
+                &bare,
+            ),
+            ("graph cpu ratio to bare loop", &by_host, &bare),
+            (
+                "graph cpu ratio to default client",
+                &by_host,
+                &default_client,
+            ),
+        ] {
+            figures.push((format!("{name}{case}"), median_ratio(dividends, divisors)));
+        }
+        Ok(median(by_host))
+    }
+
+    /// Lets one side create the sets of these owners, and returns its CPU time in seconds.
+    async fn turn(
+        &self,
+        side: Side,
+        names: impl Iterator<Item = String>,
+        members: usize,
+        replay: &Replay,
+    ) -> Result<f64> {
+        let owners = Vec::from_iter(names.map(|name| (side.owner(&name, members), name)));
+        let maps = self.host.maps();
+        let (wall, cpu) = (Instant::now(), cpu_time());
+        let sets = owners.iter().map(async |(owner, name)| match side {
+            Side::Host => self.host.create_owner(name, owner).await,
+            Side::Bare => apply_bare(&maps, name, members).await,
+            Side::Replay => replay.play(name, owner).await,
+            Side::Owner => create(&maps, owner).await,
+            Side::DefaultClient => apply_bare(&self.default_client, name, members).await,
+        });
+        FuturesUnordered::from_iter(sets)
+            .try_collect::<()>()
+            .await?;
+        tokio::time::sleep(REST).await;
+        let cpu = (cpu_time() - cpu).as_secs_f64();
+        if let Side::Host = side {
+            // The status write would otherwise count toward the next side.
+            tokio::time::sleep(STATUS_DELAY).await;
+            return Ok(cpu);
+        }
+        Ok(cpu - self.idle * wall.elapsed().as_secs_f64())
+    }
 }
 
 /// Applies an owner's objects directly, like a program that already has them in memory.
