@@ -173,6 +173,32 @@ async fn an_unavailable_extension_delays_only_the_runs_that_need_it() -> Result<
     world.stop().await
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_graph_sends_extension_requests_in_dependency_order() -> Result<()> {
+    let zones = Zones::default();
+    let world = zones.world().await?;
+    let after = |name: &str, dependencies: &[&str]| {
+        let mut request = upsert("dns");
+        request["name"] = json!(name);
+        request["dependsOn"] = json!(dependencies);
+        request["extension"]["target"] = json!(format!("example.org/{name}"));
+        request
+    };
+    let requests = [after("c", &["b"]), after("a", &[]), after("b", &["a"])];
+    let mut configurator = sender(&Value::Null, rule());
+    configurator["spec"]["parameters"]["root"] = json!({"graph": true, "requests": requests});
+    world.apply(&configurator).await?;
+    world.apply(&object()).await?;
+    world
+        .until("the next phase has the answers", || async {
+            Ok(seen(&world).await?.contains("serial"))
+        })
+        .await?;
+    let expected = ["a", "b", "c"].map(|name| format!(r#"upsert example.org/{name} {{"a":1}}"#));
+    assert_eq!(zones.asked(), expected);
+    world.stop().await
+}
+
 /// A scenario defines which extensions exist and how they respond.
 #[test]
 fn a_scenario_scripts_the_responses_of_extensions() -> Result<()> {

@@ -18,8 +18,9 @@ use anyhow::{Context as _, Result};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use configurator_host::cluster::with_retries;
+use configurator_host::objects;
 use configurator_host::resource::ClusterConfigurator;
-use configurator_host::resource::object_set::{ObjectSet, ObjectSetStatus};
+use configurator_host::resource::object_set::{MemberSpec, ObjectSet, ObjectSetStatus};
 use configurator_tests::controlplane::ControlPlane;
 use configurator_tests::guests;
 use configurator_tests::world::{Place, SCENE, Servers, World, manifest};
@@ -27,10 +28,10 @@ use flate2::Compression;
 use flate2::write::GzEncoder;
 use k8s_openapi::api::core::v1::{Event, Namespace, Pod};
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
+use kube::ResourceExt as _;
 use kube::api::{
     Api, ApiResource, DeleteParams, DynamicObject, ListParams, Patch, PatchParams, PostParams,
 };
-use kube::{ResourceExt as _, discovery};
 use serde_json::{Value, json};
 
 /// The longest wait for a set of a hundred objects.
@@ -263,21 +264,64 @@ impl Scene {
         .await
     }
 
+    /// Returns the `Api` for the kind and namespace of a member.
+    async fn api_of(&self, member: &MemberSpec) -> Result<Api<DynamicObject>> {
+        let client = with_retries(&self.world.client);
+        let found = objects::preferred_kind(&client, &member.group, &member.kind).await?;
+        let (resource, _) = found.with_context(|| member.kind.clone())?;
+        Ok(objects::of(client, &resource, &member.namespace))
+    }
+
+    /// Adds another client's finalizer to members, or removes their finalizers.
+    async fn hold(&self, members: &[MemberSpec], is_held: bool) -> Result<()> {
+        let finalizers = is_held.then_some(["manifests.example/hold"]);
+        let patch = Patch::Merge(json!({"metadata": {"finalizers": finalizers}}));
+        for member in members {
+            let api = self.api_of(member).await?;
+            api.patch(&member.name, &PatchParams::default(), &patch)
+                .await?;
+        }
+        Ok(())
+    }
+
+    /// Returns whether the deletion of the set waits only for these members.
+    async fn waits_only_for(&self, members: &[MemberSpec]) -> Result<bool> {
+        let keys = Vec::from_iter(members.iter().map(|member| member.key().to_string()));
+        let status = self.status().await?;
+        let mut listed = status.members.iter();
+        Ok(status.state == "Deleting"
+            && listed.all(|member| member.state == "Blocked" || keys.contains(&member.object)))
+    }
+
+    /// Asserts that the deletion of the CRDs and Namespaces of these custom resources has not started.
+    async fn assert_dependencies_remain(&self, instances: &[MemberSpec]) -> Result<()> {
+        let definitions: Api<CustomResourceDefinition> = Api::all(self.world.client.clone());
+        let namespaces: Api<Namespace> = Api::all(self.world.client.clone());
+        let definitions = definitions.list(&ListParams::default()).await?.items;
+        for instance in instances {
+            let definition = definitions
+                .iter()
+                .find(|definition| definition.spec.names.kind == instance.kind);
+            let definition = definition.with_context(|| instance.kind.clone())?;
+            let namespace = namespaces.get(&instance.namespace).await?;
+            for metadata in [&definition.metadata, &namespace.metadata] {
+                assert!(
+                    metadata.deletion_timestamp.is_none(),
+                    "{:?} is deleted before {}",
+                    metadata.name,
+                    instance.key()
+                );
+            }
+        }
+        Ok(())
+    }
+
     /// Returns the resource versions of all members.
     async fn versions(&self) -> Result<BTreeMap<String, String>> {
         let set = self.set().await?.context("there is no set")?;
         let mut versions = BTreeMap::new();
         for member in set.spec.members {
-            let group = discovery::group(&self.world.client, &member.group).await?;
-            let (resource, _) = group
-                .recommended_kind(&member.kind)
-                .with_context(|| member.kind.clone())?;
-            let client = self.world.client.clone();
-            let api: Api<DynamicObject> = match member.namespace.as_str() {
-                "" => Api::all_with(client, &resource),
-                namespace => Api::namespaced_with(client, namespace, &resource),
-            };
-            let object = api.get(&member.name).await?;
+            let object = self.api_of(&member).await?.get(&member.name).await?;
             let name = format!("{} {}/{}", member.kind, member.namespace, member.name);
             versions.insert(name, object.resource_version().unwrap_or_default());
         }
@@ -479,7 +523,32 @@ async fn a_monitoring_stack_comes_and_goes(scene: Scene) -> Result<()> {
     scene.until_ready(2).await?;
     scene.until_requests(sent).await?;
 
-    scene.remove(Scene::nudge_definitions).await?;
+    // Finalizers on the custom resources pause the deletion, so that its order is visible.
+    let members = scene.set().await?.context("there is no set")?.spec.members;
+    let (instances, others): (Vec<_>, Vec<_>) = members
+        .into_iter()
+        .partition(|member| member.group == "monitoring.coreos.com");
+    scene.hold(&instances, true).await?;
+    let mut is_held = true;
+    scene
+        .remove(async |scene| {
+            if is_held && scene.waits_only_for(&instances).await? {
+                scene.assert_dependencies_remain(&instances).await?;
+                scene.hold(&instances, false).await?;
+                is_held = false;
+            }
+            scene.nudge_definitions().await
+        })
+        .await?;
+    assert!(!is_held, "the Application was deleted before its members");
+    // These members are cluster-scoped, or in a namespace that remains.
+    for member in others
+        .iter()
+        .filter(|member| member.namespace != scene.namespace)
+    {
+        let found = scene.api_of(member).await?.get_opt(&member.name).await?;
+        assert!(found.is_none(), "{} remains", member.key());
+    }
     let namespaces: Api<Namespace> = Api::all(scene.world.client.clone());
     assert!(namespaces.get_opt("monitoring").await?.is_none());
     scene.world.stop().await

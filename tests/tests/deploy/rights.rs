@@ -146,6 +146,22 @@ fn every_verb_maps_to_the_rbac_verbs_that_the_sink_uses() {
 }
 
 #[test]
+fn sets_get_permissions_for_inventories_finalizers_and_members() {
+    check(
+        &configurator(
+            "shops",
+            "  watch: {apiVersion: v1, kind: ConfigMap, namespaces: [shop]}
+  sets: {}
+  capabilities:
+    kubernetes:
+      - {apiGroups: [apps], resources: [deployments], namespaces: [shop], verbs: [get, apply, delete, watch]}",
+        ),
+        "",
+        expect![[""]],
+    );
+}
+
+#[test]
 fn namespaced_permissions_are_granted_in_their_namespace() {
     let team = configurator(
         "team",

@@ -109,6 +109,31 @@ fn a_user_can_see_why_sets_are_waiting() -> Result<()> {
     Ok(())
 }
 
+#[test]
+fn kubectl_shows_why_a_set_is_waiting() -> Result<()> {
+    let cluster = shop()?;
+    let table = until("the Deployment is not ready", PATIENCE, || {
+        let table = cluster.kubectl("get oset")?;
+        Ok::<_, anyhow::Error>(table.contains("0 of 2 replicas").then_some(table))
+    })?;
+    let table = Regex::new("[0-9a-f]{16}")?.replace(&table, "DIGEST");
+    let table = Regex::new("(?m)[0-9][0-9ms]+$")?.replace(&table, "AGE");
+    expect![[r#"
+        NAME | OWNER | OBJECTS | READY | STATE | WAITING FOR | AGE
+        books-DIGEST | ConfigMap default/books | 3 | 1 | Progressing | Deployment.apps default/books-web: 0 of 2 replicas are created | AGE
+    "#]].assert_eq(&Regex::new(" {2,}")?.replace_all(&table, " | "));
+    let described = cluster.kubectl("describe oset")?;
+    let described = Regex::new(" +")?.replace_all(&described, " ");
+    for part in [
+        "Waiting For: Deployment.apps default/books-web: 0 of 2 replicas are created",
+        "Reason: waits for web: 0 of 2 replicas are created",
+        "State: Blocked",
+    ] {
+        assert!(described.contains(part), "{part:?} is not in {described}");
+    }
+    Ok(())
+}
+
 const CHART: &str = "{apiVersion: v2, name: books, version: 1.0.0}";
 
 /// The objects of the release, and one that was applied by hand.

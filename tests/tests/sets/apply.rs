@@ -52,6 +52,27 @@ on_both!(
 );
 
 on_both!(
+    /// Row 26: the server stores `0.5` as `500m`, which does not count as drift.
+    a_normalized_quantity_is_not_written_again,
+    async |scene: Scene| {
+        let limits = json!({"name": "limits", "object": {
+            "apiVersion": "v1", "kind": "LimitRange", "metadata": {"name": "limits"},
+            "spec": {"limits": [{"type": "Pod", "max": {"cpu": "0.5"}}]},
+        }});
+        scene.ready(json!([limits])).await?;
+        let stored = scene.object("v1", "LimitRange", "limits").await?.unwrap();
+        assert_eq!(stored["spec"]["limits"][0]["max"]["cpu"], "500m");
+        // Resuming makes the host plan the unchanged set again.
+        scene.suspend("web", true).await?;
+        let requests = scene.world.metric_sum("configurator_requests_total", "");
+        scene.suspend("web", false).await?;
+        scene.until_state("web", "Ready").await?;
+        assert_eq!(scene.world.metric_sum("configurator_requests_total", ""), requests);
+        scene.world.stop().await
+    }
+);
+
+on_both!(
     /// Row 36: the host reclaims a field that other clients have taken, and names them.
     drift_is_repaired_and_attributed,
     async |scene: Scene| {
@@ -66,6 +87,7 @@ on_both!(
             .await?;
         let events = scene.events("DriftRepaired").await?;
         assert!(events[0].contains("ConfigMap") && events[0].contains("meddler"), "{events:?}");
+        assert_eq!(scene.world.metric_sum("configurator_set_repairs_total", ""), 1);
         scene.world.stop().await
     }
 );

@@ -42,6 +42,21 @@ on_both!(
 );
 
 on_both!(
+    /// Row 22: with a concurrency of 1, a second owner becomes ready while the first one waits.
+    a_waiting_set_holds_no_concurrency_slot,
+    async |scene: Scene| {
+        scene.configure(|object| object["spec"]["concurrency"] = json!(1)).await?;
+        scene.owner("first", json!([marked("a", "1")])).await?;
+        scene.until_reason("first", "object.data.mark").await?;
+        scene.owner("second", json!([entry("b", "1")])).await?;
+        scene.until_state("second", "Ready").await?;
+        mark(&scene, "a", "1").await?;
+        scene.until_state("first", "Ready").await?;
+        scene.world.stop().await
+    }
+);
+
+on_both!(
     /// Row 61: creation, update and deletion each have their own order.
     each_order_is_kept,
     async |scene: Scene| {

@@ -72,6 +72,22 @@ on_both!(
     }
 );
 
+on_both!(
+    /// The set exceeds `limits.outputSize` before the host counts its entries.
+    the_default_limits_refuse_20_000_objects_before_any_write,
+    async |scene: Scene| {
+        let template = entry("part-{number}", "1")["object"].to_string();
+        let script = json!({"desiredCopies": {"template": template, "countAt": "/data/set"}});
+        scene.configure(|object| object["spec"]["parameters"]["root"] = script).await?;
+        scene.owner_of_set("web", json!(20_000)).await?;
+        let failure = scene.failure("web").await?;
+        assert!(failure.contains("limits.outputSize allows 1048576"), "{failure}");
+        assert_eq!(scene.members().await?, [""; 0]);
+        assert_eq!(pages(&scene).await?, [0; 0]);
+        scene.world.stop().await
+    }
+);
+
 fn entries(from: usize, to: usize) -> Value {
     (from..to)
         .map(|index| entry(&format!("part-{index}"), "1"))

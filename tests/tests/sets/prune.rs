@@ -50,6 +50,7 @@ on_both!(
         scene.owner("web", json!([entry("a", "1")])).await?;
         let status = scene.until_state("web", "Unconfirmed").await?;
         assert!(status.waiting_for.contains("5 of 6 members"), "{status:?}");
+        assert_eq!(scene.world.metric_sum("configurator_set_prunes_refused_total", ""), 1);
         let (_, change) = status.waiting_for.split_once("configurator.dev/confirm-prune: ").unwrap();
         let change = change.trim_matches('"').to_owned();
         scene.owner("web", json!([])).await?;

@@ -16,11 +16,14 @@ on_both!(
         assert!(status.waiting_for.contains("object.data.done == 'yes'"), "{status:?}");
         let members = |state: &str| scene.world.metric_sum("configurator_set_members", &format!("state=\"{state}\""));
         assert_eq!((members("ready"), members("waiting"), members("blocked")), (0, 1, 1));
+        let sets = |state: &str| scene.world.metric_sum("configurator_sets{", &format!("state=\"{state}\""));
+        assert_eq!((sets("Progressing"), sets("Ready")), (1, 0));
         assert!(scene.config_map("b").await?.is_none());
         scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"done": "no"}})).await?;
         scene.until_reason("web", "object.data.done == 'yes' is false").await?;
         scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"done": "yes"}})).await?;
         scene.until_state("web", "Ready").await?;
+        assert_eq!((sets("Progressing"), sets("Ready")), (0, 1));
         scene.world.stop().await
     }
 );
@@ -122,6 +125,14 @@ on_both!(
         scene.owner("unknown", json!([after("a", "1", &["nobody"])])).await?;
         let failure = scene.failure("unknown").await?;
         assert!(failure.contains("nobody"), "{failure}");
+        scene.owner("self-edge", json!([after("a", "1", &["a"])])).await?;
+        let failure = scene.failure("self-edge").await?;
+        assert!(failure.contains(r#""a" → "a""#), "{failure}");
+        let mut copy = entry("a", "2");
+        copy["name"] = json!("copy");
+        scene.owner("duplicate", json!([entry("a", "1"), copy])).await?;
+        let failure = scene.failure("duplicate").await?;
+        assert!(failure.contains(r#"the entries "a" and "copy" both describe ConfigMap"#), "{failure}");
         scene.owner("empty", json!([])).await?;
         let failure = scene.failure("empty").await?;
         assert!(failure.contains("allow-empty"), "{failure}");

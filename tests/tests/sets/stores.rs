@@ -123,6 +123,27 @@ on_both!(
 );
 
 on_both!(
+    /// Row 59: WipeOut deletes the members that all other policies retain.
+    wipe_out_deletes_members_in_all_stores,
+    async |scene: Scene| {
+        scene.with_stores().await?;
+        let mut entries = [key(&scene, "limits", "10"), secret(&scene, "password"), entry("web", "1")];
+        for member in &mut entries {
+            member["onDelete"] = json!("onlyUnderWipeOut");
+        }
+        scene.owner_of_set("shop", json!({"entries": entries, "terminationPolicy": "WipeOut"})).await?;
+        assert_eq!(scene.until_state("shop", "Ready").await?.ready, 3);
+        scene.delete_owner("shop").await?;
+        scene.until_gone("shop").await?;
+        assert_eq!(scene.value("limits").await?, None);
+        assert_eq!(scene.secret("password").await?, None);
+        assert_eq!(scene.config_map("web").await?, None);
+        assert_eq!(scene.marks().await?, [""; 0]);
+        scene.world.stop().await
+    }
+);
+
+on_both!(
     /// A secret has the value from the handler, and is updated when that value changes.
     a_secret_with_a_value_is_updated,
     async |scene: Scene| {
