@@ -157,7 +157,32 @@ fn sets_get_permissions_for_inventories_finalizers_and_members() {
       - {apiGroups: [apps], resources: [deployments], namespaces: [shop], verbs: [get, apply, delete, watch]}",
         ),
         "",
-        expect![[""]],
+        expect![[r#"
+            # Made by `configurator rbac`: make it again when a Configurator changes.
+            #
+            # shops: objects that have its finalizer are looked for in every namespace, so that none is forgotten when
+            # `watch.namespaces` changes; so configmaps are listed everywhere.
+            ClusterRole configurator
+              list configmaps
+              get,list,watch namespaces
+              get customresourcedefinitions of apiextensions.k8s.io named clusterconfigurators.configurator.dev,clusterflows.configurator.dev,commands.configurator.dev,configuratorpolicies.configurator.dev,configurators.configurator.dev,flows.configurator.dev,objectsets.configurator.dev
+              list,watch clusterconfigurators,clusterflows,configuratorpolicies,configurators,flows of configurator.dev
+              patch clusterconfigurators,clusterconfigurators/status of configurator.dev named shops
+              list objectsets of configurator.dev
+              list,watch clusterrolebindings,clusterroles,rolebindings,roles of rbac.authorization.k8s.io
+            ClusterRoleBinding configurator: ClusterRole configurator for ServiceAccount configurator/configurator
+            Role configurator/configurator
+              create,delete,get,list,patch,watch leases of coordination.k8s.io
+            RoleBinding configurator/configurator: Role configurator for ServiceAccount configurator/configurator
+            Role default/configurator
+              create,patch events of events.k8s.io
+            RoleBinding default/configurator: Role configurator for ServiceAccount configurator/configurator
+            Role shop/configurator
+              get,patch,watch configmaps
+              create,delete,get,list,patch,watch deployments of apps
+              create,delete,get,patch,update objectsets of configurator.dev
+              create,patch events of events.k8s.io
+            RoleBinding shop/configurator: Role configurator for ServiceAccount configurator/configurator"#]],
     );
 }
 

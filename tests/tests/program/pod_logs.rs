@@ -73,17 +73,63 @@ fn check(arguments: &str, expected: Expect) -> Result<()> {
 
 #[test]
 fn the_lines_of_all_hosts_are_merged_filtered_and_escaped() -> Result<()> {
-    check("--host-namespace a-b", expect![[""]])?;
-    check("--host-namespace a-b --run 1", expect![[""]])?;
-    check("--host-namespace a-b --object shop/b --json", expect![[""]])?;
-    check("--host-namespace echo --follow --since 2m", expect![[""]])
+    check(
+        "--host-namespace a-b",
+        expect![[r#"
+        T1 a INFO guest: two\nlines run="1"
+        T2 b WARN run: ended object="shop/b" run="2"
+        T3 a INFO run: ended object="shop/a" run="1"
+        exit status: 0
+    "#]],
+    )?;
+    check(
+        "--host-namespace a-b --run 1",
+        expect![[r#"
+        T1 a INFO guest: two\nlines run="1"
+        T3 a INFO run: ended object="shop/a" run="1"
+        exit status: 0
+    "#]],
+    )?;
+    check(
+        "--host-namespace a-b --object shop/b --json",
+        expect![[r#"
+        {"timestamp":"T2","pod":"b","level":"WARN","target":"run","message":"ended","configurator":"reader","object":"shop/b","run":"2"}
+        exit status: 0
+    "#]],
+    )?;
+    check(
+        "--host-namespace echo --follow --since 2m",
+        expect![[r#"
+        T2 echo WARN run: &container=configurator&follow=true&sinceSeconds=120 object="shop/b" run="2"
+        exit status: 0
+    "#]],
+    )
 }
 
 #[test]
 fn missing_pods_and_unreadable_logs_are_reported() -> Result<()> {
-    check("", expect![[""]])?;
-    check("--host-namespace pending-b", expect![[""]])?;
-    check("--host-namespace text", expect![[""]])
+    check(
+        "",
+        expect![[r#"
+        error: no Pod in the namespace "configurator" matches app.kubernetes.io/name=configurator; set --host-namespace or --host-selector
+        exit status: 1
+    "#]],
+    )?;
+    check(
+        "--host-namespace pending-b",
+        expect![[r#"
+        T2 b WARN run: ended object="shop/b" run="2"
+        warning: cannot read the log of pending: waiting to start
+        exit status: 1
+    "#]],
+    )?;
+    check(
+        "--host-namespace text",
+        expect![[r#"
+        error: the hosts do not log JSON; set log_format to json, or use `kubectl logs`
+        exit status: 1
+    "#]],
+    )
 }
 
 #[test]

@@ -542,7 +542,13 @@ steps:
     let scene = Scene::integration().await.start(spec).await;
     scene.at(5).await;
     scene.traffic().fault = Some((FaultKind::ResourceMutation, 0));
-    let status = scene.check(expect![[""]]).await;
+    let status = scene
+        .check(expect![[r#"
+        Failed Failed DeleteFailed after 10 s: b: refused by the test
+        steps: a=Succeeded wait=Succeeded b=Failed
+        apply configmaps default/a
+    "#]])
+        .await;
     assert_eq!(status["steps"][2]["finishedAt"], status["completionTime"]);
 }
 
