@@ -241,8 +241,9 @@ pub fn is_uid_mismatch(status: &kube::core::Status) -> bool {
 
 /// Returns whether a server has refused a change to an immutable field. Kubernetes has no status reason for this, so the message decides.
 pub(crate) fn is_immutable(fault: &Fault) -> bool {
-    /// The messages of built-in kinds that lack the word "immutable".
-    const PHRASES: [&str; 4] = [
+    const PHRASES: [&str; 5] = [
+        // The space excludes the paths of fields.
+        " immutable",
         "updates to statefulset spec",
         "pod updates may not change",
         "cannot change roleRef",
@@ -253,10 +254,10 @@ pub(crate) fn is_immutable(fault: &Fault) -> bool {
     let causes = message
         .split_once(" is invalid: ")
         .map_or(message, |(_, causes)| causes);
-    let mut words = causes.split([' ', '.', ',', ';', ':', ']']);
+    let unescaped = causes.replace(r"\\", "").replace(r#"\""#, "");
+    let mut unquoted = unescaped.split('"').step_by(2);
     fault.status == Some(422)
-        && (words.any(|word| word == "immutable")
-            || PHRASES.iter().any(|phrase| causes.contains(phrase)))
+        && unquoted.any(|text| PHRASES.iter().any(|phrase| text.contains(phrase)))
 }
 
 #[cfg(test)]
@@ -270,6 +271,13 @@ mod tests {
         for (cause, expected) in [
             ("spec.selector: Invalid value: {}: field is immutable", true),
             ("roleRef: Invalid value: {}: cannot change roleRef", true),
+            ("spec: Forbidden: pod updates may not change fields", true),
+            ("spec.immutable: Required value", false),
+            (
+                r#"spec.a: Invalid value: "\" is immutable": too long"#,
+                false,
+            ),
+            (r#"spec.a: Invalid value: "\\": field is immutable"#, true),
             (r#"spec.type: Unsupported value: "immutable""#, false),
         ] {
             let message =
