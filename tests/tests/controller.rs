@@ -853,6 +853,36 @@ async fn statuses_of_several_phases_are_limited_together() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn events_are_published_although_their_status_is_refused_permanently() -> Result<()> {
+    let world = World::start().await?;
+    let mut configurator = scripted(
+        "refused",
+        json!({"status": {"unknown": 1}, "event": "hello"}),
+    );
+    configurator["spec"]["watch"]["kind"] = json!("Namespace");
+    configurator["spec"]["retry"] = json!({"maxAttempts": 2, "initialDelay": "10ms"});
+    world
+        .apply_yaml(
+            "{apiVersion: v1, kind: Namespace, metadata: {name: a, labels: {handled: 'yes'}}}",
+        )
+        .await?;
+    world.apply(&configurator).await?;
+    until_reason(&world, "refused", "Degraded", "ObjectsFailed").await?;
+    let events = world
+        .objects("events.k8s.io/v1", "Event", "default")
+        .await?;
+    world
+        .until("the Event", || async {
+            let events = events.list(&Default::default()).await?;
+            Ok(events
+                .iter()
+                .any(|event| event.data["reason"] == "Scripted"))
+        })
+        .await?;
+    world.stop().await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_flood_of_log_lines_is_cut_and_the_run_goes_on() -> Result<()> {
     let world = World::start().await?;
     world.apply(&object("web")).await?;

@@ -145,7 +145,7 @@ impl Drive {
                     if let Pause::Members { .. } | Pause::Unready { .. } = pause
                         && let Some(failure) = self.publish_statuses().await
                     {
-                        let finish = self.run.begin_again(failure);
+                        let finish = self.fail_status(failure);
                         return self.end(RunEnd::Finished(finish)).await;
                     }
                     let size = self.run.size_of_answers();

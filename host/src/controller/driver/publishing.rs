@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use configurator_core::fault::Fault;
+use configurator_core::fault::{Fault, Reaction};
 use configurator_core::handler::EventType;
 use configurator_core::plan::Failure;
 use configurator_core::request::ObjectRef;
@@ -13,13 +13,22 @@ use super::Drive;
 use crate::events::{CONFIGURE, HostEvent, Subject};
 
 impl Drive {
-    /// Publishes the handlers' statuses, and then their Events. If a status cannot be written, an otherwise successful run restarts. Its
-    /// Events are then dropped, because the next attempt returns them again.
+    /// Publishes the handlers' statuses, and then their Events. If a status cannot be written, an otherwise successful run restarts.
     pub(super) async fn settle(&mut self, finish: Finish) -> Finish {
         if let (Some(failure), Finish::Succeeded) = (self.publish_statuses().await, &finish) {
-            return self.run.begin_again(failure);
+            return self.fail_status(failure);
         }
         self.publish_events();
+        finish
+    }
+
+    /// Ends an attempt whose status was not written. Drops its Events if a retry will return them again.
+    pub(super) fn fail_status(&mut self, failure: Failure) -> Finish {
+        let is_permanent = failure.reaction == Reaction::Fail && self.run.is_of_leaf();
+        let finish = self.run.begin_again(failure);
+        if is_permanent || matches!(finish, Finish::Failed { .. }) {
+            self.publish_events();
+        }
         finish
     }
 
