@@ -15,8 +15,8 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use bytes::Bytes;
-use configurator_core::backoff;
 use configurator_core::desired::marks;
+use configurator_core::{backoff, field_manager};
 use futures::future::BoxFuture;
 use http::{Request, Response};
 use http_body::{Body as HttpBody, Frame, SizeHint};
@@ -221,10 +221,12 @@ impl<B> Policy<Request<Body>, Response<B>, BoxError> for RetryAfterPolicy {
 
 type Connection = HttpClient<HttpsConnector<Connector>, Body>;
 
-/// The connections to one server: one for short requests, and more as watches need them.
+/// The connections to one server: two for short requests, and more as watches need them.
 #[derive(Clone)]
 struct Connections {
     short: Connection,
+    /// For the applies of members of sets. A wave waits for all its responses, so they are read in batches.
+    member_applies: CountedConnection,
     watches: Arc<Pool>,
     /// For the watches of members of sets. Most of their events only confirm a write of the host, so they are read in batches.
     member_watches: Arc<Pool>,
@@ -233,14 +235,22 @@ struct Connections {
 /// A pool of connections for watches.
 struct Pool {
     connector: HttpsConnector<Connector>,
-    connections: Mutex<Vec<Long>>,
+    connections: Mutex<Vec<CountedConnection>>,
 }
 
-/// A connection for watches.
-struct Long {
+/// A connection that counts its requests.
+#[derive(Clone)]
+struct CountedConnection {
     connection: Connection,
     /// The number of open response streams.
     answers: Arc<AtomicUsize>,
+}
+
+impl CountedConnection {
+    fn take(&self) -> (Connection, Counted) {
+        self.answers.fetch_add(1, Ordering::Relaxed);
+        (self.connection.clone(), Counted(self.answers.clone()))
+    }
 }
 
 impl Connections {
@@ -264,24 +274,34 @@ impl Connections {
             let builder = builder.enable_http1().enable_http2();
             Ok::<_, kube::Error>(builder.wrap_connector(Connector { tcp, reads }))
         };
+        let applies = Arc::<AtomicUsize>::default();
         Ok(Self {
             short: connection(connector(Reads::Immediate)?),
+            member_applies: CountedConnection {
+                connection: connection(connector(Reads::BatchedWhileBusy(applies.clone()))?),
+                answers: applies,
+            },
             watches: Pool::new(connector(Reads::Immediate)?),
             member_watches: Pool::new(connector(Reads::Batched)?),
         })
     }
 
-    /// Returns the pool for a watch. `None`: the request is not a watch.
-    fn pool_for(&self, uri: &http::Uri) -> Option<&Pool> {
+    /// Returns the connection for a watch or for the apply of a member. Returns `None` for other requests.
+    fn take_for(&self, uri: &http::Uri) -> Option<(Connection, Counted)> {
         let query = form_urlencoded::parse(uri.query()?.as_bytes());
         let value = |name: &str| {
             let mut pairs = query;
             pairs.find_map(|(key, value)| (key == name).then_some(value))
         };
+        if value("fieldManager").is_some_and(|manager| field_manager::is_of_sets(&manager)) {
+            return Some(self.member_applies.take());
+        }
         value("watch").filter(|watch| watch == "true" || watch == "1")?;
         Some(match value("labelSelector") {
-            Some(selector) if selector.starts_with(marks::CONFIGURATOR) => &self.member_watches,
-            _ => &self.watches,
+            Some(selector) if selector.starts_with(marks::CONFIGURATOR) => {
+                self.member_watches.take()
+            }
+            _ => self.watches.take(),
         })
     }
 }
@@ -296,27 +316,21 @@ impl Pool {
 
     /// Returns a connection that has capacity for another watch.
     fn take(&self) -> (Connection, Counted) {
-        let mut long = self
+        let mut connections = self
             .connections
             .lock()
             .unwrap_or_else(PoisonError::into_inner);
-        let free = long
+        let free = connections
             .iter()
-            .find(|long| long.answers.load(Ordering::Relaxed) < WATCHES);
-        let (connection, answers) = match free {
-            Some(long) => (long.connection.clone(), long.answers.clone()),
-            None => {
-                let new = Long {
-                    connection: connection(self.connector.clone()),
-                    answers: Arc::default(),
-                };
-                let both = (new.connection.clone(), new.answers.clone());
-                long.push(new);
-                both
-            }
+            .find(|connection| connection.answers.load(Ordering::Relaxed) < WATCHES);
+        if let Some(free) = free {
+            return free.take();
+        }
+        let new = CountedConnection {
+            connection: connection(self.connector.clone()),
+            answers: Arc::default(),
         };
-        answers.fetch_add(1, Ordering::Relaxed);
-        (connection, Counted(answers))
+        connections.push_mut(new).take()
     }
 }
 
@@ -349,12 +363,8 @@ impl Service<Request<Body>> for Connections {
     }
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
-        let (connection, counted) = if let Some(pool) = self.pool_for(request.uri()) {
-            let (connection, counted) = pool.take();
-            (connection, Some(counted))
-        } else {
-            (self.short.clone(), None)
-        };
+        let (connection, counted) = self.take_for(request.uri()).unzip();
+        let connection = connection.unwrap_or_else(|| self.short.clone());
         Box::pin(async move {
             let response = connection.request(request).await?;
             Ok(response.map(|body| Answer {

@@ -81,6 +81,14 @@ pub fn is_configurator_manager(manager: &str) -> bool {
     manager.starts_with(NAMESPACED) || manager.starts_with(CLUSTER)
 }
 
+/// Returns whether `manager` applies the members of any Configurator's sets.
+#[must_use]
+pub fn is_of_sets(manager: &str) -> bool {
+    manager
+        .strip_suffix(SET)
+        .is_some_and(is_configurator_manager)
+}
+
 /// Returns whether `manager` belongs to the Configurator whose request manager is `own`.
 #[must_use]
 pub fn belongs_to(own: &str, manager: &str) -> bool {

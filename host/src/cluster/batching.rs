@@ -1,9 +1,11 @@
 //! Reads a connection in batches.
 //!
-//! An API server sends each watch event in a packet of its own. Waking up for each packet costs more CPU than handling its event.
+//! An API server sends each watch event and each response in packets of its own. Waking up for each packet costs more CPU than handling it.
 
 use std::io::{self, IoSlice};
 use std::pin::Pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
@@ -19,16 +21,35 @@ use super::socket::{Deregister, Socket};
 
 /// The pause after a small batch. It delays the events that arrive meanwhile.
 const PAUSE: Duration = Duration::from_millis(20);
+/// The pause after a small batch of responses.
+const BUSY_PAUSE: Duration = Duration::from_millis(5);
+/// The number of requests in flight from which a connection is busy.
+const BUSY: usize = 5;
 /// No pause follows a batch of this many bytes, so batching does not limit throughput.
 const LARGE_BATCH: usize = 32 << 10;
 
 /// How a connection is read.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone)]
 pub(super) enum Reads {
     /// As soon as data arrives.
     Immediate,
     /// Reads the first data after an idle period immediately. Data that follows within [`PAUSE`] is read as one batch.
     Batched,
+    /// Like `Batched`, with [`BUSY_PAUSE`], but only while this count of requests in flight is at least [`BUSY`].
+    BatchedWhileBusy(Arc<AtomicUsize>),
+}
+
+impl Reads {
+    /// Returns the pause after a small batch, if any.
+    fn pause(&self) -> Option<Duration> {
+        match self {
+            Self::Immediate => None,
+            Self::Batched => Some(PAUSE),
+            Self::BatchedWhileBusy(requests) => {
+                (requests.load(Ordering::Relaxed) >= BUSY).then_some(BUSY_PAUSE)
+            }
+        }
+    }
 }
 
 /// Opens TCP connections.
@@ -48,7 +69,7 @@ impl Service<Uri> for Connector {
     }
 
     fn call(&mut self, uri: Uri) -> Self::Future {
-        let (connecting, reads) = (self.tcp.call(uri), self.reads);
+        let (connecting, reads) = (self.tcp.call(uri), self.reads.clone());
         Box::pin(async move {
             let socket = Socket::Registered(connecting.await?.into_inner());
             Ok(TokioIo::new(Stream::new(socket, reads)))
@@ -88,12 +109,12 @@ impl<S: AsyncRead + Deregister + Unpin> AsyncRead for Stream<S> {
         }
         let room = buffer.remaining();
         ready!(Pin::new(&mut self.socket).poll_read(context, buffer))?;
-        if self.reads == Reads::Batched {
+        if let Some(pause) = self.reads.pause() {
             self.batch = self.batch.saturating_add(room - buffer.remaining());
             let is_empty = buffer.remaining() > 0;
             if is_empty && std::mem::take(&mut self.batch) < LARGE_BATCH {
                 self.socket.deregister()?;
-                self.pause = Some(Box::pin(sleep(PAUSE)));
+                self.pause = Some(Box::pin(sleep(pause)));
             }
         }
         Poll::Ready(Ok(()))
@@ -176,5 +197,19 @@ mod tests {
         check(Reads::Batched, 1, waits, batched).await;
         let large = expect!["32768 at 1ms, 32768 at 3ms, 32768 at 5ms, 32768 at 105ms"];
         check(Reads::Batched, LARGE_BATCH, waits, large).await;
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn responses_are_delayed_only_on_a_busy_connection() {
+        let reads = |requests| Reads::BatchedWhileBusy(Arc::new(AtomicUsize::new(requests)));
+        let waits = &[1, 2, 2];
+        check(
+            reads(BUSY - 1),
+            1,
+            waits,
+            expect!["1 at 1ms, 1 at 3ms, 1 at 5ms"],
+        )
+        .await;
+        check(reads(BUSY), 1, waits, expect!["1 at 1ms, 2 at 6ms"]).await;
     }
 }
