@@ -7,9 +7,9 @@ use std::time::Instant;
 use clap::Args;
 use configurator_build::{Build, BuildError, Built, Language, Progress, Scaffold, Tools};
 
-use crate::schema;
 use crate::settings::user_folder;
 use crate::terminal::{BAD, FAINT, GOOD, NAME};
+use crate::{progress, schema};
 
 /// Build a module.
 #[derive(Args)]
@@ -54,7 +54,7 @@ pub fn build(args: &BuildArgs) -> anyhow::Result<ExitCode> {
         with_revision: !args.no_revision,
         tools: Tools::from_env(),
     };
-    match build.run(&mut shown) {
+    match run_with_progress(&build) {
         Ok(built) => {
             print_built(&built, since);
             Ok(ExitCode::SUCCESS)
@@ -75,12 +75,15 @@ pub(super) fn work_folder() -> PathBuf {
         .join("build")
 }
 
-/// Prints one line of build progress.
-pub(super) fn shown(progress: Progress<'_>) {
-    match progress {
-        Progress::Step(step) => anstream::eprintln!("{FAINT}…{FAINT:#} {step}"),
-        Progress::Output(line) => anstream::eprintln!("  {line}"),
-    }
+/// Runs a build, and prints its steps and the compiler output.
+pub(super) fn run_with_progress(build: &Build) -> Result<Built, BuildError> {
+    let spinner = progress::spinner("building".into());
+    build.run(&mut |progress| {
+        spinner.suspend(|| match progress {
+            Progress::Step(step) => anstream::eprintln!("{FAINT}…{FAINT:#} {step}"),
+            Progress::Output(line) => anstream::eprintln!("  {line}"),
+        });
+    })
 }
 
 /// Prints a summary of the built module.

@@ -14,7 +14,7 @@ use configurator_guest::functions::CompiledFunctions;
 use notify::{EventKind, RecursiveMode, Watcher as _};
 use tokio::sync::watch;
 
-use crate::build::{print_built, shown, work_folder};
+use crate::build::{print_built, run_with_progress, work_folder};
 use crate::manifests;
 use crate::run::{self, RunArgs, WatchedManifest};
 use crate::simulate::Player;
@@ -167,7 +167,7 @@ impl Workbench {
     /// Fails if the build fails for a reason other than an error in the sources.
     fn work(&mut self) -> Result<bool, BuildError> {
         let since = Instant::now();
-        match self.build.run(&mut shown) {
+        match run_with_progress(&self.build) {
             Ok(built) => {
                 print_built(&built, since);
                 self.has_built = true;

@@ -6,9 +6,8 @@ use std::process::ExitCode;
 use anyhow::Context as _;
 use configurator_build::metadata::{self, Metadata};
 use configurator_core::handler::{Accepts, View};
-use configurator_guest::options::GuestOptions;
-use configurator_guest::runtime::GuestRuntime;
 
+use crate::guest;
 use crate::terminal::{FAINT, NAME};
 
 /// Prints the metadata and the handlers of a module.
@@ -17,11 +16,7 @@ use crate::terminal::{FAINT, NAME};
 /// Fails if the file cannot be read or is not a valid module.
 pub fn inspect(file: &Path) -> anyhow::Result<ExitCode> {
     let bytes = std::fs::read(file).with_context(|| format!("cannot read {}", file.display()))?;
-    let guest = GuestRuntime::new(GuestOptions {
-        parallel_calls: 1,
-        ..GuestOptions::default()
-    })?;
-    let module = guest.load_blocking(&bytes, &file.display().to_string())?;
+    let module = guest::load(&guest::runtime()?, &bytes, file)?;
     let Metadata {
         name,
         version,

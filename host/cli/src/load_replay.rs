@@ -14,8 +14,8 @@ use configurator_host::recording::{Recording, kept, module_path, result_as_json}
 use serde::Serialize;
 
 use crate::configurators::key_of;
-use crate::replay;
 use crate::table::table;
+use crate::{guest, progress, replay};
 
 const PERCENTILES: [(&str, usize); 5] = [
     ("p50", 50),
@@ -105,12 +105,14 @@ pub fn load_replay(args: &LoadReplayArgs) -> anyhow::Result<ExitCode> {
 }
 
 fn compare(args: &LoadReplayArgs) -> anyhow::Result<Comparison> {
-    let guest = replay::runtime()?;
+    let guest = guest::runtime()?;
     let new = replay::load(&guest, &args.module)?;
     let named = args.configurator.as_deref().map(key_of).transpose()?;
     let (mut chosen, mut modules) = (named.clone(), HashMap::new());
     let (mut comparison, mut durations) = (Comparison::default(), Durations::new());
-    for path in replay::find(&args.recordings)? {
+    let paths = replay::find(&args.recordings)?;
+    let bar = progress::bar("replaying".into(), paths.len());
+    for path in bar.wrap_iter(paths.into_iter()) {
         let recording = Recording::read(&path)?;
         match chosen.get_or_insert_with(|| recording.configurator.clone()) {
             chosen if *chosen == recording.configurator => {}
@@ -121,9 +123,9 @@ fn compare(args: &LoadReplayArgs) -> anyhow::Result<Comparison> {
             ),
         }
         let file = module_path(&replay::folder_of(&path, &recording), &recording.module);
-        let old = modules
-            .entry(file)
-            .or_insert_with_key(|file| replay::recorded(&guest, file, &recording.module));
+        let old = modules.entry(file).or_insert_with_key(|file| {
+            bar.suspend(|| replay::recorded(&guest, file, &recording.module))
+        });
         let old = old.clone().map_err(|error| anyhow!(error))?;
         let limits = CallLimits {
             instance_calls: 1,

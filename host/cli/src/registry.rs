@@ -9,8 +9,6 @@ use anyhow::{Context as _, bail};
 use clap::Args;
 use configurator_build::metadata;
 use configurator_guest::digest::Digest;
-use configurator_guest::options::GuestOptions;
-use configurator_guest::runtime::GuestRuntime;
 use configurator_host::module_source::oci::{
     About, Artifact, Authority, Login, LoginError, Reference, Registry, RegistryError,
     RegistryOptions, Signer, SigningKey, is_signed,
@@ -19,6 +17,7 @@ use configurator_host::network::Reach;
 use jiff::Timestamp;
 
 use crate::terminal::{FAINT, NAME};
+use crate::{guest, progress};
 
 /// Connection and login options for a registry.
 #[derive(Args)]
@@ -90,6 +89,7 @@ pub fn push(args: &PushArgs) -> anyhow::Result<ExitCode> {
     let registry = registry(&args.reference, &args.access)?;
     let component = Digest::of(&bytes).to_string();
     let artifact = block_on(async {
+        let _spinner = progress::spinner(format!("pushing {}", args.reference));
         let artifact = registry.push(bytes, &about).await?;
         if let Some(key) = &key {
             registry.sign(&artifact, key).await?;
@@ -125,6 +125,7 @@ pub fn pull(args: &PullArgs) -> anyhow::Result<ExitCode> {
         .collect::<anyhow::Result<_>>()?;
     let registry = registry(&args.reference, &args.access)?;
     let pulled = block_on(async {
+        let _spinner = progress::spinner(format!("pulling {}", args.reference));
         let artifact = registry.artifact().await?;
         verify(&registry, &artifact, &signers).await?;
         let bytes = registry.component(&artifact).await?;
@@ -167,11 +168,7 @@ async fn verify(
 
 /// Returns the metadata that the registry displays for the module. Fails for an invalid module, which prevents the push.
 fn about(bytes: &[u8], file: &Path) -> anyhow::Result<About> {
-    let guest = GuestRuntime::new(GuestOptions {
-        parallel_calls: 1,
-        ..GuestOptions::default()
-    })?;
-    let module = guest.load_blocking(bytes, &file.display().to_string())?;
+    let module = guest::load(&guest::runtime()?, bytes, file)?;
     let declared = metadata::of(bytes);
     Ok(About {
         name: declared.name,

@@ -9,14 +9,13 @@ use std::sync::Arc;
 use anyhow::Context as _;
 use clap::Args;
 use configurator_guest::module::Module;
-use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
 use configurator_host::recording::{Difference, Exactness, Recording, Replayed, module_path};
 use configurator_host::resource::segment_of;
 use similar::TextDiff;
 
-use crate::settings::user_folder;
 use crate::terminal::{BAD, FAINT, GOOD, WAITING};
+use crate::{guest, progress};
 
 /// Replay recorded runs.
 #[derive(Args)]
@@ -34,19 +33,20 @@ pub struct ReplayArgs {
 /// Fails if the folder or the specified module cannot be read.
 pub fn replay(args: &ReplayArgs) -> anyhow::Result<ExitCode> {
     let found = find(&args.recordings)?;
-    let guest = runtime()?;
+    let guest = guest::runtime()?;
     let other = match &args.module {
         None => None,
         Some(file) => Some(load(&guest, file)?),
     };
     let mut modules = HashMap::new();
-    let mut made = ReplayTotals::default();
-    for path in &found {
+    let mut totals = ReplayTotals::default();
+    let bar = progress::bar("replaying".into(), found.len());
+    for path in bar.wrap_iter(found.iter()) {
         let recording = match Recording::read(path) {
             Ok(recording) => recording,
             Err(error) => {
-                made.unread += 1;
-                anstream::println!("{BAD}✗{BAD:#} {error}");
+                totals.unread += 1;
+                bar.suspend(|| anstream::println!("{BAD}✗{BAD:#} {error}"));
                 continue;
             }
         };
@@ -54,31 +54,33 @@ pub fn replay(args: &ReplayArgs) -> anyhow::Result<ExitCode> {
             let file = module_path(&folder_of(path, &recording), digest);
             let known = modules
                 .entry(file)
-                .or_insert_with_key(|file| recorded(&guest, file, digest));
+                .or_insert_with_key(|file| bar.suspend(|| recorded(&guest, file, digest)));
             known.clone()
         };
         match replay_run(&guest, &recording, other.as_ref(), recorded) {
             Ok(replayed) => {
-                made.runs += 1;
-                made.calls += recording.calls.len();
-                made.not_compared += replayed.not_compared;
+                totals.runs += 1;
+                totals.calls += recording.calls.len();
+                totals.not_compared += replayed.not_compared;
                 if !replayed.differences.is_empty() {
-                    made.differing += 1;
-                    show(&recording, path, &replayed.differences);
+                    totals.differing += 1;
+                    bar.suspend(|| show(&recording, path, &replayed.differences));
                 }
             }
             Err(error) => {
-                made.unread += 1;
-                anstream::println!(
-                    "{BAD}✗{BAD:#} {} {FAINT}{}{FAINT:#}\n  {error}",
-                    recording.configurator,
-                    path.display()
-                );
+                totals.unread += 1;
+                bar.suspend(|| {
+                    anstream::println!(
+                        "{BAD}✗{BAD:#} {} {FAINT}{}{FAINT:#}\n  {error}",
+                        recording.configurator,
+                        path.display()
+                    )
+                });
             }
         }
     }
-    made.print();
-    Ok(match made.is_good() {
+    totals.print();
+    Ok(match totals.is_good() {
         true => ExitCode::SUCCESS,
         false => ExitCode::FAILURE,
     })
@@ -93,17 +95,6 @@ pub(super) fn find(folder: &Path) -> anyhow::Result<Vec<PathBuf>> {
         folder.display()
     );
     Ok(found)
-}
-
-/// Creates a runtime that executes one call at a time.
-pub(super) fn runtime() -> anyhow::Result<GuestRuntime> {
-    Ok(GuestRuntime::new(GuestOptions {
-        parallel_calls: 1,
-        // The result must not depend on the memory of the machine.
-        memory: u64::MAX,
-        module_cache: user_folder("XDG_CACHE_HOME", ".cache").map(|cache| cache.join("modules")),
-        ..GuestOptions::default()
-    })?)
 }
 
 /// Repeats the calls of all modules of a run. `other` replaces the main module.
@@ -200,7 +191,7 @@ pub(super) fn folder_of(path: &Path, recording: &Recording) -> PathBuf {
 pub(super) fn load(guest: &GuestRuntime, file: &Path) -> anyhow::Result<Arc<Module>> {
     let bytes =
         fs::read(file).with_context(|| format!("cannot read the module {}", file.display()))?;
-    Ok(guest.load_blocking(&bytes, &file.display().to_string())?)
+    guest::load(guest, &bytes, file)
 }
 
 fn show(recording: &Recording, path: &Path, differences: &[Difference]) {

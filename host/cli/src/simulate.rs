@@ -13,8 +13,8 @@ use configurator_simulator::scenario::Scenario;
 use configurator_simulator::{Simulator, SimulatorError};
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 
-use crate::settings::user_folder;
 use crate::terminal::{BAD, FAINT, GOOD, WAITING};
+use crate::{guest, progress};
 
 /// Run scenarios.
 #[derive(Args)]
@@ -137,14 +137,9 @@ pub(super) struct Player {
 
 impl Player {
     pub(super) fn new(functions: Option<CompiledFunctions>) -> anyhow::Result<Self> {
-        let cache = user_folder("XDG_CACHE_HOME", ".cache");
         let simulator = Simulator::with_options(GuestOptions {
-            parallel_calls: 1,
-            // The result must not depend on the memory of the machine.
-            memory: u64::MAX,
-            module_cache: cache.map(|cache| cache.join("modules")),
             functions,
-            ..GuestOptions::default()
+            ..guest::options()
         })?;
         Ok(Self {
             simulator,
@@ -182,6 +177,7 @@ impl Player {
             mistakes: Vec::new(),
             explored: None,
         };
+        let _spinner = progress::spinner(format!("running {}", played.name));
         let judged = self.judge(file, update, exploration, &mut played);
         let is_changed = judged.unwrap_or_else(|error| {
             played.mistakes.push(error.to_string());

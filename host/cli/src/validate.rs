@@ -19,6 +19,7 @@ use crate::manifests::{self, Manifest};
 use crate::servers;
 use crate::settings::{ByteSize, Settings};
 use crate::terminal::{BAD, FAINT, GOOD};
+use crate::{guest, progress};
 
 /// Check Configurators, tests and settings without running anything.
 #[derive(Args)]
@@ -94,9 +95,8 @@ fn validate_manifests(
     let manifests = manifests::read(files)?;
     let flows = manifests::flows(&manifests)?;
     let guest = GuestRuntime::new(GuestOptions {
-        parallel_calls: 1,
         memory: guest_memory.map_or(u64::MAX, |memory| memory.0),
-        ..GuestOptions::default()
+        ..guest::options()
     })?;
     let schema = manifests::schema()?;
     let runtime = tokio::runtime::Builder::new_current_thread()
@@ -174,7 +174,9 @@ async fn mistakes(
             let fetched = directory
                 .fetch(declared.spec, &ModulePolicies::default())
                 .await?;
-            anyhow::Ok(guest.load(fetched.bytes, &declared.spec.place()).await?)
+            let place = declared.spec.place();
+            let _spinner = progress::spinner(format!("compiling {place}"));
+            anyhow::Ok(guest.load(fetched.bytes, &place).await?)
         };
         mistakes.extend(match loading.await {
             Ok(module) => check_module(declared, &configurator, &module)

@@ -1,0 +1,34 @@
+//! The guest runtime of commands that load modules without a host.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use configurator_guest::module::Module;
+use configurator_guest::options::GuestOptions;
+use configurator_guest::runtime::GuestRuntime;
+
+use crate::progress;
+use crate::settings::user_folder;
+
+/// Returns the options of a runtime that executes one call at a time, and uses the user's cache of compiled modules.
+pub fn options() -> GuestOptions {
+    GuestOptions {
+        parallel_calls: 1,
+        // The result must not depend on the memory of the machine.
+        memory: u64::MAX,
+        module_cache: user_folder("XDG_CACHE_HOME", ".cache").map(|cache| cache.join("modules")),
+        ..GuestOptions::default()
+    }
+}
+
+/// Creates a runtime with [`options`].
+pub fn runtime() -> anyhow::Result<GuestRuntime> {
+    Ok(GuestRuntime::new(options())?)
+}
+
+/// Loads the content of a module file, and shows a spinner while it compiles.
+pub fn load(runtime: &GuestRuntime, bytes: &[u8], file: &Path) -> anyhow::Result<Arc<Module>> {
+    let name = file.display().to_string();
+    let _spinner = progress::spinner(format!("compiling {name}"));
+    Ok(runtime.load_blocking(bytes, &name)?)
+}
