@@ -515,7 +515,7 @@ async fn check_scenario(configurator: &Value) -> Result<()> {
         configurator.to_string(),
     )?;
     let scenario = scenarios.path().join("seen.yaml");
-    let made = Program::new("record")
+    let made = Program::new("recordings")
         .arg("to-scenario")
         .arg(&found[0])
         .arg("-o")

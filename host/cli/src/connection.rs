@@ -2,6 +2,7 @@
 
 use std::env;
 use std::path::PathBuf;
+use std::process::Command;
 
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
@@ -84,6 +85,19 @@ impl ConnectionArgs {
         };
         let config = Config::from_custom_kubeconfig(merged, &options).await;
         config.with_context(|| format!("cannot use the context {context:?}"))
+    }
+
+    /// Returns a kubectl command that selects the same cluster.
+    pub fn kubectl(&self, subcommand: &str) -> Command {
+        let mut command = Command::new("kubectl");
+        command.arg(subcommand);
+        if let Some(file) = &self.kubeconfig {
+            command.arg("--kubeconfig").arg(file);
+        }
+        if let Some(context) = &self.context {
+            command.args(["--context", context]);
+        }
+        command
     }
 
     /// Returns a client for the cluster.

@@ -11,6 +11,7 @@ mod embedded;
 mod escape;
 mod flow;
 mod guest;
+mod host_pods;
 mod inspect;
 mod kubeconfig;
 mod listing;
@@ -23,7 +24,7 @@ mod probes;
 mod progress;
 mod proxy;
 mod rbac;
-mod record;
+mod recordings;
 mod registry;
 mod replay;
 mod run;
@@ -87,8 +88,8 @@ enum Command {
     Push(registry::PushArgs),
     /// Pull a module from an OCI registry.
     Pull(registry::PullArgs),
-    /// List recorded runs, and turn them into tests.
-    Record(record::RecordArgs),
+    /// Fetch and list recorded runs, and turn them into tests.
+    Recordings(recordings::RecordingsArgs),
     /// Replay the handler calls of recorded runs, with the recorded module or a different one.
     Replay(replay::ReplayArgs),
     /// Compare the requests, latency and errors of a new module with those of recorded runs.
@@ -212,7 +213,7 @@ pub fn main() -> ExitCode {
         Command::Inspect { module } => inspect::inspect(&module),
         Command::Push(args) => registry::push(&args),
         Command::Pull(args) => registry::pull(&args),
-        Command::Record(args) => record::record(&args),
+        Command::Recordings(args) => recordings::recordings(&args),
         Command::Replay(args) => replay::replay(&args),
         Command::LoadReplay(args) => load_replay::load_replay(&args),
         Command::Cache(args) => cache::cache(&args),

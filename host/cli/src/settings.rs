@@ -315,6 +315,13 @@ impl Settings {
         })
     }
 
+    /// Returns the folder in which the host records runs, if it has one.
+    #[must_use]
+    pub fn recordings_folder(&self) -> Option<PathBuf> {
+        let default = || Some(self.data_dir.as_ref()?.join("recordings"));
+        self.record.clone().or_else(default)
+    }
+
     /// Returns the log filter.
     pub fn log_filter(&self) -> &str {
         match (&self.log, self.log_format) {

@@ -12,7 +12,7 @@ use super::{ReadError, Recording};
 use crate::resource::segment_of;
 
 /// The name of the index file, which has one entry per line.
-pub(super) const FILE: &str = "index.jsonl";
+pub const INDEX: &str = "index.jsonl";
 /// The maximum number of targets per entry.
 const MAX_TARGETS: usize = 16;
 
@@ -89,7 +89,7 @@ impl Index {
     /// Returns whether a folder has an index, and so holds recordings.
     #[must_use]
     pub fn is_in(folder: &Path) -> bool {
-        folder.join(FILE).is_file()
+        folder.join(INDEX).is_file()
     }
 
     /// Reads the index of a folder. The files take precedence: an entry without a file is skipped, and a recording without an entry is read
@@ -98,7 +98,7 @@ impl Index {
     /// # Errors
     /// Fails if the folder cannot be read.
     pub fn read(folder: &Path) -> Result<Self, ReadError> {
-        let text = fs::read_to_string(folder.join(FILE)).unwrap_or_default();
+        let text = fs::read_to_string(folder.join(INDEX)).unwrap_or_default();
         let listed = text
             .lines()
             .filter_map(|line| serde_json::from_str::<IndexEntry>(line).ok());

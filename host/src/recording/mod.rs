@@ -12,7 +12,7 @@ mod stand_in;
 
 pub use self::backlog::Backlog;
 pub(crate) use self::in_progress::RecordingInProgress;
-pub use self::index::{Index, IndexEntry};
+pub use self::index::{INDEX, Index, IndexEntry};
 pub use self::recorder::{DEFAULT_RECORDING_AGE, DEFAULT_RECORDINGS, RecordError, Recorder};
 pub use self::replay::result_as_json;
 pub use self::replay::{Difference, Exactness, ReadError, Replayed};

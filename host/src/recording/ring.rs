@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use configurator_core::time::Timestamp;
 
-use super::index::{self, Index, IndexEntry};
+use super::index::{INDEX, Index, IndexEntry};
 
 /// The subfolder for modules. No Configurator can have this name.
 pub const MODULES: &str = ".modules";
@@ -46,7 +46,7 @@ impl Ring {
                 .entry(module_path(&folder, digest))
                 .and_modify(|count| *count += 1);
         }
-        let index = fs::metadata(folder.join(index::FILE)).map_or(0, |index| index.len());
+        let index = fs::metadata(folder.join(INDEX)).map_or(0, |index| index.len());
         Ok(Self {
             size: size_of(&folder)?.saturating_sub(index),
             entries: entries.into(),
@@ -84,7 +84,7 @@ impl Ring {
         entry.dropped = self.dropped;
         let line = line_of(&entry)?;
         self.entries.push_back(entry);
-        let index = self.folder.join(index::FILE);
+        let index = self.folder.join(INDEX);
         if (1..2 * self.entries.len()).contains(&self.lines) {
             self.lines += 1;
             return fs::OpenOptions::new()
@@ -267,7 +267,7 @@ mod tests {
             &ring,
             expect![[r#"["c/18.json", "c/19.json", "c/20.json"], 17 dropped, modules ["a"]"#]],
         );
-        let index = fs::read_to_string(ring.folder.join(index::FILE)).unwrap();
+        let index = fs::read_to_string(ring.folder.join(INDEX)).unwrap();
         assert!(index.lines().count() <= 6);
         assert!(ring.add_module("huge", &[0; 4_001]).is_err());
 
@@ -296,7 +296,7 @@ mod tests {
         let folder = TempDir::new().unwrap();
         let mut ring = open(&folder);
         add(&mut ring, 1, "a");
-        fs::write(ring.folder.join(index::FILE), "{\"file\": \"../").unwrap();
+        fs::write(ring.folder.join(INDEX), "{\"file\": \"../").unwrap();
         fs::copy(ring.folder.join("c/1.json"), ring.folder.join("copy.json")).unwrap();
         let mut ring = open(&folder);
         check(&ring, expect![[r#"["c/1.json"], 0 dropped, modules []"#]]);
@@ -323,7 +323,7 @@ mod tests {
         };
         assert_eq!(["", MODULES, "c"].map(mode), [0o700; 3]);
         assert_eq!(
-            [".modules/a.wasm", "c/1.json", index::FILE].map(mode),
+            [".modules/a.wasm", "c/1.json", INDEX].map(mode),
             [0o600; 3]
         );
     }

@@ -194,7 +194,7 @@ poisson-ramp: {stages: [{qps: 0, toQps: 10, seconds: 10}], arrivals: Poisson, ob
         "#]],
     );
     let listed = folder
-        .program("record list runs/shop_churn --filter load-test --filter")
+        .program("recordings list runs/shop_churn --filter load-test --filter")
         .arg("delete widgets");
     assert!(
         listed

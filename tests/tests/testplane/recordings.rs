@@ -68,7 +68,7 @@ fn a_failed_run_leaves_a_recording_of_the_test_and_of_its_subject() {
 fn the_index_is_listed_and_a_new_module_is_compared_with_the_recorded_load() {
     let folder = failed("t", "--record runs");
     check(
-        folder.program("record list runs/shop_t --filter subject --filter shop/w"),
+        folder.program("recordings list runs/shop_t --filter subject --filter shop/w"),
         expect![[r#"
             TIME                      CONFIGURATOR  OBJECTS  OUTCOME    FILE
             2026-01-01T00:00:00.200Z  subject       shop/w   succeeded  runs/shop_t/subject/2026-01-01T000000.200Z-000003-4077a641d10d4475a390d5e104573a99.json

@@ -4,19 +4,19 @@ use std::fmt;
 use std::io::{self, ErrorKind, Write as _};
 use std::process::ExitCode;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Result, ensure};
 use clap::Args;
 use futures::stream::{self, LocalBoxStream};
 use futures::{AsyncBufReadExt as _, StreamExt as _, TryFutureExt as _, TryStreamExt as _};
 use jiff::SignedDuration;
 use k8s_openapi::api::core::v1::Pod;
-use kube::ResourceExt as _;
-use kube::api::{Api, ListParams, LogParams};
+use kube::api::{Api, LogParams};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use super::{ConfiguratorArgs, explained};
 use crate::escape::Escaped;
+use crate::host_pods::HostPodsArgs;
 
 /// Print log lines.
 #[derive(Args)]
@@ -38,19 +38,8 @@ pub struct LogsArgs {
     /// Print each line as a JSON object.
     #[arg(long)]
     json: bool,
-    /// Namespace of the hosts' Pods.
-    #[arg(long, value_name = "NAMESPACE", default_value = "configurator")]
-    host_namespace: String,
-    /// Label selector of the hosts' Pods.
-    #[arg(
-        long,
-        value_name = "SELECTOR",
-        default_value = "app.kubernetes.io/name=configurator"
-    )]
-    host_selector: String,
-    /// Container of the host in each Pod.
-    #[arg(short, long, value_name = "NAME", default_value = "configurator")]
-    container: String,
+    #[command(flatten)]
+    hosts: HostPodsArgs,
 }
 
 /// One line of a host's log in the `json` format.
@@ -76,8 +65,8 @@ struct Line {
 /// Fails if the Configurator or the Pods cannot be read, if no Pod matches, or if the hosts do not log JSON.
 pub fn logs(args: &LogsArgs) -> Result<ExitCode> {
     let printed = args.configurator.run(async |client, found| {
-        let api = Api::namespaced(client.clone(), &args.host_namespace);
-        let pods = args.host_pods(&api).await?;
+        let api = args.hosts.api(client);
+        let pods = args.hosts.names(client).await?;
         let mut texts = stream::select_all(
             pods.iter()
                 .map(|pod| args.read(&api, pod).map(move |text| (pod, text))),
@@ -122,26 +111,10 @@ pub fn logs(args: &LogsArgs) -> Result<ExitCode> {
 }
 
 impl LogsArgs {
-    /// Returns the names of the hosts' Pods.
-    async fn host_pods(&self, api: &Api<Pod>) -> Result<Vec<String>> {
-        let (namespace, selector) = (&self.host_namespace, &self.host_selector);
-        let pods = api
-            .list_metadata(&ListParams::default().labels(selector))
-            .await;
-        let pods = pods
-            .map_err(|error| explained(&error))
-            .context("cannot list the Pods of the hosts")?;
-        ensure!(
-            !pods.items.is_empty(),
-            "no Pod in the namespace {namespace:?} matches {selector}; set --host-namespace or --host-selector"
-        );
-        Ok(pods.iter().map(|pod| pod.name_any()).collect())
-    }
-
     /// Streams the lines of one Pod. The stream ends after its first error.
     fn read<'a>(&self, api: &'a Api<Pod>, pod: &'a str) -> LocalBoxStream<'a, Result<String>> {
         let params = LogParams {
-            container: Some(self.container.clone()),
+            container: Some(self.hosts.container.clone()),
             follow: self.follow,
             since_seconds: self.since,
             ..LogParams::default()

@@ -111,8 +111,10 @@ pub(super) fn recorder(settings: &Settings) -> anyhow::Result<Option<Recorder>> 
             .with_context(|| format!("cannot record runs in {}", folder.display()))?;
         return open(folder.clone()).map(Some);
     }
-    let own = |folder: &PathBuf| Ok(open(folder.join("recordings"))?.where_asked());
-    settings.data_dir.as_ref().map(own).transpose()
+    let folder = settings.recordings_folder();
+    folder
+        .map(|folder| Ok(open(folder)?.where_asked()))
+        .transpose()
 }
 
 /// Returns the fault injection and measurement support for tests, if the settings allow either.

@@ -1,4 +1,9 @@
-//! `configurator record`: lists recordings, and turns them into tests.
+//! `configurator recordings`: fetches and lists recordings, and turns them into tests.
+
+mod archive;
+mod export;
+mod fetch;
+mod filter;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -8,25 +13,29 @@ use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use configurator_host::recording::{Index, Recording};
 
+use self::filter::FilterArgs;
 use crate::listing::{Listing, OutputArgs, Row};
 use crate::terminal::{FAINT, NAME};
 
 /// Work with recordings.
 #[derive(Args)]
-pub struct RecordArgs {
+pub struct RecordingsArgs {
     #[command(subcommand)]
     command: Command,
 }
 
 #[derive(Subcommand)]
 enum Command {
+    /// Copy the recordings from the Pods of all hosts. Needs kubectl and the permission pods/exec.
+    Fetch(fetch::FetchArgs),
+    /// Write the recordings of a local host to standard output, as a tar archive.
+    Export(export::ExportArgs),
     /// List the recordings of a folder from its index, oldest first.
     List {
         /// Folder of recordings written by `run --record`.
         folder: PathBuf,
-        /// Only recordings whose Configurator, object, uid, digest, outcome or targets contain this text. Repeatable.
-        #[arg(long, value_name = "TEXT")]
-        filter: Vec<String>,
+        #[command(flatten)]
+        filter: FilterArgs,
         #[command(flatten)]
         output: OutputArgs,
     },
@@ -46,9 +55,11 @@ enum Command {
 /// Runs the subcommand.
 ///
 /// # Errors
-/// When the recording cannot be read, or the scenario cannot be written.
-pub fn record(args: &RecordArgs) -> anyhow::Result<ExitCode> {
+/// Fails if the recordings cannot be read, or the output cannot be written.
+pub fn recordings(args: &RecordingsArgs) -> anyhow::Result<ExitCode> {
     match &args.command {
+        Command::Fetch(args) => fetch::fetch(args),
+        Command::Export(args) => export::export(args),
         Command::List {
             folder,
             filter,
@@ -62,36 +73,23 @@ pub fn record(args: &RecordArgs) -> anyhow::Result<ExitCode> {
     }
 }
 
-fn list(folder: &Path, filters: &[String], output: OutputArgs) -> anyhow::Result<ExitCode> {
+fn list(folder: &Path, filter: &FilterArgs, output: OutputArgs) -> anyhow::Result<ExitCode> {
     let Index { entries, dropped } = Index::read(folder)?;
     let mut rows = Vec::new();
-    for entry in &entries {
-        let own = [entry.configurator.to_string(), entry.outcome.clone()];
-        let texts = own
-            .iter()
-            .chain(&entry.objects)
-            .chain(&entry.uids)
-            .chain(&entry.digests)
-            .chain(&entry.targets);
-        if filters
-            .iter()
-            .all(|filter| texts.clone().any(|text| text.contains(filter)))
-        {
-            let [configurator, outcome] = own;
-            let file = folder.join(&entry.file).display().to_string();
-            rows.push(Row {
-                cells: [
-                    entry.time.to_string(),
-                    configurator,
-                    entry.objects.join(","),
-                    outcome,
-                    file.clone(),
-                    entry.digests.join(","),
-                ],
-                name: file,
-                item: serde_json::to_value(entry)?,
-            });
-        }
+    for entry in entries.iter().filter(|entry| filter.matches(entry)) {
+        let file = folder.join(&entry.file).display().to_string();
+        rows.push(Row {
+            cells: [
+                entry.time.to_string(),
+                entry.configurator.to_string(),
+                entry.objects.join(","),
+                entry.outcome.clone(),
+                file.clone(),
+                entry.digests.join(","),
+            ],
+            name: file,
+            item: serde_json::to_value(entry)?,
+        });
     }
     let listing = Listing {
         header: [

@@ -1,0 +1,101 @@
+//! `configurator recordings fetch`.
+//!
+//! The image has no `tar` for `kubectl cp`, so this command runs `recordings export` in each Pod. The API server authorizes and audits that
+//! as `pods/exec`, and the host needs no further port.
+
+use std::io::{self, Read as _};
+use std::path::{Path, PathBuf};
+use std::process::{ExitCode, Stdio};
+
+use anyhow::{Context as _, Result, ensure};
+use clap::Args;
+use configurator_host::declaration::{format_bytes, parse_bytes};
+
+use super::archive;
+use super::filter::FilterArgs;
+use crate::connection::ConnectionArgs;
+use crate::escape::Escaped;
+use crate::host_pods::HostPodsArgs;
+use crate::progress;
+use crate::terminal::{BAD, GOOD};
+
+/// Fetch recordings.
+#[derive(Args)]
+pub struct FetchArgs {
+    /// Folder to copy to. Each Pod gets a subfolder.
+    #[arg(default_value = "recordings", value_name = "DIR")]
+    folder: PathBuf,
+    #[command(flatten)]
+    filter: FilterArgs,
+    /// Maximum size to accept from each Pod.
+    #[arg(long, value_name = "SIZE", default_value = "2Gi", value_parser = parse_bytes)]
+    max_size: u64,
+    #[command(flatten)]
+    hosts: HostPodsArgs,
+    #[command(flatten)]
+    cluster: ConnectionArgs,
+}
+
+/// Copies the recordings of all hosts. If a Pod fails, continues with the others and exits with 1.
+///
+/// # Errors
+/// Fails if the Pods cannot be listed, or if no Pod matches.
+pub fn fetch(args: &FetchArgs) -> Result<ExitCode> {
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()?;
+    let pods = runtime.block_on(async { args.hosts.names(&args.cluster.client().await?).await })?;
+    let mut code = ExitCode::SUCCESS;
+    for pod in pods {
+        let folder = args.folder.join(&pod);
+        match args.copy(&pod, &folder) {
+            Ok(count) => {
+                anstream::println!("{GOOD}✓{GOOD:#} {}: {count} recordings", folder.display())
+            }
+            Err(error) => {
+                anstream::eprintln!("{BAD}✗{BAD:#} {}", Escaped(format!("{pod}: {error:#}")));
+                code = ExitCode::FAILURE;
+            }
+        }
+    }
+    Ok(code)
+}
+
+impl FetchArgs {
+    /// Copies the recordings of one Pod, and returns their number.
+    fn copy(&self, pod: &str, folder: &Path) -> Result<usize> {
+        // The name becomes a path and an argument.
+        ensure!(
+            pod.starts_with(char::is_alphanumeric) && !pod.contains('/'),
+            "the name of the Pod is invalid"
+        );
+        let (archive, output) = io::pipe()?;
+        let mut kubectl = self
+            .cluster
+            .kubectl("exec")
+            .arg(pod)
+            .args(["--namespace", &self.hosts.host_namespace])
+            .args(["--container", &self.hosts.container])
+            .args(["--", "configurator", "recordings", "export"])
+            .args(self.filter.to_args())
+            .stdin(Stdio::null())
+            .stdout(output)
+            .spawn()
+            .context("cannot run kubectl, which must be on the PATH")?;
+        let progress = progress::transfer(format!("fetching from {pod}"));
+        let mut archive = progress.wrap_read(archive).take(self.max_size);
+        let unpacked = archive::unpack(&mut archive, folder);
+        // The archive itself shows whether it is complete, so a Pod cannot keep the command waiting after its end.
+        kubectl.kill()?;
+        kubectl.wait()?;
+        ensure!(
+            archive.limit() > 0,
+            "the recordings exceed --max-size; raise it, or use --filter"
+        );
+        ensure!(
+            archive.limit() < self.max_size,
+            "`kubectl exec` returned no archive; see its message above"
+        );
+        unpacked
+    }
+}
