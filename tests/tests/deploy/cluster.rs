@@ -12,6 +12,7 @@ use configurator_tests::world::PATIENCE;
 use expect_test::ExpectFile;
 use k8s_openapi::api::core::v1::ServiceAccount;
 use kube::{Api, Client};
+use serde_json::json;
 
 /// A control plane shared by these tests. Each test leaves the objects of other tests untouched.
 pub struct Cluster {
@@ -53,6 +54,23 @@ impl Cluster {
             .env("KUBECONFIG", kubeconfig)
             .env("HOME", &self.about.dir);
         output(command, input)
+    }
+
+    /// Creates a token for a ServiceAccount.
+    pub fn token(&self, namespace: &str, account: &str) -> String {
+        let token = self.kubectl(&format!("create token {account} --namespace {namespace}"), "");
+        token.trim().to_owned()
+    }
+
+    /// Returns a kubeconfig with this default namespace and token.
+    pub fn kubeconfig(&self, namespace: &str, token: &str) -> String {
+        let config = json!({
+            "apiVersion": "v1", "kind": "Config", "current-context": "it",
+            "clusters": [{"name": "it", "cluster": {"server": self.about.kubernetes.url, "certificate-authority": self.about.ca}}],
+            "users": [{"name": "it", "user": {"token": token}}],
+            "contexts": [{"name": "it", "context": {"cluster": "it", "user": "it", "namespace": namespace}}],
+        });
+        config.to_string()
     }
 
     /// Applies manifests with strict validation, and checks that a second apply would change nothing.

@@ -29,17 +29,10 @@ impl Account {
             "",
         );
         cluster.kubectl("apply --server-side --validate=strict -f -", rights);
-        let token = cluster.kubectl(&format!("create token {name} --namespace {name}"), "");
+        let token = cluster.token(name, name);
         let folder = tempfile::tempdir().unwrap();
         let kubeconfig = folder.path().join("kubeconfig");
-        let config = json!({
-            "apiVersion": "v1", "kind": "Config", "current-context": "it",
-            "clusters": [{"name": "it", "cluster": {"server": cluster.about.kubernetes.url,
-                "certificate-authority": cluster.about.ca}}],
-            "users": [{"name": "it", "user": {"token": token.trim()}}],
-            "contexts": [{"name": "it", "context": {"cluster": "it", "user": "it"}}],
-        });
-        std::fs::write(&kubeconfig, config.to_string()).unwrap();
+        std::fs::write(&kubeconfig, cluster.kubeconfig(name, &token)).unwrap();
         Self {
             name: name.to_owned(),
             kubeconfig,

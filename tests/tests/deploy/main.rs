@@ -13,4 +13,6 @@ mod chart;
 mod cluster;
 mod kustomize;
 mod least;
+mod node;
+mod production;
 mod rights;

@@ -35,7 +35,7 @@ spec:
         runAsUser: 65532
         runAsGroup: 65532
         fsGroup: 65532
-        # What the host makes for itself alone in a volume that outlives the Pod stays so.
+        # Keeps the host's private files private on a persistent volume.
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
@@ -148,7 +148,7 @@ spec:
           {{- if .Values.cache.volume }}
           {{- toYaml .Values.cache.volume | nindent 10 }}
           {{- else }}
-          # 1Gi of compiled modules, 1Gi of copies, and what is written aside.
+          # 1Gi of compiled modules, 1Gi of copies, and temporary files.
           emptyDir:
             sizeLimit: 2560Mi
           {{- end }}
