@@ -1,13 +1,4 @@
 //! The API as kube-rs uses it.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    clippy::indexing_slicing,
-    reason = "tests"
-)]
-
-mod support;
 
 use std::collections::BTreeMap;
 
@@ -17,6 +8,8 @@ use kube::api::{DeleteParams, ListParams, ObjectMeta, Patch, PatchParams, PostPa
 use kube::runtime::{WatchStreamExt, reflector, watcher};
 use kube::{Api, ResourceExt};
 use serde_json::json;
+
+use crate::support;
 
 fn config_map(name: &str, value: &str) -> ConfigMap {
     ConfigMap {

@@ -1,17 +1,9 @@
 //! Custom resources.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    clippy::indexing_slicing,
-    reason = "tests"
-)]
-
-mod support;
 
 use configurator_store::Store;
 use serde_json::{Value, json};
-use support::{Api, Lines};
+
+use crate::support::{Api, Lines};
 
 const DEFINITIONS: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
 const SHIRTS: &str = "/apis/stable.example.com/v1/namespaces/default/shirts";

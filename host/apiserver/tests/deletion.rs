@@ -1,17 +1,9 @@
 //! Finalizers, owners, namespaces.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    clippy::indexing_slicing,
-    reason = "tests"
-)]
-
-mod support;
 
 use configurator_store::Store;
 use serde_json::{Value, json};
-use support::{Api, config_map};
+
+use crate::support::{self, Api, config_map};
 
 const MAPS: &str = "/api/v1/namespaces/default/configmaps";
 

@@ -1,13 +1,4 @@
 //! kubectl against the served API, with a real application. It needs `kubectl` on the PATH.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    clippy::indexing_slicing,
-    reason = "tests"
-)]
-
-mod support;
 
 use std::io::Write as _;
 use std::path::PathBuf;
@@ -16,10 +7,11 @@ use std::process::Stdio;
 use configurator_apiserver::{ApiServer, ServeOptions};
 use configurator_store::{Store, StoreOptions};
 use expect_test::expect;
-use support::Api;
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::Command;
 use tokio::sync::oneshot;
+
+use crate::support::Api;
 
 /// A served API and a folder with its kubeconfig.
 struct Cluster {

@@ -1,15 +1,5 @@
 //! The ServiceAccount and the certificate authority of each namespace.
 
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    clippy::indexing_slicing,
-    reason = "tests"
-)]
-
-mod support;
-
 use configurator_apiserver::ApiServer;
 use configurator_store::Store;
 use serde_json::{Value, json};

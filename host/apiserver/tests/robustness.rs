@@ -1,17 +1,9 @@
 //! Arbitrary requests always get a response and never cause an internal server failure.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    clippy::indexing_slicing,
-    reason = "tests"
-)]
-
-mod support;
 
 use proptest::prelude::*;
 use serde_json::{Value, json};
-use support::Api;
+
+use crate::support::Api;
 
 /// Generates documents that look like objects but are partly invalid.
 fn document() -> impl Strategy<Value = Value> {

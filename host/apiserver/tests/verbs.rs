@@ -1,17 +1,9 @@
 //! Every verb, with the responses that clients see.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    clippy::indexing_slicing,
-    reason = "tests"
-)]
-
-mod support;
 
 use expect_test::expect;
 use serde_json::{Value, json};
-use support::{Api, config_map, pod};
+
+use crate::support::{self, Api, config_map, pod};
 
 const MAPS: &str = "/api/v1/namespaces/default/configmaps";
 const PODS: &str = "/api/v1/namespaces/default/pods";

@@ -1,19 +1,11 @@
 //! Watches, line by line.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    clippy::indexing_slicing,
-    reason = "tests"
-)]
-
-mod support;
 
 use configurator_apiserver::ApiServer;
 use configurator_store::Store;
 use expect_test::{Expect, expect};
 use serde_json::json;
-use support::{Api, Lines, config_map, pod, shown};
+
+use crate::support::{self, Api, Lines, config_map, pod, shown};
 
 const MAPS: &str = "/api/v1/namespaces/default/configmaps";
 

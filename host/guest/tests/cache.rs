@@ -1,13 +1,4 @@
 //! The cache of precompiled modules: what is kept, and what is not trusted.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    clippy::indexing_slicing,
-    reason = "tests"
-)]
-
-mod fixture;
 
 use std::fs::{self, Permissions};
 use std::os::unix::fs::{MetadataExt, PermissionsExt, symlink};
@@ -19,9 +10,10 @@ use configurator_guest::functions::CompiledFunctions;
 use configurator_guest::log::no_log;
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::{GuestError, GuestRuntime};
-use fixture::{Guest, handler, input};
 use serde_json::json;
 use tempfile::TempDir;
+
+use crate::fixture::{Guest, handler, input};
 
 fn try_runtime(folder: &Path, size: u64) -> Result<GuestRuntime, GuestError> {
     GuestRuntime::new(GuestOptions {

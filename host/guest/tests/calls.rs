@@ -1,21 +1,13 @@
 //! Calls of well-behaved modules.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    clippy::indexing_slicing,
-    reason = "tests"
-)]
-
-mod fixture;
 
 use std::sync::{Arc, Mutex};
 
 use configurator_core::handler::{CallLimits, Outcome};
 use configurator_guest::log::{LogSink, no_log};
 use expect_test::expect;
-use fixture::{Guest, handler, input, runtime};
 use serde_json::json;
+
+use crate::fixture::{Guest, handler, input, runtime};
 
 fn sink() -> (LogSink, Arc<Mutex<Vec<String>>>) {
     let lines = Arc::new(Mutex::new(Vec::new()));

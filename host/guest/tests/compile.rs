@@ -1,13 +1,4 @@
 //! Limits of compiling, and fairness between owners of modules.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    clippy::indexing_slicing,
-    reason = "tests"
-)]
-
-mod fixture;
 
 use std::path::Path;
 use std::time::Duration;
@@ -17,8 +8,9 @@ use configurator_guest::compiler::{Compiler, CompilerLimits, CompilerProcess};
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
 use expect_test::{Expect, expect};
-use fixture::Guest;
 use tempfile::TempDir;
+
+use crate::fixture::Guest;
 
 /// Bytes after the machine code in a file of the cache.
 const TRAILER: usize = 56;

@@ -1,13 +1,4 @@
 //! The same input gives the same output and the same log.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    clippy::indexing_slicing,
-    reason = "tests"
-)]
-
-mod fixture;
 
 use std::sync::{Arc, Mutex};
 
@@ -20,8 +11,9 @@ use configurator_guest::log::{LogSink, no_log};
 use configurator_guest::module::Module;
 use configurator_guest::runtime::GuestRuntime;
 use expect_test::expect;
-use fixture::{Guest, input, runtime};
 use serde_json::Value;
+
+use crate::fixture::{Guest, input, runtime};
 
 fn call(
     runtime: &GuestRuntime,

@@ -1,13 +1,4 @@
 //! Hostile modules. The runtime stops each one and reports why, and nothing else is affected.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    clippy::indexing_slicing,
-    reason = "tests"
-)]
-
-mod fixture;
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
@@ -19,8 +10,9 @@ use configurator_guest::options::GuestOptions;
 use configurator_guest::report::CallReport;
 use configurator_guest::runtime::GuestRuntime;
 use expect_test::{Expect, expect};
-use fixture::{Guest, input, runtime};
 use serde_json::{Value, json};
+
+use crate::fixture::{Guest, input, runtime};
 
 const LOG: &str =
     "(call $log (i32.const 3) (i32.const 16) (i32.const 20) (i32.const 0) (i32.const 0))";

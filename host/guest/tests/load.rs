@@ -1,13 +1,4 @@
 //! Files that cannot be loaded as a module, each with its error message.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    clippy::indexing_slicing,
-    reason = "tests"
-)]
-
-mod fixture;
 
 use std::sync::LazyLock;
 use std::time::Duration;
@@ -15,9 +6,10 @@ use std::time::Duration;
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
 use expect_test::{Expect, expect};
-use fixture::{Guest, handler};
 use proptest::prelude::*;
 use serde_json::json;
+
+use crate::fixture::{Guest, handler};
 
 #[track_caller]
 fn check(bytes: &[u8], expected: Expect) {

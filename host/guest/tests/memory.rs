@@ -1,13 +1,4 @@
 //! Calls share one memory budget. A call that does not fit waits, and holds no memory meanwhile.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    clippy::indexing_slicing,
-    reason = "tests"
-)]
-
-mod fixture;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -19,7 +10,8 @@ use configurator_guest::module::Module;
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
 use expect_test::expect;
-use fixture::{Guest, input};
+
+use crate::fixture::{Guest, input};
 
 const MIB: u64 = 1 << 20;
 const LOG: &str =

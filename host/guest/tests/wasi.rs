@@ -1,13 +1,4 @@
 //! WASI as modules see it. It grants no access, and its time and randomness come from the run.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    clippy::indexing_slicing,
-    reason = "tests"
-)]
-
-mod fixture;
 
 use std::sync::{Arc, Mutex};
 
@@ -15,7 +6,8 @@ use configurator_core::handler::{CallFault, CallLimits, HandlerInput};
 use configurator_core::time::Timestamp;
 use configurator_guest::log::LogSink;
 use expect_test::{Expect, expect};
-use fixture::{Guest, input, runtime};
+
+use crate::fixture::{Guest, input, runtime};
 
 /// Logs a number as 16 hexadecimal digits, in the order of its digits.
 const HEX: &str = r#"

@@ -1,11 +1,4 @@
 //! Server-side apply, end to end over the built-in kinds.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    clippy::indexing_slicing,
-    reason = "tests"
-)]
 
 use configurator_schema::{
     Schema,

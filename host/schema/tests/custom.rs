@@ -1,11 +1,4 @@
 //! Schemas of custom kinds: their rules, validation, defaults, pruning and CEL.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    clippy::indexing_slicing,
-    reason = "tests"
-)]
 
 use configurator_schema::{FieldError, Schema};
 use expect_test::{Expect, expect};

@@ -1,11 +1,4 @@
 //! Defaults of built-in kinds.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    clippy::indexing_slicing,
-    reason = "tests"
-)]
 
 use configurator_schema::builtin_defaults;
 use expect_test::{Expect, expect};

@@ -1,11 +1,4 @@
 //! Laws that hold for all objects, and a real application.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    clippy::indexing_slicing,
-    reason = "tests"
-)]
 
 use std::io::Write as _;
 use std::path::Path;

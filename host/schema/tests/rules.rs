@@ -1,11 +1,4 @@
 //! Rules of the built-in kinds.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    clippy::indexing_slicing,
-    reason = "tests"
-)]
 
 use configurator_schema::{builtin_defaults, builtin_validate};
 use expect_test::{Expect, expect};

@@ -1,11 +1,4 @@
 //! Rows as kubectl shows them.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    clippy::indexing_slicing,
-    reason = "tests"
-)]
 
 use configurator_schema::{builtin_defaults, table::Table};
 use expect_test::{Expect, expect};

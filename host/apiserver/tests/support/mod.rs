@@ -1,5 +1,4 @@
 //! A server in memory, and requests as any HTTP client would send them.
-#![allow(dead_code, reason = "each test uses a part")]
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
