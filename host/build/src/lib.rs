@@ -17,6 +17,8 @@ pub mod module;
 pub mod rust_toolchain;
 #[cfg(feature = "languages")]
 pub mod scaffold;
+#[cfg(feature = "languages")]
+pub mod template;
 
 mod answer;
 #[cfg(feature = "languages")]
@@ -52,3 +54,5 @@ pub use language::Language;
 pub use module::{Build, Built, Progress, Tools};
 #[cfg(feature = "languages")]
 pub use scaffold::Scaffold;
+#[cfg(feature = "languages")]
+pub use template::Template;

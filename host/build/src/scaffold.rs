@@ -1,4 +1,4 @@
-//! Creates a new module: a renamed copy of the example for its language, with a copy of the SDK.
+//! Creates a new module: a renamed copy of a template in its language, with a copy of the SDK.
 //!
 //! The SDKs are embedded in this crate, so a new module matches the host that created it, and nothing has to be published or fetched.
 
@@ -11,8 +11,9 @@ use toml::{Table, Value};
 use crate::error::BuildError;
 use crate::language::Language;
 use crate::name;
+use crate::template::Template;
 
-/// The smallest module in each language.
+/// The smallest module in each language, which is also the template `chain`.
 #[derive(Embed)]
 #[folder = "../../examples"]
 #[include = "*-hello/*"]
@@ -24,6 +25,12 @@ use crate::name;
 #[exclude = "*.lock"]
 #[exclude = "*/package-lock.json"]
 struct Examples;
+
+/// The other templates. Each has a folder `common`, and one folder per language.
+#[derive(Embed)]
+#[folder = "../../templates"]
+#[exclude = "*/__pycache__/*"]
+struct Templates;
 
 /// The SDK of each language.
 #[derive(Embed)]
@@ -40,12 +47,18 @@ struct Sdks;
 const WORKSPACE: &str = include_str!("../../../Cargo.toml");
 /// The folder of the SDK inside a new module.
 const SDK: &str = "sdk";
+/// The name of the module in [`Templates`].
+const PLACEHOLDER: &str = "my-module";
+/// The files that every template takes from the example, in addition to the manifest.
+const COMPILER_SETTINGS: [&str; 2] = ["compile_flags.txt", "tsconfig.json"];
 
 /// A module to create.
 #[derive(Debug, Clone)]
 pub struct Scaffold {
     /// Its language.
     pub language: Language,
+    /// Its template.
+    pub template: Template,
     /// The name: lower-case letters, digits and hyphens, starting with a letter.
     pub name: String,
     /// The folder to create.
@@ -58,6 +71,7 @@ impl Scaffold {
     pub fn within(folder: &Path, language: Language, name: &str) -> Self {
         Self {
             language,
+            template: Template::Chain,
             name: name.to_owned(),
             folder: folder.join(name),
         }
@@ -114,47 +128,47 @@ impl Scaffold {
     }
 
     fn own(&self) -> Vec<(String, Vec<u8>)> {
-        let language = self.language.name();
-        let example = format!("{language}-hello");
-        let renamed = |text: &str| {
-            text.replace(&example, &self.name)
-                .replace(&example.replace('-', "_"), &self.name.replace('-', "_"))
-                .replace(&format!("../../guest-sdk/{language}"), SDK)
-        };
-        let prefix = format!("{example}/");
-        let mut files = Vec::new();
-        for path in Examples::iter() {
-            let Some(name) = path.strip_prefix(&prefix) else {
-                continue;
-            };
-            let Some(file) = Examples::get(&path) else {
-                continue;
-            };
-            let content = match (self.language, name, std::str::from_utf8(&file.data)) {
-                (Language::Rust, "Cargo.toml", _) => self.manifest().into_bytes(),
-                (_, _, Ok(text)) => renamed(text).into_bytes(),
-                (_, _, Err(_)) => file.data.into_owned(),
-            };
-            files.push((renamed(name), content));
+        let example = format!("{}-hello", self.language.name());
+        let mut files = self.renamed(embedded::<Examples>(&example), &example);
+        if self.template != Template::Chain {
+            files.retain(|(name, _)| {
+                name == self.language.manifest() || COMPILER_SETTINGS.contains(&name.as_str())
+            });
+            for part in ["common", self.language.name()] {
+                let folder = format!("{}/{part}", self.template.name());
+                files.extend(self.renamed(embedded::<Templates>(&folder), PLACEHOLDER));
+            }
+        }
+        if let Some((_, content)) = files.iter_mut().find(|(name, _)| name == "Cargo.toml") {
+            *content = self.manifest().into_bytes();
         }
         files
     }
 
+    /// Replaces the module's old name and the path of the SDK, in file names and in text.
+    fn renamed(&self, files: Vec<(String, Vec<u8>)>, old: &str) -> Vec<(String, Vec<u8>)> {
+        let rename = |text: &str| {
+            text.replace(old, &self.name)
+                .replace(&old.replace('-', "_"), &self.name.replace('-', "_"))
+                .replace(&format!("../../guest-sdk/{}", self.language.name()), SDK)
+        };
+        let files = files.into_iter().map(|(name, content)| {
+            let content = match String::from_utf8(content) {
+                Ok(text) => rename(&text).into_bytes(),
+                Err(binary) => binary.into_bytes(),
+            };
+            (rename(&name), content)
+        });
+        files.collect()
+    }
+
     fn sdk(&self) -> Vec<(String, Vec<u8>)> {
-        let prefix = format!("{}/", self.language.name());
-        let mut files = Vec::new();
-        for path in Sdks::iter() {
-            let Some(name) = path.strip_prefix(&prefix) else {
-                continue;
-            };
-            let Some(file) = Sdks::get(&path) else {
-                continue;
-            };
-            let content = match (self.language, name) {
-                (Language::Rust, "Cargo.toml") => standalone(&file.data).into_bytes(),
-                _ => file.data.into_owned(),
-            };
-            files.push((format!("{SDK}/{name}"), content));
+        let mut files = embedded::<Sdks>(self.language.name());
+        for (name, content) in &mut files {
+            if name.as_str() == "Cargo.toml" {
+                *content = standalone(content).into_bytes();
+            }
+            *name = format!("{SDK}/{name}");
         }
         files
     }
@@ -173,7 +187,8 @@ impl Scaffold {
                 .unwrap_or_default()
         };
         let edition = of(&["workspace", "package", "edition"]);
-        let version = of(&["workspace", "dependencies", "serde_json", "version"]);
+        let serde = of(&["workspace", "dependencies", "serde", "version"]);
+        let serde_json = of(&["workspace", "dependencies", "serde_json", "version"]);
         format!(
             r#"[package]
 name = "{name}"
@@ -186,7 +201,8 @@ crate-type = ["cdylib", "rlib"]
 
 [dependencies]
 configurator-sdk = {{ path = "{SDK}" }}
-serde_json = "{version}"
+serde = {{ version = "{serde}", features = ["derive"] }}
+serde_json = "{serde_json}"
 
 [profile.release]
 lto = true
@@ -198,6 +214,15 @@ strip = true
 "#
         )
     }
+}
+
+/// Returns the relative path and the content of each file below an embedded folder.
+fn embedded<E: Embed>(folder: &str) -> Vec<(String, Vec<u8>)> {
+    let files = E::iter().filter_map(|path| {
+        let name = path.strip_prefix(folder)?.strip_prefix('/')?;
+        Some((name.to_owned(), E::get(&path)?.data.into_owned()))
+    });
+    files.collect()
 }
 
 /// Returns the manifest of a crate of this workspace with inherited values resolved, and without lints and dev-dependencies.
@@ -258,16 +283,18 @@ mod tests {
 
     #[test]
     fn a_module_has_its_own_name_everywhere() {
-        for language in Language::ALL {
+        let pairs = |language| Template::ALL.map(|template| (language, template));
+        for (language, template) in Language::ALL.into_iter().flat_map(pairs) {
             let folder = tempfile::tempdir().unwrap();
-            let scaffold = Scaffold::within(folder.path(), language, "my-own");
+            let mut scaffold = Scaffold::within(folder.path(), language, "my-own");
+            scaffold.template = template;
             let files = scaffold.make().unwrap();
             assert_eq!(Language::of(&scaffold.folder).unwrap(), language);
             assert!(files.contains(&PathBuf::from("configurator.yaml")));
             for file in files.iter().filter(|file| !file.starts_with(SDK)) {
                 let content = fs::read_to_string(scaffold.folder.join(file)).unwrap();
                 let mentions = [file.display().to_string(), content];
-                for left in ["-hello", "_hello", "guest-sdk"] {
+                for left in ["-hello", "_hello", "my-module", "my_module", "guest-sdk"] {
                     assert!(
                         mentions.iter().all(|text| !text.contains(left)),
                         "{}",

@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use std::time::Instant;
 
 use clap::Args;
-use configurator_build::{Build, BuildError, Built, Language, Progress, Scaffold, Tools};
+use configurator_build::{Build, BuildError, Built, Language, Progress, Scaffold, Template, Tools};
 
 use crate::settings::user_folder;
 use crate::terminal::{BAD, FAINT, GOOD, NAME};
@@ -35,6 +35,9 @@ pub struct NewArgs {
     language: Language,
     /// Name of the module: lower-case letters, digits and hyphens.
     name: String,
+    /// Starting point: chain (one handler), machine (steps with an approval), batch (many objects per call) or graph (dependent objects).
+    #[arg(long, default_value = "chain")]
+    template: Template,
     /// Folder to create. Default: the name of the module.
     #[arg(long, value_name = "DIR")]
     folder: Option<PathBuf>,
@@ -112,9 +115,11 @@ pub fn new(args: &NewArgs) -> anyhow::Result<ExitCode> {
     let NewArgs {
         language,
         name,
+        template,
         folder,
     } = args;
     let mut scaffold = Scaffold::within(Path::new(""), *language, name);
+    scaffold.template = *template;
     if let Some(folder) = folder {
         scaffold.folder.clone_from(folder);
     }

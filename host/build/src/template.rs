@@ -1,0 +1,46 @@
+//! The starting points of a new module.
+
+use std::str::FromStr;
+
+/// The kind of Configurator that a new module starts as.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Template {
+    /// One handler that requests one object.
+    Chain,
+    /// A phase machine with a step that waits for an approval.
+    Machine,
+    /// Two phases that handle many objects per call, and group their reads.
+    Batch,
+    /// A desired set with a dependency.
+    Graph,
+}
+
+impl Template {
+    /// All templates.
+    pub const ALL: [Self; 4] = [Self::Chain, Self::Machine, Self::Batch, Self::Graph];
+
+    /// Returns the name as users write it.
+    #[must_use]
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Chain => "chain",
+            Self::Machine => "machine",
+            Self::Batch => "batch",
+            Self::Graph => "graph",
+        }
+    }
+}
+
+/// The error for an unknown template.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("unknown template {0:?}: use one of chain, machine, batch, graph")]
+pub struct UnknownTemplate(String);
+
+impl FromStr for Template {
+    type Err = UnknownTemplate;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let found = Self::ALL.into_iter().find(|one| one.name() == text);
+        found.ok_or_else(|| UnknownTemplate(text.to_owned()))
+    }
+}

@@ -1,0 +1,13 @@
+apiVersion: configurator.dev/v1alpha1
+kind: ClusterConfigurator
+metadata: {name: my-module}
+spec:
+  watch: {apiVersion: example.org/v1, kind: App}
+  module: {file: my_module.wasm}
+  chain: {phases: [{name: root}]}
+  sets: {}
+  capabilities:
+    # Each kind in the set needs these four verbs.
+    kubernetes:
+      - {apiGroups: [""], resources: [services], namespaces: ["*"], verbs: [apply, get, delete, watch]}
+      - {apiGroups: [apps], resources: [deployments], namespaces: ["*"], verbs: [apply, get, delete, watch]}

@@ -1,0 +1,28 @@
+// Gives every App a Deployment, and a Service when the Deployment is ready.
+
+import { desiredEntry, desiredSet, handlers, type Input, Output } from 'configurator-sdk';
+
+interface App {
+  metadata: { namespace: string; name: string };
+  spec: { image: string };
+}
+
+export function root(input: Input<App>): Output {
+  const { namespace, name } = input.object.metadata;
+  const labels = { app: name };
+  const deployment = {
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    metadata: { namespace, name },
+    spec: {
+      selector: { matchLabels: labels },
+      template: { metadata: { labels }, spec: { containers: [{ name: 'app', image: input.object.spec.image }] } },
+    },
+  };
+  const service = { apiVersion: 'v1', kind: 'Service', metadata: { namespace, name }, spec: { selector: labels, ports: [{ port: 80 }] } };
+  return new Output().desired(
+    desiredSet([desiredEntry('deployment', deployment), desiredEntry('service', service, { dependsOn: ['deployment'] })]),
+  );
+}
+
+export default handlers({ root: { run: root, description: 'Returns the objects of an App.' } });

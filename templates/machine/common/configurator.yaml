@@ -1,0 +1,16 @@
+apiVersion: configurator.dev/v1alpha1
+kind: ClusterConfigurator
+metadata: {name: my-module}
+spec:
+  watch: {apiVersion: example.org/v1, kind: Release}
+  module: {file: my_module.wasm}
+  machine:
+    phases:
+      - name: Releasing
+        serial: [{handler: stage}, {handler: approve}, {handler: publish}]
+        onDone: Released
+        onError: Interrupted
+      - {name: Released, terminal: true}
+      - {name: Interrupted, stable: true}
+  capabilities:
+    kubernetes: [{apiGroups: [""], resources: [configmaps], namespaces: ["*"], verbs: [apply]}]

@@ -1,0 +1,32 @@
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: releases.example.org}
+spec:
+  group: example.org
+  scope: Namespaced
+  names: {kind: Release, plural: releases}
+  versions:
+    - name: v1
+      served: true
+      storage: true
+      subresources: {status: {}}
+      schema:
+        openAPIV3Schema:
+          type: object
+          required: [spec]
+          properties:
+            spec:
+              type: object
+              required: [version]
+              properties:
+                version:
+                  type: string
+                  # An approval must apply to the version that was staged.
+                  x-kubernetes-validations: [{rule: self == oldSelf, message: "the version is immutable; create another Release"}]
+            # The host stores the progress of the machine here.
+            status:
+              type: object
+              properties:
+                phase: {type: string}
+                state: {type: object, x-kubernetes-preserve-unknown-fields: true}
+                memento: {type: string}
