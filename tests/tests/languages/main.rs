@@ -10,6 +10,7 @@ mod canonical;
 mod case;
 mod mistakes;
 mod scenarios;
+mod shell;
 mod transcript;
 mod tutorials;
 mod walk;

@@ -1,14 +1,14 @@
-//! The walkthrough of `docs/languages.md` in each language, from `configurator new` to a change in a running host.
+//! The first tutorial of each language, followed by the changes in a running host that `docs/languages.md` describes.
 
 use std::fs;
-use std::os::unix::fs::symlink;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
-use configurator_tests::guests;
 use configurator_tests::program::{Program, Running};
+
+use crate::{shell, tutorials};
 
 /// The timeout for a build. Python builds take the longest.
 const BUILD: Duration = Duration::from_secs(300);
@@ -18,8 +18,6 @@ struct Way {
     language: &'static str,
     /// The file with the handler.
     handler: &'static str,
-    /// The test command from the documentation.
-    test: &'static str,
     /// A line that does not compile, and part of the resulting compiler error.
     broken: &'static str,
     complaint: &'static str,
@@ -37,75 +35,27 @@ struct Walk {
 }
 
 impl Walk {
+    /// Runs the tutorial, which creates, tests, commits, builds and simulates the module.
     fn begin(way: &Way) -> Result<Self> {
-        // Reuse the same folder, because cargo never cleans up the data that it keeps per folder.
-        let above = guests::cache()?.join("walks").join(way.language);
-        if above.exists() {
-            fs::remove_dir_all(&above)?;
-        }
-        fs::create_dir_all(&above)?;
-        let new = Program::new("new").args(way.language).arg("greeter");
-        let stdout = new.folder(&above).succeeds()?;
-        ensure!(stdout.contains("cd greeter"), "{stdout}");
-        let folder = above.join("greeter");
+        let tutorial = format!("first-handler-{}", way.language);
+        let folder = tutorials::check(&tutorial)?.join("greeter");
+        // Remove the tutorial's own scenario, which requires the old greeting.
+        shell::run(&folder, "git clean --force scenarios")?;
         let handler = folder.join(way.handler);
         let text = fs::read_to_string(&handler)?;
         ensure!(text.contains("hello, "), "{text}");
-        let walk = Self {
+        Ok(Self {
             folder,
             handler,
             text,
-        };
-        walk.install(way.language)?;
-        Ok(walk)
-    }
-
-    /// Links the packages that `cargo xtask test` installed, in place of `npm install` and `pip install`.
-    fn install(&self, language: &str) -> Result<()> {
-        let tools = guests::cache()?.join("languages");
-        let link = |from: &Path, to: &str| symlink(from, self.folder.join(to));
-        match language {
-            "javascript" => {
-                let modules = self.folder.join("node_modules");
-                fs::create_dir(&modules)?;
-                link(&self.folder.join("sdk"), "node_modules/configurator-sdk")?;
-                for entry in tools.join("npm/node_modules").read_dir()? {
-                    let entry = entry?;
-                    let name = entry.file_name();
-                    if name != "configurator-sdk" && name != ".cache" {
-                        symlink(entry.path(), modules.join(name))?;
-                    }
-                }
-            }
-            "python" | "c" => link(&tools.join("venv"), ".venv")?,
-            _ => {}
-        }
-        Ok(())
+        })
     }
 
     /// Returns the program, set to run in the module's folder.
     fn program(&self, subcommand: &str) -> Program {
         Program::new(subcommand)
             .folder(&self.folder)
-            .env("CARGO_TARGET_DIR", self.crates())
-    }
-
-    fn crates(&self) -> PathBuf {
-        guests::cache().unwrap_or_default().join("walks/target")
-    }
-
-    /// Runs a command from the documentation in the module's folder.
-    fn shell(&self, line: &str) -> Result<()> {
-        let mut shell = Command::new("sh");
-        shell
-            .args(["-c", line])
-            .current_dir(&self.folder)
-            .env("CARGO_TARGET_DIR", self.crates())
-            .env("GOFLAGS", "")
-            .stdin(Stdio::null());
-        let output = shell.output()?;
-        ensure!(output.status.success(), "{line}: {output:?}");
-        Ok(())
+            .env("CARGO_TARGET_DIR", shell::cargo_target())
     }
 
     fn command(&self, arguments: &str) -> Command {
@@ -134,13 +84,6 @@ impl Walk {
 /// Runs the whole walkthrough.
 fn check(way: &Way) -> Result<()> {
     let walk = Walk::begin(way)?;
-    walk.shell(way.test)?;
-    let identity = "-c user.name=a -c user.email=a@b.c";
-    walk.shell(&format!(
-        "git init --quiet && git add . && git {identity} commit --quiet --message new"
-    ))?;
-    let built = walk.program("build").succeeds()?;
-    ensure!(built.contains("✓ greeter"), "{built}");
     let inspected = walk.program("inspect").arg("greeter.wasm").succeeds()?;
     for expected in [
         "name    greeter\n",
@@ -151,8 +94,6 @@ fn check(way: &Way) -> Result<()> {
         ensure!(inspected.contains(expected), "{expected}: {inspected}");
     }
     ensure!(!inspected.contains("-dirty"), "{inspected}");
-    let played = walk.program("simulate").arg(".").succeeds()?;
-    ensure!(played.contains("1 passed, 0 failed"), "{played}");
 
     let dev = walk
         .program("dev")
@@ -237,7 +178,6 @@ fn rust() -> Result<()> {
     check(&Way {
         language: "rust",
         handler: "src/lib.rs",
-        test: "cargo test --quiet",
         broken: "fn broken( {",
         complaint: "error: ",
         version: "0.1.0",
@@ -249,7 +189,6 @@ fn go() -> Result<()> {
     check(&Way {
         language: "go",
         handler: "hello.go",
-        test: "go test ./...",
         broken: "func broken( {",
         complaint: "syntax error",
         version: "0.0.0-2",
@@ -261,7 +200,6 @@ fn javascript() -> Result<()> {
     check(&Way {
         language: "javascript",
         handler: "index.ts",
-        test: "npm test",
         broken: "const = 1;",
         complaint: "index.ts",
         version: "0.1.0",
@@ -273,7 +211,6 @@ fn python() -> Result<()> {
     check(&Way {
         language: "python",
         handler: "greeter.py",
-        test: "PYTHONPATH=sdk python3 -m unittest",
         broken: "def broken(:",
         complaint: "SyntaxError",
         version: "0.1.0",
@@ -285,7 +222,6 @@ fn c() -> Result<()> {
     check(&Way {
         language: "c",
         handler: "greeter.c",
-        test: "CC=\".venv/bin/python-zig cc\" sh sdk/test.sh .",
         broken: "int broken( {",
         complaint: "error: ",
         version: "0.1.0",

@@ -1,0 +1,51 @@
+//! Runs commands as a user types them, with the caches that all tests share.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use anyhow::{Context as _, Result, ensure};
+use configurator_tests::guests;
+use configurator_tests::program::beside_tests;
+
+const PRELUDE: &str = include_str!("prelude.bash");
+
+/// Runs a bash script in a folder, and returns its output. Fails at the first command that fails.
+pub fn run(folder: &Path, script: &str) -> Result<String> {
+    let program = beside_tests("configurator");
+    let programs = program.parent().context("a folder")?.display();
+    let path = std::env::var("PATH")?;
+    let inherited = std::env::vars_os()
+        .filter(|(name, _)| !name.to_string_lossy().starts_with("CONFIGURATOR_"));
+    let output = Command::new("timeout")
+        .args(["--kill-after=10s", "10m", "bash", "-e", "-c"])
+        .arg(format!("{PRELUDE}{script}"))
+        .env_clear()
+        .envs(inherited)
+        .env("PATH", format!("{programs}:{path}"))
+        .env("TOOLS", guests::cache()?.join("languages"))
+        .env("CARGO_TARGET_DIR", cargo_target())
+        .env("KUBECACHEDIR", folder.join(".kube"))
+        .env("GOFLAGS", "")
+        .env("NO_COLOR", "1")
+        .current_dir(folder)
+        .output()?;
+    let printed = String::from_utf8_lossy(&output.stdout);
+    ensure!(output.status.success(), "{}:\n{printed}", output.status);
+    Ok(printed.into_owned())
+}
+
+/// Returns an empty folder. Its path is the same in every run, because build tools cache their data by path.
+pub fn empty_folder(name: &str) -> Result<PathBuf> {
+    let folder = guests::cache()?.join("walks").join(name);
+    if folder.exists() {
+        fs::remove_dir_all(&folder)?;
+    }
+    fs::create_dir_all(&folder)?;
+    Ok(folder)
+}
+
+/// Returns the target folder that all new Rust modules share.
+pub fn cargo_target() -> PathBuf {
+    guests::cache().unwrap_or_default().join("walks/target")
+}
