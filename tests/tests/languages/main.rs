@@ -11,6 +11,7 @@ mod case;
 mod mistakes;
 mod scenarios;
 mod shell;
+mod templates;
 mod transcript;
 mod tutorials;
 mod walk;

@@ -1,0 +1,59 @@
+//! Creates, tests, builds and simulates the templates in each language. The tutorials cover the template `chain`.
+
+use anyhow::{Result, ensure};
+
+use crate::shell;
+
+const TEMPLATES: [&str; 3] = ["machine", "batch", "graph"];
+
+/// Builds each module. Without a revision, an unchanged module can reuse its cached machine code.
+const BUILD_EACH: &str = "for module in my-*; do configurator build --no-revision $module; done";
+
+/// Builds one module with the handlers of all templates. A Python build is slow, and its digest differs every time.
+const BUILD_PYTHON_ONCE: &str = "
+cp my-machine/my_machine.py my-batch/my_batch.py my-graph
+echo 'import my_machine, my_batch' >> my-graph/my_graph.py
+configurator build --no-revision my-graph
+cp my-graph/my_graph.wasm my-machine/my_machine.wasm
+cp my-graph/my_graph.wasm my-batch/my_batch.wasm
+";
+
+/// Runs `test` in the folder of each new module, and then `build` in their parent folder.
+fn check(language: &str, test: &str, build: &str) -> Result<()> {
+    let folder = shell::empty_folder(&format!("templates-{language}"))?;
+    for template in TEMPLATES {
+        let new = format!("configurator new {language} my-{template} --template {template}");
+        shell::run(&folder, &format!("{new}; cd my-{template}; {test}"))?;
+    }
+    shell::run(&folder, build)?;
+    let printed = shell::run(&folder, "configurator simulate my-*")?;
+    ensure!(printed.contains("3 passed, 0 failed"), "{printed}");
+    Ok(())
+}
+
+#[test]
+fn rust() -> Result<()> {
+    check("rust", "cargo test --tests", BUILD_EACH)
+}
+
+#[test]
+fn go() -> Result<()> {
+    check("go", "go test ./...", BUILD_EACH)
+}
+
+#[test]
+fn javascript() -> Result<()> {
+    check("javascript", "npm install; npm test", BUILD_EACH)
+}
+
+#[test]
+fn python() -> Result<()> {
+    let test = "python3 -m venv .venv; PYTHONPATH=sdk python3 -m unittest";
+    check("python", test, BUILD_PYTHON_ONCE)
+}
+
+#[test]
+fn c() -> Result<()> {
+    let test = "python3 -m venv .venv; CC='.venv/bin/python-zig cc' sh sdk/test.sh .";
+    check("c", test, BUILD_EACH)
+}
