@@ -195,6 +195,15 @@ pub fn clients() -> Result<()> {
     Ok(())
 }
 
+/// Builds Helm, unless it is there already.
+///
+/// # Errors
+/// As [`build`].
+pub fn helm() -> Result<PathBuf> {
+    let source = cargo::workspace().join(SOURCES).join("helm");
+    program(&source, &folder()?, "-s -w")
+}
+
 /// Builds the Temporal server of a benchmark, unless it is there already.
 ///
 /// # Errors

@@ -8,6 +8,7 @@ mod guests;
 mod install;
 mod java;
 mod kopf;
+mod release;
 mod test;
 
 mod cache;
@@ -43,6 +44,8 @@ enum Task {
     Ci(test::Ci),
     /// Build the documentation site, and print where it is.
     Book(book::Book),
+    /// Build and verify the artifacts of a release, and print where they are.
+    Release(release::Release),
     /// Run benchmarks.
     Bench(bench::Bench),
     /// Start real servers: etcd, a Kubernetes control plane, Vault.
@@ -58,6 +61,7 @@ fn main() -> ExitCode {
         Task::Test(test) => test.run(),
         Task::Ci(ci) => ci.run(),
         Task::Book(book) => book.run(),
+        Task::Release(release) => release.run(),
         Task::Bench(bench) => bench.run(),
         Task::Controlplane(controlplane) => controlplane.run(),
         Task::Guests(guests) => guests.run(),

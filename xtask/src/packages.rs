@@ -19,6 +19,22 @@ pub fn check(tools: &Tools) -> Result<()> {
     python(tools).context("cannot verify the package of guest-sdk/python")
 }
 
+/// Returns the packages that the last [`check`] built.
+///
+/// # Errors
+/// Fails if a package is missing.
+pub fn files() -> Result<[PathBuf; 3]> {
+    let version = env!("CARGO_PKG_VERSION");
+    let rust = format!("package/configurator-sdk-{version}.crate");
+    holds(&cache::target()?, &rust)?;
+    let folder = cache::dir()?.join("packages");
+    Ok([
+        cache::target()?.join(rust),
+        packed(&folder.join("npm"), "tgz")?,
+        packed(&folder.join("python"), "whl")?,
+    ])
+}
+
 fn rust() -> Result<()> {
     // cargo compiles what it has packed.
     let package = ["package", "--package", "configurator-sdk", "--allow-dirty"];

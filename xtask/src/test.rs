@@ -110,6 +110,7 @@ impl Ci {
             &[("RUSTDOCFLAGS", "-D warnings")],
         )?;
         Book::default().run()?;
-        Test {}.run()
+        Test {}.run()?;
+        crate::release::Release::rehearsal().run()
     }
 }

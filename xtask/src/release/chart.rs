@@ -1,0 +1,30 @@
+//! The packaged Helm chart.
+
+use anyhow::{Result, ensure};
+use xshell::cmd;
+
+use super::staging::TIMESTAMP;
+use super::{Staging, VERSION};
+use crate::controlplane;
+
+const SOURCES: &str = "deploy/helm/configurator";
+
+/// Packages the chart, and checks that the package deploys this version.
+pub fn build(staging: &Staging) -> Result<()> {
+    let Staging { shell, output, .. } = staging;
+    let helm = controlplane::helm()?;
+    cmd!(shell, "{helm} package {SOURCES} --destination {output}")
+        .env("SOURCE_DATE_EPOCH", TIMESTAMP)
+        .run()?;
+    let chart = output.join(format!("configurator-{VERSION}.tgz"));
+    let mismatch = format!(
+        "the chart has another version than the program; set version and appVersion to {VERSION} in {SOURCES}/Chart.yaml"
+    );
+    ensure!(chart.is_file(), mismatch);
+    // A single replica needs no external stores.
+    let values = "--set=replicas=1,shards=0";
+    cmd!(shell, "{helm} lint --strict --quiet {chart} {values}").run()?;
+    let manifests = cmd!(shell, "{helm} template {chart} {values}").read()?;
+    ensure!(manifests.contains(&format!(":{VERSION}")), mismatch);
+    Ok(())
+}

@@ -1,0 +1,124 @@
+//! The OCI image. umoci builds it without a daemon or a base image, and skopeo verifies it.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::{Result, ensure};
+use xshell::cmd;
+
+use super::staging::TIMESTAMP;
+use super::{Staging, VERSION};
+use crate::debian;
+
+/// The public certificate authorities. The bundle in `/etc/ssl` would also contain the private ones of the build machine.
+const AUTHORITIES: &str = "/usr/share/ca-certificates/mozilla";
+/// The files that the C library reads to resolve users and host names.
+const SYSTEM_FILES: [(&str, &str); 3] = [
+    (
+        "etc/passwd",
+        "nonroot:x:65532:65532::/home/nonroot:/sbin/nologin\n",
+    ),
+    ("etc/group", "nonroot:x:65532:\n"),
+    ("etc/nsswitch.conf", "hosts: files dns\n"),
+];
+/// A Go template that prints an image's configuration as Dockerfile instructions.
+const INSTRUCTIONS: &str = r#"USER {{.Config.User}}
+ENTRYPOINT {{printf "%q" .Config.Entrypoint}}
+CMD {{printf "%q" .Config.Cmd}}"#;
+
+/// Builds and verifies the image archive.
+pub fn build(staging: &Staging, program: &Path) -> Result<()> {
+    let shell = &staging.shell;
+    let layer = layer(staging, program)?;
+    let layout = staging.scratch.join("image");
+    let image = format!("--image={}:{VERSION}", layout.display());
+    let created = cmd!(shell, "date --utc --date=@{TIMESTAMP} +%FT%TZ").read()?;
+    cmd!(shell, "umoci init --layout {layout}").run()?;
+    cmd!(shell, "umoci new {image}").run()?;
+    cmd!(
+        shell,
+        "umoci raw add-layer {image} --history.created={created} {layer}"
+    )
+    .run()?;
+    cmd!(
+        shell,
+        "umoci config {image} --no-history --created={created}
+            --config.user=65532:65532 --config.workingdir=/home/nonroot --config.env=PATH=/usr/local/bin
+            --config.entrypoint=/usr/local/bin/configurator --config.cmd=run --config.exposedports=9090/tcp
+            --config.label=org.opencontainers.image.version={VERSION}"
+    )
+    .run()?;
+    cmd!(shell, "umoci gc --layout {layout}").run()?;
+    let archive = staging.artifact("oci.tar");
+    let members = ["oci-layout", "index.json", "blobs"];
+    staging.tar(&archive, &layout).args(members).run()?;
+    verify(staging, &archive)
+}
+
+/// Archives the file system of the image, and returns the archive's path.
+fn layer(staging: &Staging, program: &Path) -> Result<PathBuf> {
+    let shell = &staging.shell;
+    let root = staging.scratch.join("rootfs");
+    shell.copy_file(program, shell.create_dir(root.join("usr/local/bin"))?)?;
+    shell.copy_file(
+        "LICENSE",
+        shell.create_dir(root.join("usr/share/doc/configurator"))?,
+    )?;
+    shell.write_file(
+        root.join("etc/ssl/certs/ca-certificates.crt"),
+        certificates(staging)?,
+    )?;
+    for (file, content) in SYSTEM_FILES {
+        shell.write_file(root.join(file), content)?;
+    }
+    shell.create_dir(root.join("home"))?;
+    let layer = staging.scratch.join("layer.tar");
+    staging
+        .tar(&layer, &root)
+        .args(["etc", "home", "usr"])
+        .run()?;
+    for (folder, owner, mode) in [("home/nonroot", "65532", "00700"), ("tmp", "0", "01777")] {
+        shell.create_dir(root.join(folder))?;
+        cmd!(
+            shell,
+            "tar --append --file {layer} --mtime=@{TIMESTAMP} --numeric-owner
+                --owner={owner} --group={owner} --mode={mode} --directory {root} {folder}"
+        )
+        .run()?;
+    }
+    Ok(layer)
+}
+
+/// Returns the certificates of the public authorities as one PEM bundle.
+fn certificates(staging: &Staging) -> Result<String> {
+    let shell = &staging.shell;
+    if !shell.path_exists(AUTHORITIES) {
+        debian::install(&["ca-certificates"], "Build releases on Debian or Ubuntu.")?;
+    }
+    let files = shell.read_dir(AUTHORITIES)?.into_iter();
+    files
+        .map(|file| Ok(shell.read_file(file)? + "\n"))
+        .collect()
+}
+
+/// Checks the digests of the image, and that it starts like the image of `deploy/Dockerfile`.
+fn verify(staging: &Staging, archive: &Path) -> Result<()> {
+    let shell = &staging.shell;
+    let copy = staging.scratch.join("verified-image");
+    cmd!(
+        shell,
+        "skopeo copy --quiet oci-archive:{archive} dir:{copy}"
+    )
+    .run()?;
+    let inspect = cmd!(
+        shell,
+        "skopeo inspect --config --format {INSTRUCTIONS} dir:{copy}"
+    );
+    let dockerfile = shell.read_file("deploy/Dockerfile")?;
+    for instruction in inspect.read()?.lines() {
+        ensure!(
+            dockerfile.lines().any(|line| line == instruction),
+            "the image has `{instruction}`, but deploy/Dockerfile differs; change both together"
+        );
+    }
+    Ok(())
+}

@@ -1,0 +1,99 @@
+//! The software bill of materials (SBOM) of the program, in CycloneDX format.
+//!
+//! The source is `cargo tree`. Generators that read `cargo metadata` also list crates that only other members of the workspace enable.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use anyhow::{Context as _, Result};
+use serde_json::{Value, json};
+use xshell::cmd;
+
+use super::Staging;
+use crate::cargo;
+
+/// Writes the SBOM. It omits the dependencies of tests, build scripts and macros.
+pub fn build(staging: &Staging) -> Result<()> {
+    let cargo = cargo::program();
+    let tree = cmd!(
+        staging.shell,
+        "{cargo} tree --locked --package=configurator-cli --edges=normal,no-proc-macro
+            --color=never --prefix=depth --format '|{p}|{l}|'"
+    );
+    let text = format!("{:#}\n", document(&tree.read()?)?);
+    Ok(staging
+        .shell
+        .write_file(staging.artifact("cdx.json"), text)?)
+}
+
+/// Converts the output of `cargo tree` to a CycloneDX document.
+fn document(tree: &str) -> Result<Value> {
+    let mut components = BTreeMap::new();
+    let mut edges = BTreeMap::<String, BTreeSet<String>>::new();
+    let mut ancestors = Vec::<String>::new();
+    for line in tree.lines() {
+        let (depth, purl, component) =
+            parse(line).with_context(|| format!("cannot parse `{line}` from cargo tree"))?;
+        ancestors.truncate(depth);
+        if let Some(siblings) = ancestors.last().and_then(|parent| edges.get_mut(parent)) {
+            siblings.insert(purl.clone());
+        }
+        edges.entry(purl.clone()).or_default();
+        components.insert(purl.clone(), component);
+        ancestors.push(purl);
+    }
+    let program = ancestors.first().and_then(|root| components.remove(root));
+    let dependencies = edges
+        .iter()
+        .map(|(from, to)| json!({"ref": from, "dependsOn": to}));
+    Ok(json!({
+        "bomFormat": "CycloneDX",
+        "specVersion": "1.5",
+        "version": 1,
+        "metadata": {"component": program.context("cargo tree printed nothing")?},
+        "components": Vec::from_iter(components.values()),
+        "dependencies": Vec::from_iter(dependencies),
+    }))
+}
+
+/// Returns the depth, the package URL and the component of a line such as `1|bytes v1.0.0|MIT|`.
+fn parse(line: &str) -> Option<(usize, String, Value)> {
+    let mut fields = line.split('|');
+    let depth = fields.next()?.parse().ok()?;
+    let mut package = fields.next()?.split(' ');
+    let (name, version) = (package.next()?, package.next()?.strip_prefix('v')?);
+    // Older crates separate alternative licenses with a slash.
+    let license = Vec::from_iter(fields.next()?.split('/').map(str::trim)).join(" OR ");
+    let license = (!license.is_empty()).then(|| json!({"expression": license}));
+    let purl = format!("pkg:cargo/{name}@{}", version.replace('+', "%2B"));
+    let component = json!({
+        "type": if depth == 0 { "application" } else { "library" },
+        "bom-ref": purl,
+        "name": name,
+        "version": version,
+        "purl": purl,
+        "licenses": license.as_slice(),
+    });
+    Some((depth, purl, component))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_shared_crate_is_listed_once_with_all_its_dependents() {
+        let tree = "0|a v1 (/source)|MIT|\n1|b v2||\n2|c v3+x|MIT/ISC|\n1|c v3+x|MIT/ISC| (*)";
+        let sbom = document(tree).unwrap();
+        let [a, b, c] = ["pkg:cargo/a@1", "pkg:cargo/b@2", "pkg:cargo/c@3%2Bx"];
+        assert_eq!(sbom["metadata"]["component"]["purl"], a);
+        let components = sbom["components"].as_array().unwrap().iter();
+        let licenses = Value::from_iter(components.map(|component| component["licenses"].clone()));
+        assert_eq!(licenses, json!([[], [{"expression": "MIT OR ISC"}]]));
+        let expected = json!([
+            {"ref": a, "dependsOn": [b, c]},
+            {"ref": b, "dependsOn": [c]},
+            {"ref": c, "dependsOn": []},
+        ]);
+        assert_eq!(sbom["dependencies"], expected);
+    }
+}
