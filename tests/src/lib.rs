@@ -20,6 +20,8 @@ pub mod proxy;
 pub mod recording_config_store;
 pub mod registry;
 pub mod run_recorder;
+pub mod shell;
+pub mod tutorial;
 pub mod unlimited;
 pub mod workloads;
 pub mod world;

@@ -26,13 +26,7 @@ use crate::template::Template;
 #[exclude = "*/package-lock.json"]
 struct Examples;
 
-/// The other templates. Each has a folder `common`, and one folder per language.
-#[derive(Embed)]
-#[folder = "../../templates"]
-#[exclude = "*/__pycache__/*"]
-struct Templates;
-
-/// The SDK of each language.
+/// The SDK of each language, and the other templates.
 #[derive(Embed)]
 #[folder = "../../guest-sdk"]
 #[exclude = "*/node_modules/*"]
@@ -47,7 +41,7 @@ struct Sdks;
 const WORKSPACE: &str = include_str!("../../../Cargo.toml");
 /// The folder of the SDK inside a new module.
 const SDK: &str = "sdk";
-/// The name of the module in [`Templates`].
+/// The name of the module in the files of a template.
 const PLACEHOLDER: &str = "my-module";
 /// The files that every template takes from the example, in addition to the manifest.
 const COMPILER_SETTINGS: [&str; 2] = ["compile_flags.txt", "tsconfig.json"];
@@ -135,8 +129,8 @@ impl Scaffold {
                 name == self.language.manifest() || COMPILER_SETTINGS.contains(&name.as_str())
             });
             for part in ["common", self.language.name()] {
-                let folder = format!("{}/{part}", self.template.name());
-                files.extend(self.renamed(embedded::<Templates>(&folder), PLACEHOLDER));
+                let folder = format!("templates/{}/{part}", self.template.name());
+                files.extend(self.renamed(embedded::<Sdks>(&folder), PLACEHOLDER));
             }
         }
         if let Some((_, content)) = files.iter_mut().find(|(name, _)| name == "Cargo.toml") {

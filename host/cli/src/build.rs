@@ -23,7 +23,7 @@ pub struct BuildArgs {
     /// Language of the module, if the folder has manifests of several languages.
     #[arg(long)]
     language: Option<Language>,
-    /// Omit the git revision from the component, so that the same sources always produce the same digest.
+    /// Omit the git revision from the component, so that a new commit alone does not change the digest.
     #[arg(long)]
     no_revision: bool,
 }

@@ -81,7 +81,7 @@ pub fn is_configurator_manager(manager: &str) -> bool {
     manager.starts_with(NAMESPACED) || manager.starts_with(CLUSTER)
 }
 
-/// Returns whether `manager` applies the members of any Configurator's sets.
+/// Returns whether `manager` has the form of [`of_sets`]. The request manager of a Configurator named `set` has it too.
 #[must_use]
 pub fn is_of_sets(manager: &str) -> bool {
     manager

@@ -322,9 +322,6 @@ mod tests {
                 & 0o777
         };
         assert_eq!(["", MODULES, "c"].map(mode), [0o700; 3]);
-        assert_eq!(
-            [".modules/a.wasm", "c/1.json", INDEX].map(mode),
-            [0o600; 3]
-        );
+        assert_eq!([".modules/a.wasm", "c/1.json", INDEX].map(mode), [0o600; 3]);
     }
 }

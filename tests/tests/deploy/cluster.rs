@@ -58,7 +58,10 @@ impl Cluster {
 
     /// Creates a token for a ServiceAccount.
     pub fn token(&self, namespace: &str, account: &str) -> String {
-        let token = self.kubectl(&format!("create token {account} --namespace {namespace}"), "");
+        let token = self.kubectl(
+            &format!("create token {account} --namespace {namespace}"),
+            "",
+        );
         token.trim().to_owned()
     }
 

@@ -44,7 +44,12 @@ impl<'a> Node<'a> {
     pub fn new(cluster: &'a Cluster, namespace: &'a str) -> Result<Self> {
         let folder = tempfile::tempdir()?;
         write_script(&folder.path().join("kubectl"), KUBECTL)?;
-        Ok(Self { cluster, namespace, processes: BTreeMap::new(), folder })
+        Ok(Self {
+            cluster,
+            namespace,
+            processes: BTreeMap::new(),
+            folder,
+        })
     }
 
     /// Returns the folder with the wrapper for kubectl.
@@ -55,7 +60,9 @@ impl<'a> Node<'a> {
     /// Returns the output of each process.
     pub fn logs(&self) -> Vec<String> {
         let processes = self.processes.values();
-        processes.map(|process| process.stdout() + &process.stderr()).collect()
+        processes
+            .map(|process| process.stdout() + &process.stderr())
+            .collect()
     }
 
     /// Starts each new Pod. Returns only after a failure.
@@ -81,19 +88,35 @@ impl<'a> Node<'a> {
         for mount in container.volume_mounts.iter().flatten() {
             let folder = PathBuf::from(format!("{root}{}", mount.mount_path));
             fs::create_dir_all(&folder)?;
-            let volume = pod.volumes.iter().flatten().find(|volume| volume.name == mount.name);
+            let volume = pod
+                .volumes
+                .iter()
+                .flatten()
+                .find(|volume| volume.name == mount.name);
             for (file, text) in self.files(volume.unwrap()).await? {
                 fs::write(folder.join(file), relocate(&text))?;
             }
         }
-        let token = self.cluster.token(self.namespace, pod.service_account_name.as_ref().unwrap());
-        fs::write(format!("{root}/kubeconfig"), self.cluster.kubeconfig(self.namespace, &token))?;
+        let token = self
+            .cluster
+            .token(self.namespace, pod.service_account_name.as_ref().unwrap());
+        fs::write(
+            format!("{root}/kubeconfig"),
+            self.cluster.kubeconfig(self.namespace, &token),
+        )?;
         fs::write(format!("{root}/token"), token)?;
         let variables = container.env.iter().flatten().map(|variable| {
-            relocate(&format!("{}={:?}", variable.name, variable.value.as_ref().unwrap()))
+            relocate(&format!(
+                "{}={:?}",
+                variable.name,
+                variable.value.as_ref().unwrap()
+            ))
         });
         let variables = Vec::from_iter(variables).join(" ");
-        let (cache, program) = (guests::cache()?.join("modules"), beside_tests("configurator"));
+        let (cache, program) = (
+            guests::cache()?.join("modules"),
+            beside_tests("configurator"),
+        );
         let script = format!(
             r#"#!/bin/sh
             exec env -i {variables} HOSTNAME={name} CONFIGURATOR_METRICS_LISTEN=127.0.0.1:0 CONFIGURATOR_MODULE_CACHE={cache:?} \
@@ -104,7 +127,9 @@ impl<'a> Node<'a> {
         let entrypoint = Path::new(&root).join("configurator");
         write_script(&entrypoint, &script)?;
         let mut command = Command::new("sh");
-        command.arg(entrypoint).args(container.args.iter().flatten());
+        command
+            .arg(entrypoint)
+            .args(container.args.iter().flatten());
         Running::start(command)
     }
 
@@ -123,7 +148,9 @@ impl<'a> Node<'a> {
         let api = Api::<Secret>::namespaced(client, self.namespace);
         let secret = api.get(source.secret_name.as_ref().unwrap()).await?;
         let files = secret.data.into_iter().flatten();
-        files.map(|(name, bytes)| Ok((name, String::from_utf8(bytes.0)?))).collect()
+        files
+            .map(|(name, bytes)| Ok((name, String::from_utf8(bytes.0)?)))
+            .collect()
     }
 }
 

@@ -10,7 +10,6 @@ mod canonical;
 mod case;
 mod mistakes;
 mod scenarios;
-mod shell;
 mod templates;
 mod transcript;
 mod tutorials;

@@ -1,8 +1,7 @@
 //! Creates, tests, builds and simulates the templates in each language. The tutorials cover the template `chain`.
 
 use anyhow::{Result, ensure};
-
-use crate::shell;
+use configurator_tests::shell;
 
 const TEMPLATES: [&str; 3] = ["machine", "batch", "graph"];
 

@@ -7,8 +7,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
 use configurator_tests::program::{Program, Running};
-
-use crate::{shell, tutorials};
+use configurator_tests::{shell, tutorial};
 
 /// The timeout for a build. Python builds take the longest.
 const BUILD: Duration = Duration::from_secs(300);
@@ -38,7 +37,7 @@ impl Walk {
     /// Runs the tutorial, which creates, tests, commits, builds and simulates the module.
     fn begin(way: &Way) -> Result<Self> {
         let tutorial = format!("first-handler-{}", way.language);
-        let folder = tutorials::check(&tutorial)?.join("greeter");
+        let folder = tutorial::check(&tutorial)?.join("greeter");
         // Remove the tutorial's own scenario, which requires the old greeting.
         shell::run(&folder, "git clean --force scenarios")?;
         let handler = folder.join(way.handler);

@@ -24,6 +24,7 @@ mod place;
 mod plan;
 mod pod_logs;
 mod probes;
+mod recordings;
 mod refusals;
 mod rollback;
 mod schemas;

@@ -51,13 +51,18 @@ fn respond(url: &str) -> Option<Vec<u8>> {
     Some(format!("{head}\r\n\r\n{body}").into_bytes())
 }
 
-fn logs(place: &Place, arguments: &str) -> Result<Program> {
+/// Starts the scripted API, and writes the file `kubeconfig` for it.
+pub fn write_kubeconfig(place: &Place) -> Result<()> {
     let kubeconfig = json!({
         "current-context": "c",
         "contexts": [{"name": "c", "context": {"cluster": "c"}}],
         "clusters": [{"name": "c", "cluster": {"server": endpoint::plain(respond)}}],
     });
-    place.write("kubeconfig", &kubeconfig.to_string())?;
+    place.write("kubeconfig", &kubeconfig.to_string())
+}
+
+fn logs(place: &Place, arguments: &str) -> Result<Program> {
+    write_kubeconfig(place)?;
     Ok(place
         .program("logs", "/reader --kubeconfig kubeconfig")
         .args(arguments))

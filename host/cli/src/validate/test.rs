@@ -92,7 +92,7 @@ impl Controller {
                 kind.module
             )
         })?;
-        let guest = replay::runtime()?;
+        let guest = crate::guest::runtime()?;
         let configurator =
             declaration::check(&resource::read(kind.configurator()?)?, &FlowSet::default())?;
         Ok(Self {

@@ -5,8 +5,9 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context as _, Result, ensure};
-use configurator_tests::guests;
-use configurator_tests::program::beside_tests;
+
+use crate::guests;
+use crate::program::beside_tests;
 
 const PRELUDE: &str = include_str!("prelude.bash");
 

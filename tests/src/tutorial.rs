@@ -1,0 +1,44 @@
+//! Runs the `sh` blocks of a page in `docs/tutorials` as one script, and checks the output against the `text` blocks.
+
+use std::path::PathBuf;
+
+use anyhow::{Result, ensure};
+use regex::Regex;
+
+use crate::{guests, shell};
+
+/// Concatenates the code blocks of a page that have this language.
+pub fn blocks(page: &str, language: &str) -> String {
+    page.split("```")
+        .filter_map(|block| block.strip_prefix(language)?.strip_prefix('\n'))
+        .collect()
+}
+
+/// Replaces each run of whitespace with one space.
+fn normalize(line: &str) -> String {
+    Vec::from_iter(line.split_whitespace()).join(" ")
+}
+
+/// Runs a tutorial, and returns the folder in which it started.
+pub fn check(name: &str) -> Result<PathBuf> {
+    check_after("", name)
+}
+
+/// Like [`check`], after shell commands that provide the tutorial's prerequisites.
+pub fn check_after(setup: &str, name: &str) -> Result<PathBuf> {
+    let path = guests::workspace().join(format!("docs/tutorials/{name}.md"));
+    let page = std::fs::read_to_string(path)?;
+    let folder = shell::empty_folder(name)?;
+    let printed = shell::run(&folder, &format!("{setup}\n{}", blocks(&page, "sh")))?;
+
+    // The expected lines must appear in order. `…` matches any text.
+    let expected = blocks(&page, "text");
+    ensure!(!expected.is_empty(), "{name} shows no output");
+    let mut lines = printed.lines().map(normalize);
+    for line in expected.lines() {
+        let pattern = Regex::new(&regex::escape(&normalize(line)).replace('…', ".*"))?;
+        let is_printed = lines.any(|actual| pattern.is_match(&actual));
+        ensure!(is_printed, "`{line}` is missing from:\n{printed}");
+    }
+    Ok(folder)
+}

@@ -1,0 +1,83 @@
+//! The tutorial "To production", on real servers.
+
+use std::fs;
+
+use anyhow::{Context as _, Result};
+use configurator_tests::controlplane::{ConnectionInfo, ControlPlane, ControlPlaneOptions};
+use configurator_tests::operator::Operator;
+use configurator_tests::registry::RegistryServer;
+use configurator_tests::{guests, tutorial};
+use serde_json::json;
+
+use crate::cluster::{Cluster, file};
+use crate::node::Node;
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_production_tutorial_works() -> Result<()> {
+    // On the shared cluster, these hosts would also run the Configurators of other tests.
+    let plane = ControlPlane::start(&ControlPlaneOptions::default()).await?;
+    let about = plane.about();
+    let cluster = Cluster {
+        about: about.clone(),
+        client: about.client().await?,
+    };
+    let registry = RegistryServer::start().await?;
+    prepare_vault(about).await?;
+    let mut node = Node::new(&cluster, "configurator")?;
+    let setup = format!(
+        "export KUBECONFIG={kubeconfig:?} PATH={kubectl:?}:{helm:?}:$PATH
+        REGISTRY={registry} ETCD={etcd} VAULT={vault} CHART={chart:?}
+        cat {ca:?} {registry_ca:?} > ca.crt; cp {cert:?} tls.crt; cp {key:?} tls.key",
+        kubeconfig = about.kubernetes.kubeconfig,
+        kubectl = node.programs(),
+        helm = guests::cache()?.join("controlplane"),
+        registry = registry.address,
+        etcd = about.store.endpoints[0],
+        vault = about.vault.url,
+        chart = file("deploy/helm/configurator"),
+        ca = about.ca,
+        registry_ca = registry.ca,
+        cert = about.store.cert,
+        key = about.store.key,
+    );
+    let tutorial =
+        tokio::task::spawn_blocking(move || tutorial::check_after(&setup, "to-production"));
+    let result = tokio::select! {
+        result = tutorial => result?.map(drop),
+        result = node.run() => result,
+    };
+    let logs = node.logs();
+    result.with_context(|| logs.join("\n"))?;
+    assert_eq!(logs.len(), 2);
+    for log in logs {
+        assert!(
+            !log.contains("forbidden") && !log.contains(r#""ERROR""#),
+            "{log}"
+        );
+    }
+    Ok(())
+}
+
+/// Sets up the Kubernetes login, with the policy from the documentation.
+async fn prepare_vault(about: &ConnectionInfo) -> Result<()> {
+    let page = fs::read_to_string(file("docs/vault.md"))?;
+    let policy = json!({"policy": tutorial::blocks(&page, "hcl")});
+    let config = json!({
+        "kubernetes_host": about.kubernetes.url,
+        "kubernetes_ca_cert": fs::read_to_string(&about.ca)?,
+        "token_reviewer_jwt": about.kubernetes.token,
+        "disable_local_ca_jwt": true,
+    });
+    let role = json!({
+        "bound_service_account_names": ["configurator"],
+        "bound_service_account_namespaces": ["configurator"],
+        "token_policies": ["configurator"],
+    });
+    let vault = Operator::new(about)?;
+    vault.write("sys/policies/acl/configurator", policy).await?;
+    vault.write("auth/kubernetes/config", config).await?;
+    vault
+        .write("auth/kubernetes/role/configurator", role)
+        .await?;
+    Ok(())
+}
