@@ -46,7 +46,7 @@ pub fn empty_folder(name: &str) -> Result<PathBuf> {
     Ok(folder)
 }
 
-/// Returns the target folder that all new Rust modules share.
+/// Returns the target folder of new Rust modules, which persists between runs.
 pub fn cargo_target() -> PathBuf {
     guests::cache().unwrap_or_default().join("walks/target")
 }
