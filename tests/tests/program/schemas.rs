@@ -36,7 +36,8 @@ fn yaml_files(folder: &Path) -> Result<Vec<PathBuf>> {
         let name = path.file_name().unwrap().to_string_lossy().into_owned();
         let is_skipped = name.starts_with('.')
             || name.contains(".golden.")
-            || matches!(name.as_str(), "target" | "node_modules" | "templates");
+            || matches!(name.as_str(), "target" | "node_modules")
+            || path.ends_with("configurator/templates");
         match path.extension().and_then(|extension| extension.to_str()) {
             _ if is_skipped => {}
             _ if path.is_dir() => files.extend(yaml_files(&path)?),
