@@ -40,7 +40,7 @@ pub(crate) fn create(call: &Call, headers: &HeaderMap) -> Result<Reply> {
             "incomplete": false,
         }),
         _ => {
-            json!({"allowed": true, "reason": "the embedded API allows everything to whoever has its token"})
+            json!({"allowed": true, "reason": "the embedded API allows everything to any client that has its token"})
         }
     };
     object::set_field(&mut review, "kind", Some(json!(resource.kind)));

@@ -158,7 +158,7 @@ impl Drive {
                         configurator = %self.run.configurator().key,
                         run = self.run.id(),
                         size,
-                        "a run cannot rest, because there is no memory for the answers that it would keep, and is made again later; the setting answer_memory gives more"
+                        "the host has no memory for the results of a waiting run, and will repeat the run later; increase the setting answer_memory"
                     );
                     Step::Finish(self.run.end_in_place_of(pause))
                 }
