@@ -12,7 +12,7 @@ use crate::writing::files;
 const MAX_LINES: usize = 600;
 
 /// Returns the path and text of each Rust file in a folder, except the files of tests and benchmarks.
-fn sources(folder: &str) -> Vec<(String, String)> {
+pub fn sources(folder: &str) -> Vec<(String, String)> {
     let mut sources = Vec::new();
     for file in files(&workspace().join(folder)) {
         let path = file.strip_prefix(workspace()).unwrap().to_str().unwrap();

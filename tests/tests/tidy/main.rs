@@ -10,6 +10,7 @@
 
 mod invariants;
 mod links;
+mod messages;
 mod writing;
 
 use std::collections::BTreeSet;

@@ -61,7 +61,7 @@ fn prose(text: &str, is_page: bool) -> Vec<(&str, &str)> {
 }
 
 /// Returns the line of each paragraph that breaks a rule, with the offending words.
-fn violations(text: &str, is_page: bool) -> Vec<(usize, String)> {
+pub fn violations(text: &str, is_page: bool) -> Vec<(usize, String)> {
     static PATTERNS: LazyLock<[Regex; 2]> =
         LazyLock::new(|| [WORDS, "`[^`]*`"].map(|pattern| Regex::new(pattern).unwrap()));
     let [words, code] = &*PATTERNS;
