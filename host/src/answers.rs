@@ -343,7 +343,7 @@ fn refused(wanted: u64) -> Fault {
     Fault::new(
         FaultKind::ResourceGeneric,
         format!(
-            "the answers to this run need {wanted} bytes beside those of other runs, and at most {RESERVE} are free for it; ask for less at a time, or raise the setting answer_memory of the host"
+            "the answers to this run need {wanted} bytes in addition to those of other runs, and at most {RESERVE} are free for it; ask for less at a time, or raise the setting answer_memory of the host"
         ),
     )
 }
@@ -517,7 +517,7 @@ mod tests {
         let fault = read(&one, 5 * MIB).await.unwrap_err();
         assert_eq!(
             fault.message,
-            "the answers to this run need 68157440 bytes beside those of other runs, and at most 67108864 are free for it; ask for less at a time, or raise the setting answer_memory of the host"
+            "the answers to this run need 68157440 bytes in addition to those of other runs, and at most 67108864 are free for it; ask for less at a time, or raise the setting answer_memory of the host"
         );
     }
 }

@@ -90,7 +90,7 @@ pub fn check(
     if name.len() > MAX_NAME {
         return Err(invalid_field(
             "metadata.name",
-            &format!("must have at most {MAX_NAME} characters: finalizers carry it"),
+            &format!("must have at most {MAX_NAME} characters, because it is part of a finalizer"),
         ));
     }
     modules::check_sources(spec)?;
@@ -184,7 +184,7 @@ pub fn check(
     if sets.is_some() && is_shared {
         return Err(invalid_field(
             "spec.sets",
-            "Pods, Nodes and Namespaces cannot own a set, because they may carry no finalizer",
+            "Pods, Nodes and Namespaces cannot own a set, because the host adds no finalizers to them",
         ));
     }
     if deletion.by == DeletionBy::Finalizer && is_shared {
@@ -257,10 +257,7 @@ fn check_parameters(specs: &[ParametersSourceSpec]) -> Result<(), DeclarationErr
             return Err(invalid_field(&path, "needs a namespace and a name"));
         }
         if reference.parameter.is_some() && reference.key.is_none() {
-            return Err(invalid_field(
-                &path,
-                "parameter names the value of a key: set the key",
-            ));
+            return Err(invalid_field(&path, "`parameter` requires `key`"));
         }
     }
     Ok(())
@@ -276,7 +273,7 @@ fn check_name<'a>(
         return Err(invalid_field(path, "a phase needs a name"));
     }
     if earlier.any(|other| other == name) {
-        let message = format!("two phases are named {name:?}; each needs a name of its own");
+        let message = format!("two phases are named {name:?}; names must be unique");
         return Err(invalid_field(path, &message));
     }
     Ok(())

@@ -115,7 +115,7 @@ impl DeclarativeRequests {
             self.inner.metrics.declarative_refused();
             Fault::new(
                 FaultKind::ResourceMutation,
-                format!("{limit} declarative requests are under way; this one was not taken"),
+                format!("{limit} declarative requests are pending, so the host refused this one"),
             )
         })?;
         drop(targets);

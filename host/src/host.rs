@@ -223,7 +223,7 @@ impl Host {
             () = clock.sleep(grace) => false,
         };
         if !is_over {
-            tracing::warn!(?grace, "runs are still under way; they are dropped");
+            tracing::warn!(?grace, "runs are still in progress; the host cancels them");
             tasks.abort();
             tasks.wait().await;
         }

@@ -74,7 +74,7 @@ pub(crate) async fn check(
     Err(ImpersonationError {
         is_answer: true,
         why: format!(
-            "the API server takes its requests as those of {username:?} in the groups {groups:?}"
+            "the API server authenticates its requests as {username:?} in the groups {groups:?}"
         ),
     })
 }

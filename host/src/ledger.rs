@@ -87,7 +87,7 @@ impl Ledger {
                     ));
                 }
                 Err(error) => {
-                    tracing::warn!(key, %error, "a record of the ledger cannot be read and is left alone")
+                    tracing::warn!(key, %error, "a record of the ledger cannot be read; the host skips it")
                 }
             }
         }

@@ -140,7 +140,7 @@ impl Metrics {
         };
         registry.register(
             "runs",
-            "Runs that ended or are resting, by outcome",
+            "Runs that ended or paused, by outcome",
             metrics.runs.clone(),
         );
         registry.register(
@@ -176,7 +176,7 @@ impl Metrics {
         registry.register("flows", "Flows, by outcome", metrics.flows.clone());
         registry.register(
             "steps",
-            "Leaves of phases, by how their turns ended",
+            "Entries of leaves, by outcome",
             metrics.steps.clone(),
         );
         registry.register(
@@ -211,12 +211,12 @@ impl Metrics {
         );
         registry.register(
             "shards_lost",
-            "Shards that were lost instead of given back",
+            "Shards that were lost instead of released",
             metrics.shards_lost.clone(),
         );
         registry.register(
             "lease_rollbacks",
-            "Leases that were found in an older state than they had been",
+            "Leases that reverted to an older state",
             metrics.lease_rollbacks.clone(),
         );
         metrics.sets.register(&mut registry);

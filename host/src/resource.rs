@@ -83,7 +83,7 @@ pub use self::watch::{EventSpec, RelatedSpec, RelationSpec, WatchSpec};
         .message("sets are not valid with batches: a set belongs to one object")
         .field_path(".sets"),
     validation = Rule::new("!has(self.sets) || !(self.watch.apiVersion == 'v1' && self.watch.kind in ['Pod', 'Node', 'Namespace'])")
-        .message("Pods, Nodes and Namespaces cannot own a set, because they may carry no finalizer")
+        .message("Pods, Nodes and Namespaces cannot own a set, because the host adds no finalizers to them")
         .field_path(".sets")
 )]
 pub struct ConfiguratorSpec {

@@ -400,7 +400,7 @@ impl Rights {
         if is_named && rule.subresources.is_empty() && rule.verbs.contains(&KubernetesVerb::Create)
         {
             self.notes.insert(format!(
-                "{of}, {path}: RBAC knows no name of what is created; the host creates no others than {}.",
+                "{of}, {path}: RBAC cannot restrict `create` by name; the host creates only {}.",
                 rule.names.join(", ")
             ));
         }
@@ -445,8 +445,7 @@ impl Rights {
         }
         if namespaces.iter().any(|name| is_pattern(name)) {
             self.notes.insert(format!(
-                "{of}, {path}: RBAC knows no pattern of namespaces, so this holds in all of them; the host goes no further \
-                 than {}.",
+                "{of}, {path}: RBAC has no patterns, so this rule covers all namespaces; the host restricts it to {}.",
                 namespaces.join(", ")
             ));
             return vec![Scope::Everywhere];
@@ -462,8 +461,7 @@ impl Rights {
         }
         if names.iter().any(|name| is_pattern(name)) {
             self.notes.insert(format!(
-                "{of}, {path}: RBAC knows no pattern of names, so this holds for all of them; the host goes no further \
-                 than {}.",
+                "{of}, {path}: RBAC has no patterns, so this rule covers all names; the host restricts it to {}.",
                 names.join(", ")
             ));
             return Vec::new();

@@ -40,7 +40,7 @@ pub struct LazyObject {
 #[derive(Debug, thiserror::Error)]
 pub enum WatchedError {
     /// The server sent an object without a name or uid.
-    #[error("an object came without {0}")]
+    #[error("the server returned an object without {0}")]
     Incomplete(&'static str),
     /// The object cannot be read.
     #[error("the object {key} cannot be read: {source}")]
@@ -51,7 +51,7 @@ pub enum WatchedError {
         source: serde_json::Error,
     },
     /// The object is nested too deeply.
-    #[error("the object {key} cannot be shown to a handler: {source}")]
+    #[error("the object {key} cannot be passed to a handler: {source}")]
     Document {
         /// The object's namespace and name.
         key: ObjectRef,

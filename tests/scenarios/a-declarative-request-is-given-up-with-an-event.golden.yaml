@@ -1,7 +1,7 @@
 end:
   config: {}
   events:
-  - "DeclarativeRequestFailed: the declarative request \"later\" failed permanently after 3 attempts: ResourceConflict: the scenario says so"
+  - "DeclarativeRequestFailed: the declarative request \"later\" failed permanently after 3 attempts: ResourceConflict: injected by the scenario"
   objects: []
   secrets: []
 runs:

@@ -240,7 +240,7 @@ async fn two_configurators_that_trigger_each_other_are_throttled_and_reported() 
     }
     world.apply(&object("ball")).await?;
     let message = until_reason(&world, "ping", "Degraded", "HotLoop").await?;
-    expect!["default/ball keeps changing because of the runs that answer each change; these runs are spaced out"]
+    expect!["default/ball keeps changing because each run causes another change; the host delays these runs"]
         .assert_eq(&message);
     // Each Configurator gets six unthrottled runs. Without the guard there would be hundreds by now.
     assert!(runs.0.load(Ordering::Relaxed) < 40);
@@ -312,7 +312,7 @@ async fn an_outage_parks_runs_and_ends_in_no_failure() -> Result<()> {
     }
     world.apply(&configurator).await?;
     let message = until_reason(&world, "parked", "Degraded", "SinkUnavailable").await?;
-    expect!["runs are parked until the configstore sink is back: nobody answers"]
+    expect!["runs are parked until the configstore sink is available again: nobody answers"]
         .assert_eq(&message);
     let asked = gate.refused();
     assert!(
@@ -805,9 +805,9 @@ async fn check(how: &str, expected: Expect) -> Result<()> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_misbehaving_handler_is_reported_and_affects_nothing_else() -> Result<()> {
     check("panic", expect![[r#"RetryExceedLimit: still failing after 1 attempt: ResourceGeneric: phase "root": the handler trapped: wasm trap: wasm `unreachable` instruction executed"#]]).await?;
-    check("loop", expect![[r#"RetryExceedLimit: still failing after 1 attempt: ResourceGeneric: phase "root": the handler passed its deadline of 300ms"#]]).await?;
+    check("loop", expect![[r#"RetryExceedLimit: still failing after 1 attempt: ResourceGeneric: phase "root": the handler exceeded its deadline of 300ms"#]]).await?;
     check("recurse", expect![[r#"RetryExceedLimit: still failing after 1 attempt: ResourceGeneric: phase "root": the handler's stack overflowed: too many nested calls"#]]).await?;
-    check("allocate", expect![[r#"RetryExceedLimit: still failing after 1 attempt: ResourceGeneric: phase "root": the handler passed its memory limit of 67108864 bytes: it asked for 67436544 bytes of memory in all"#]]).await?;
+    check("allocate", expect![[r#"RetryExceedLimit: still failing after 1 attempt: ResourceGeneric: phase "root": the handler exceeded its memory limit of 67108864 bytes: it asked for 67436544 bytes of memory in total"#]]).await?;
     check("returnMuch", expect![[r#"ResourceGeneric: phase "root": the output has 34603008 bytes or more; limits.outputSize allows 8388608"#]]).await?;
     check("largeStatus", expect![[r#"ResourceGeneric: phase "root": a status has 1000014 bytes; the host's setting max_status_size allows 65536"#]]).await?;
     check(

@@ -108,7 +108,7 @@ async fn a_memory_limit_above_that_of_the_host_is_refused() -> Result<()> {
     check(
         &until_reason(&world, "ModuleLoaded", "MemoryLimitTooHigh").await?,
         expect![
-            "False MemoryLimitTooHigh: spec.limits.memory is 1Gi, and the modules of this host have 100Mi of memory in all; lower spec.limits.memory, or raise the setting guest_memory of the host"
+            "False MemoryLimitTooHigh: spec.limits.memory is 1Gi, and the modules of this host have 100Mi of memory in total; lower spec.limits.memory, or raise the setting guest_memory of the host"
         ],
     );
     world.stop().await
@@ -273,10 +273,7 @@ async fn the_api_refuses_what_the_schema_does_not_allow() -> Result<()> {
     let twice =
         refusal(|object| object["spec"]["chain"]["phases"] = json!([{"name": "a"}, {"name": "a"}]))
             .await;
-    assert!(
-        twice.contains("each phase must have a name of its own"),
-        "{twice}"
-    );
+    assert!(twice.contains("phase names must be unique"), "{twice}");
     let unknown = refusal(|object| object["spec"]["pases"] = json!([])).await;
     assert!(unknown.contains("spec.pases"), "{unknown}");
     let finalizer = refusal(|object| object["spec"]["deletion"] = json!({"by": "Finalizer"})).await;

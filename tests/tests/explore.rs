@@ -155,7 +155,7 @@ parameters:
     ifError: {misbehave: panic}",
         expect![[r#"
             traps: handler root: the handler trapped: wasm trap: wasm `unreachable` instruction executed
-            to see it, add to the scenario:
+            to reproduce it, add to the scenario:
               faults:
               - request: made
                 object: default/web
@@ -176,8 +176,8 @@ parameters:
   next:
     ifError: {misbehave: loop}",
         expect![[r#"
-            loops: handler root: it passed its deadline of 50ms
-            to see it, add to the scenario:
+            loops: handler root: it exceeded its deadline of 50ms
+            to reproduce it, add to the scenario:
               faults:
               - request: made
                 object: default/web
@@ -199,14 +199,14 @@ parameters:
     - {name: made, put: {key: made, value: '1'}}",
         expect![[r#"
             never converges: the final state differs at config.basic/mark-2
-            to see it, add to the scenario:
+            to reproduce it, add to the scenario:
               faults:
               - request: mark
                 object: default/web
                 times: 1
                 kind: ResourceNotFound
             never converges: the final state differs at config.basic/mark-3
-            to see it, add to the scenario:
+            to reproduce it, add to the scenario:
               faults:
               - request: made
                 object: default/web
@@ -233,7 +233,7 @@ parameters:
         {apiVersion: v1, kind: ConfigMap, metadata: {name: made, namespace: default}, data: {at: '{now}'}}",
         expect![[r#"
             never converges: the final state differs at objects.ConfigMap default/made.data.at
-            to see it, add to the scenario:
+            to reproduce it, add to the scenario:
               faults:
               - request: made
                 object: default/web
@@ -263,7 +263,7 @@ parameters:
     requests: [{name: made, put: {key: made, value: '{calls}'}}]",
         expect![[r#"
             differs: handler root returns a different output for the same input: requests.resourceRequests[0].operation.config.operations[0].basic.value
-            to see it, add to the scenario:
+            to reproduce it, add to the scenario:
               faults:
               - request: made
                 object: default/web
@@ -282,7 +282,7 @@ parameters:
     requests: [{name: made, put: {key: made, value: '{now}'}}]",
         expect![[r#"
             never converges: the final state differs at config.basic/made
-            to see it, add to the scenario:
+            to reproduce it, add to the scenario:
               faults:
               - request: made
                 object: default/web
@@ -303,7 +303,7 @@ parameters:
   root:
     requests: [{name: made, put: {key: made, value: '{seed}'}}]",
         expect![[r#"
-            handler root depends on chance: requests.resourceRequests[0].operation.config.operations[0].basic.value
+            handler root depends on randomness: requests.resourceRequests[0].operation.config.operations[0].basic.value
         "#]],
     );
 }
@@ -328,7 +328,7 @@ parameters:
     ifError: {}",
         expect![[r#"
             never converges: default/web failed permanently, and still fails after a restart of the host
-            to see it, add to the scenario:
+            to reproduce it, add to the scenario:
               faults:
               - request: made
                 object: default/web

@@ -262,8 +262,8 @@ fn a_scenario_scripts_the_responses_of_extensions() -> Result<()> {
                 put basic www: "[{\"body\":null,\"error\":null,\"name\":\"upsert\",\"objects\":[\"{\\\"serial\\\":7}\"],\"status\":null}]"
               name: seen
           ends:
-          - "parked for the extension sink: ExtensionUnavailable: the scenario says so"
-          - "parked for the extension sink: ExtensionUnavailable: the scenario says so"
+          - "parked for the extension sink: ExtensionUnavailable: injected by the scenario"
+          - "parked for the extension sink: ExtensionUnavailable: injected by the scenario"
           - succeeded
           objects:
           - Added default/www

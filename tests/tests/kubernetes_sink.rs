@@ -1519,8 +1519,8 @@ async fn a_truncated_or_non_object_response_is_reported() {
         .check(
             [map(Get, "a"), map(Apply, "a").body(json!({}))],
             expect![[r#"
-                ApiServerUnavailable: get configmaps default/a: the answer broke off: ServiceError: the connection was reset
-                ApiServerUnavailable: apply configmaps default/a: the answer broke off: ServiceError: the connection was reset
+                ApiServerUnavailable: get configmaps default/a: the response was interrupted: ServiceError: the connection was reset
+                ApiServerUnavailable: apply configmaps default/a: the response was interrupted: ServiceError: the connection was reset
             "#]],
         )
         .await;

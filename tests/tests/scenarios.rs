@@ -122,7 +122,7 @@ fn another_request_shows_as_a_difference() {
     check(
         |text| text.replace("value: \"1\"", "value: \"2\""),
         expect![[r#"
-            what happened differs from what was accepted:
+            the result differs from the golden file:
             --- FOLDER/small.golden.yaml
             +++ what happened
             @@ -1,6 +1,6 @@
@@ -193,7 +193,7 @@ fn an_unplayable_scenario_reports_the_reason() {
         |text| text.replace("scripted.wasm", "absent.wasm"),
         expect![[r#"
             the Configurator does not run: the module FOLDER/absent.wasm cannot be read: No such file or directory (os error 2)
-            what happened differs from what was accepted:
+            the result differs from the golden file:
             --- FOLDER/small.golden.yaml
             +++ what happened
             @@ -1,18 +1,7 @@

@@ -657,7 +657,7 @@ async fn invalid_options_are_refused_and_nothing_is_sent() -> Result<()> {
     check(
         &|options| options.ca = Some("/nowhere.pem".into()),
         expect![
-            "vault: the authority /nowhere.pem cannot be read: No such file or directory (os error 2)"
+            "vault: the CA file /nowhere.pem cannot be read: No such file or directory (os error 2)"
         ],
     );
     check(
@@ -857,7 +857,7 @@ async fn a_create_with_a_lost_response_is_resolved_from_the_stored_value() -> Re
     let fault = store.create("a", document("1")).await.unwrap_err();
     assert_eq!(fault.kind, FaultKind::SecretstoreUnavailable);
     expect![[r#"
-        SecretstoreUnavailable: create secret "a": Vault at URL broke off: error sending request: client error (SendRequest): connection closed before message completed
+        SecretstoreUnavailable: create secret "a": Vault at URL closed the connection: error sending request: client error (SendRequest): connection closed before message completed
     "#]].assert_eq(&shown(&fault, &[(&door.url, "URL")]));
     // The write was sent once and executed, so every client now gets its value.
     assert_eq!(door.seen().iter().filter(|seen| is_write(seen)).count(), 1);
@@ -1000,7 +1000,7 @@ async fn a_standby_names_the_active_node_and_is_followed() -> Result<()> {
     check_use(&store_by_door).await?;
     expect![[r#"
         SecretstoreUnavailable: the login at Vault's auth/approle: Vault at DOOR redirects requests, but not to an active node
-        SecretstoreUnavailable: the login at Vault's auth/approle: Vault at DOOR is a standby, and the active node at STANDBY may not be sent the token: use https, or list it in `addresses`
+        SecretstoreUnavailable: the login at Vault's auth/approle: Vault at DOOR is a standby, and the active node at STANDBY is not trusted with the token: use https, or list it in `addresses`
     "#]].assert_eq(&actual);
 
     // The active node steps down. Until the other node takes over, every fault must report the store as unavailable.
@@ -1226,7 +1226,7 @@ async fn secrets_are_never_revealed() -> Result<()> {
     actual += &by_door.get("a").await.unwrap_err().to_string();
 
     let logged = String::from_utf8(page.0.lock().unwrap().clone())?;
-    assert!(logged.contains("logged in at Vault"));
+    assert!(logged.contains("logged in to Vault"));
     actual += &logged;
     // Vault writes a token in two formats.
     let accessors = vault.logins(&role_id);

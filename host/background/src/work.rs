@@ -54,7 +54,7 @@ impl Threads {
 #[derive(Debug, thiserror::Error)]
 pub enum BackgroundError {
     /// The system could not start the threads.
-    #[error("no thread can be started: {0}")]
+    #[error("cannot start a thread: {0}")]
     Thread(#[from] ThreadPoolBuildError),
     /// The job panicked.
     #[error("a job in the background panicked")]

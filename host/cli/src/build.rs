@@ -137,8 +137,8 @@ pub fn new(args: &NewArgs) -> anyhow::Result<ExitCode> {
     anstream::println!("\n{GOOD}✓{GOOD:#} {NAME}{name}{NAME:#}, a module in {language}. Now:\n");
     let mut steps = vec![format!("cd {}", scaffold.folder.display())];
     steps.extend(language.preparation().map(str::to_owned));
-    steps.push("configurator build        # its sources to a component".to_owned());
-    steps.push("configurator simulate .   # its scenarios, without a cluster".to_owned());
+    steps.push("configurator build        # compiles the module".to_owned());
+    steps.push("configurator simulate .   # runs its scenarios, without a cluster".to_owned());
     for step in steps {
         anstream::println!("  {step}");
     }

@@ -106,7 +106,7 @@ impl fmt::Display for GraphError {
             Self::UnknownInOrder { order, name } => {
                 write!(
                     f,
-                    "the order `{order}` names {name:?}, and no entry has that name"
+                    "the order `{order}` names {name:?}, but no entry has that name"
                 )
             }
             Self::TwiceInOrder { order, name } => {

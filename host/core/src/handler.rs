@@ -497,7 +497,7 @@ pub enum CallFault {
         message: String,
     },
     /// The guest used up its CPU time, or ten times that in wall time.
-    #[error("the handler passed its deadline of {deadline:?}: {message}")]
+    #[error("the handler exceeded its deadline of {deadline:?}: {message}")]
     Deadline {
         /// `limits.deadline`.
         deadline: Duration,
@@ -505,7 +505,7 @@ pub enum CallFault {
         message: String,
     },
     /// The guest asked for more memory than `limits.memory`.
-    #[error("the handler passed its memory limit of {limit} bytes: {message}")]
+    #[error("the handler exceeded its memory limit of {limit} bytes: {message}")]
     Memory {
         /// `limits.memory`, in bytes.
         limit: u64,

@@ -283,7 +283,7 @@ pub fn reads(operations: &[ConfigOperation], default_namespace: &str) -> Result<
     }
     if reads.len() > MAX_READS {
         return Err(generic(format!(
-            "a config transaction looks at {} keys; {MAX_READS} are allowed",
+            "a config transaction reads {} keys; {MAX_READS} are allowed",
             reads.len()
         )));
     }

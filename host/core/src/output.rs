@@ -172,7 +172,7 @@ fn check_outcome(output: &HandlerOutput, is_leaf: bool) -> Result<(), Fault> {
         Outcome::Done => Ok(()),
         Outcome::Failed(_) if output.requests.resource_requests.is_empty() => Ok(()),
         Outcome::Failed(_) => Err(invalid(
-            "an outcome `failed` must come without requests".to_owned(),
+            "an outcome `failed` must not have requests".to_owned(),
         )),
         Outcome::Again(_) | Outcome::Wait(_) if is_leaf => Ok(()),
         Outcome::Again(_) => Err(unsupported(
@@ -200,7 +200,7 @@ fn check_set(rules: OutputRules<'_>) -> Result<(), Fault> {
             "`desired` needs `spec.sets`, which the Configurator does not have".to_owned(),
         )),
         SetRule::Once => Err(unsupported(
-            "`desired` is not valid in a node with `once`: what a set needs is sent as often as it takes"
+            "`desired` is not valid in a node with `once`: the host may repeat the writes of a set"
                 .to_owned(),
         )),
         SetRule::Check => Err(unsupported(
@@ -280,7 +280,7 @@ fn check_graph(requests: &[Request]) -> Result<(), Fault> {
         }
         if request.ready_when.is_some() && (is_declarative || !request.operation.answers_object()) {
             return wrong(
-                "`ready-when` needs an object to be ready: it is for requests that read or write one Kubernetes object, do not delete it, and are not declarative",
+                "`ready-when` needs an object to check: it is for requests that read or write one Kubernetes object, do not delete it, and are not declarative",
             );
         }
     }
@@ -343,9 +343,7 @@ fn check_request(request: &Request, rules: OutputRules<'_>) -> Result<(), Fault>
         ));
     }
     if request.timeout == Some(std::time::Duration::ZERO) {
-        return Err(invalid(
-            "a timeout of zero leaves no time to answer".to_owned(),
-        ));
+        return Err(invalid("the timeout must be greater than zero".to_owned()));
     }
     check_of(request.of.as_ref(), rules).map_err(invalid)?;
     check_operation(request, rules.namespace())

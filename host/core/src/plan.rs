@@ -104,7 +104,10 @@ impl PlanRules<'_> {
         let denied = self.authorize(&read).err()?;
         let fault = denied.into_fault();
         Some(Fault {
-            message: format!("to find out whether its object is ready: {}", fault.message),
+            message: format!(
+                "cannot check whether its object is ready: {}",
+                fault.message
+            ),
             ..fault
         })
     }
@@ -282,7 +285,7 @@ pub(crate) fn order_of(requests: &[Request]) -> Result<Order, InvalidRequest> {
         },
         OrderError::Unknown { name, dependency } => InvalidRequest {
             why: format!(
-                "`depends-on` names {}, and no request of this output has that name",
+                "`depends-on` names {}, but no request of this output has that name",
                 quoted(&dependency)
             ),
             name,

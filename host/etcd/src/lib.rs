@@ -160,7 +160,7 @@ impl EtcdConfigStore {
             None => Failed {
                 fault: Fault::new(
                     FaultKind::ConfigstoreUnavailable,
-                    "the config store: etcd did not answer to every part of a transaction",
+                    "the config store: etcd did not respond to every part of a transaction",
                 ),
                 cure: Recovery::Alone,
             },

@@ -150,7 +150,7 @@ impl ModuleCache {
             Ok(component) => component,
             Err(error) => {
                 let path = self.path.join(&name);
-                tracing::warn!(path = %path.display(), "a precompiled module is not used: {error}; the module is compiled again");
+                tracing::warn!(path = %path.display(), "cannot use a precompiled module: {error}; the module is compiled again");
                 None
             }
         }
@@ -168,7 +168,7 @@ impl ModuleCache {
                 self.write(&name, source, &code)
             });
         if let Err(error) = stored {
-            tracing::warn!(path = %self.path.display(), "a precompiled module is not kept: {error}");
+            tracing::warn!(path = %self.path.display(), "cannot store a precompiled module: {error}");
         }
     }
 

@@ -324,7 +324,7 @@ pub(crate) fn check_call(
         return Err(CallFault::Memory {
             limit: memory,
             message: format!(
-                "limits.memory is {} bytes, and the guests of this host have {memory} bytes in all; lower limits.memory, or raise guest_memory of the host",
+                "limits.memory is {} bytes, and the guests of this host have {memory} bytes in total; lower limits.memory, or raise guest_memory of the host",
                 limits.memory
             ),
         });

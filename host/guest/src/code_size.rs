@@ -28,7 +28,7 @@ impl Default for CodeLimits {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum CodeTooLarge {
     /// One function exceeds the limit.
-    #[error("its function {index} has {size} bytes, and a function may have {limit}")]
+    #[error("its function {index} has {size} bytes; the limit is {limit}")]
     Function {
         /// The zero-based index among all functions with code.
         index: u64,
@@ -38,7 +38,7 @@ pub enum CodeTooLarge {
         limit: u64,
     },
     /// There are too many functions.
-    #[error("it has {count} functions, and a module may have {limit}")]
+    #[error("it has {count} functions; the limit is {limit}")]
     Functions {
         /// The number of functions.
         count: u64,
@@ -46,7 +46,7 @@ pub enum CodeTooLarge {
         limit: u64,
     },
     /// The total size of all functions exceeds the limit.
-    #[error("its functions have {size} bytes in all, and those of a module may have {limit}")]
+    #[error("its functions have {size} bytes in total; the limit is {limit}")]
     Code {
         /// The total size, in bytes.
         size: u64,
@@ -132,11 +132,11 @@ mod tests {
         check(&format!("(component {})", module(&[18, 0, 0])), "fits");
         check(
             &format!("(component {})", module(&[0, 19])),
-            "its function 1 has 21 bytes, and a function may have 20",
+            "its function 1 has 21 bytes; the limit is 20",
         );
         check(
             &format!("(component {} {})", module(&[0, 0]), module(&[0, 0])),
-            "it has 4 functions, and a module may have 3",
+            "it has 4 functions; the limit is 3",
         );
         check(
             &format!(
@@ -144,7 +144,7 @@ mod tests {
                 module(&[18, 18]),
                 module(&[1])
             ),
-            "its functions have 43 bytes in all, and those of a module may have 40",
+            "its functions have 43 bytes in total; the limit is 40",
         );
     }
 

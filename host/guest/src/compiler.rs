@@ -182,7 +182,7 @@ const REFUSED: i32 = 3;
 /// When the arguments are wrong, a limit cannot be set, or standard input or output fails.
 pub fn compile(arguments: &[u64]) -> std::io::Result<u8> {
     let [memory, seconds, guest_memory, stack] = arguments else {
-        return Err(std::io::Error::other("it takes four numbers"));
+        return Err(std::io::Error::other("expected four numbers"));
     };
     let limit = |resource, current: u64, maximum: u64| {
         let limit = Rlimit {

@@ -19,7 +19,7 @@ pub(crate) enum DriveError {
     #[error("the host is shutting down")]
     Closed,
     /// The system could not start a thread for a call that lasts longer than a tick.
-    #[error("no thread can be started for a call that lasts longer than a tick: {0}")]
+    #[error("cannot start a thread for a call that lasts longer than a tick: {0}")]
     Thread(std::io::Error),
     /// The call panicked.
     #[error("a guest's call panicked: {0}")]

@@ -29,7 +29,7 @@ pub(crate) struct MemoryLimiter {
 
 /// The guest requested more memory than its limit allows.
 #[derive(Debug, thiserror::Error)]
-#[error("it asked for {wanted} bytes of memory in all")]
+#[error("it asked for {wanted} bytes of memory in total")]
 pub(crate) struct MemoryExceeded {
     pub(crate) wanted: u64,
 }

@@ -38,7 +38,7 @@ pub enum LoadError {
     },
     /// The file is a core module.
     #[error(
-        "{name} is a core WebAssembly module, not a component. Make it one with `wasm-tools component new`"
+        "{name} is a core WebAssembly module, not a component. Convert it with `wasm-tools component new`"
     )]
     CoreModule {
         /// The name of the file.

@@ -59,7 +59,7 @@ pub enum GuestError {
         rule: &'static str,
     },
     /// wasmtime does not run on this machine with these options.
-    #[error("the WebAssembly engine does not start: {message}")]
+    #[error("cannot start the WebAssembly engine: {message}")]
     Engine {
         /// The error message from wasmtime.
         message: String,
@@ -68,7 +68,7 @@ pub enum GuestError {
     #[error(transparent)]
     Cache(#[from] CacheError),
     /// The thread that enforces deadlines could not be started.
-    #[error("the thread for deadlines does not start")]
+    #[error("cannot start the thread for deadlines")]
     Thread(#[source] std::io::Error),
 }
 
@@ -160,7 +160,7 @@ impl GuestRuntime {
                 let Inner { loader, caller, .. } = &*runtime.inner;
                 let _ = reply.send(loader.load(caller, owner, &bytes, &of_thread));
             })
-            .map_err(|error| failed(format!("no thread can be started: {error}")))?;
+            .map_err(|error| failed(format!("cannot start a thread: {error}")))?;
         result
             .await
             .unwrap_or_else(|_| Err(failed("the loading thread panicked".into())))

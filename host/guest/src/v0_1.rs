@@ -177,7 +177,7 @@ where
     ) -> wasmtime::Result<TypedFunc<Params, Return>> {
         let function = instance
             .get_func(store, self.index)
-            .ok_or_else(|| wasmtime::Error::msg("the export has gone"))?;
+            .ok_or_else(|| wasmtime::Error::msg("the export is missing"))?;
         // SAFETY: `checked` has checked that this export of the component has these types.
         Ok(unsafe { TypedFunc::new_unchecked(function) })
     }

@@ -37,15 +37,13 @@ fn code_that_passes_a_limit_is_refused_with_both_numbers() {
     check(
         CodeLimits::default(),
         &large,
-        expect![
-            "a.wasm is not compiled: its function 0 has 3145730 bytes, and a function may have 2097152"
-        ],
+        expect!["a.wasm is not compiled: its function 0 has 3145730 bytes; the limit is 2097152"],
     );
     let many = Guest::new().items(&"(func)".repeat(120_000)).build();
     check(
         CodeLimits::default(),
         &many,
-        expect!["a.wasm is not compiled: it has 120003 functions, and a module may have 100000"],
+        expect!["a.wasm is not compiled: it has 120003 functions; the limit is 100000"],
     );
 }
 

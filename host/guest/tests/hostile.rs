@@ -114,7 +114,7 @@ fn endless_allocation_stops_at_the_limit() {
     };
     assert_eq!(limit, 4 << 20);
     assert!(
-        message.starts_with("it asked for 4259840 bytes of memory in all"),
+        message.starts_with("it asked for 4259840 bytes of memory in total"),
         "{message}"
     );
 }

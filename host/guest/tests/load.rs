@@ -77,7 +77,7 @@ fn a_core_module() {
     check_text(
         "(module (func (export \"root\")))",
         expect![
-            "a.wasm is a core WebAssembly module, not a component. Make it one with `wasm-tools component new`"
+            "a.wasm is a core WebAssembly module, not a component. Convert it with `wasm-tools component new`"
         ],
     );
 }
@@ -240,7 +240,7 @@ fn a_module_that_does_not_describe_itself() {
     .to_string();
     assert!(
         error.starts_with(
-            "a.wasm does not describe itself: the handler passed its deadline of 50ms"
+            "a.wasm does not describe itself: the handler exceeded its deadline of 50ms"
         ),
         "{error}"
     );

@@ -165,7 +165,7 @@ fn a_call_that_can_never_fit_is_refused_with_both_numbers() {
     let runtime = runtime(8 * MIB, 1);
     let module = grows(&runtime, 1, "");
     let report = runtime.call_blocking(&module, "root", &input("{}"), &limits(9 * MIB), no_log());
-    expect!["the handler passed its memory limit of 8388608 bytes: limits.memory is 9437184 bytes, and the guests of this host have 8388608 bytes in all; lower limits.memory, or raise guest_memory of the host"]
+    expect!["the handler exceeded its memory limit of 8388608 bytes: limits.memory is 9437184 bytes, and the guests of this host have 8388608 bytes in total; lower limits.memory, or raise guest_memory of the host"]
         .assert_eq(&report.result.unwrap_err().to_string());
 }
 

@@ -184,7 +184,7 @@ fn stderr_and_an_exit_show_in_the_fault() {
         &guest,
         expect![[r#"
 
-        the handler trapped: the guest ended itself with exit status 1
+        the handler trapped: the guest exited with status 1
           in guest!handle
         the end of its log:
         hello from the guest"#]],
@@ -306,7 +306,7 @@ fn handles_are_limited() {
         panic!("no trap");
     };
     assert!(
-        message.starts_with("the guest holds more than 1000 handles of WASI"),
+        message.starts_with("the guest holds more than 1000 WASI handles"),
         "{message}"
     );
 }

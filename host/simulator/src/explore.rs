@@ -334,7 +334,7 @@ impl Explorer<'_> {
                 let text = match fault {
                     // Omit the elapsed time, which differs in every run.
                     CallFault::Deadline { deadline, .. } => {
-                        format!("it passed its deadline of {deadline:?}")
+                        format!("it exceeded its deadline of {deadline:?}")
                     }
                     fault => fault.to_string(),
                 };

@@ -75,9 +75,7 @@ impl Outcome {
         match std::fs::read_to_string(&file) {
             Ok(accepted) => mistakes.extend(difference(&path, &accepted, &self.golden()?)),
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
-                mistakes.push(format!(
-                    "{path} does not exist; accept what happened with --update"
-                ));
+                mistakes.push(format!("{path} does not exist; create it with --update"));
             }
             Err(source) => return Err(SimulatorError::File { path, source }),
         }
@@ -198,7 +196,7 @@ fn difference(path: &str, accepted: &str, happened: &str) -> Option<String> {
             .context_radius(3)
             .header(path, "what happened")
             .to_string();
-        format!("what happened differs from what was accepted:\n{text}")
+        format!("the result differs from the golden file:\n{text}")
     })
 }
 

@@ -431,7 +431,7 @@ fn default_limit() -> Duration {
     std::time::Duration::from_secs(24 * 60 * 60).into()
 }
 pub(super) fn default_message() -> String {
-    "the scenario says so".into()
+    "injected by the scenario".into()
 }
 fn any() -> String {
     "*".into()

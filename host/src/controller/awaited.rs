@@ -203,7 +203,7 @@ impl Watch {
                     plural = kind.plural,
                     group = kind.group,
                     error,
-                    "objects that machines wait for cannot be watched; it is tried again"
+                    "objects that machines wait for cannot be watched; the host retries"
                 );
                 return Vec::new();
             }

@@ -350,7 +350,7 @@ async fn run(
                 match machine.store.uid(&target).await {
                     Ok(uid) => break uid,
                     Err(fault) => {
-                        tracing::debug!(%fault, "the host asks again for the object of a Command");
+                        tracing::debug!(%fault, "the host retries reading the object of a Command");
                         clock.sleep(ASK_AGAIN).await;
                     }
                 }
@@ -377,7 +377,7 @@ async fn run(
                 Ok(_) => {}
                 Err(kube::Error::Api(status)) if matches!(status.code, 404 | 409) => {}
                 Err(error) => {
-                    tracing::warn!(command = %own, %error, "a finished Command could not be deleted; it is tried again after the next listing");
+                    tracing::warn!(command = %own, %error, "a finished Command could not be deleted; the host retries after the next listing");
                 }
             }
         }

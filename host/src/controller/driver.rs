@@ -398,7 +398,8 @@ impl Drive {
             // If the receiver is gone, the wait for the reply below fails too.
             let _ = machine.gate.send((token, go)).await;
             if may_go.await.is_err() {
-                let message = "not sent, because the state that says so could not be stored";
+                let message =
+                    "not sent, because the host could not record the attempt in the state";
                 let fault = Fault::new(FaultKind::NotSent, message);
                 return Err(host_failure(fault, Reaction::Restart));
             }

@@ -72,7 +72,7 @@ fn describe(notice: &Notice) -> Option<(bool, &'static str, String)> {
         }
         Notice::FlowRefused { flow, unfinished } => {
             let message = format!(
-                "the flow {flow} does not begin: one of the phase {unfinished} has not finished"
+                "the flow {flow} cannot start: the flow of the phase {unfinished} has not finished"
             );
             (true, "FlowRefused", message)
         }
@@ -82,7 +82,7 @@ fn describe(notice: &Notice) -> Option<(bool, &'static str, String)> {
             failures,
         } => {
             let message =
-                format!("{path} failed, {failures} in a row, and is tried again: {error}");
+                format!("{path} failed, {failures} in a row, and the host retries: {error}");
             (true, "StepFailed", message)
         }
         Notice::StepEnded {
@@ -117,14 +117,12 @@ fn describe(notice: &Notice) -> Option<(bool, &'static str, String)> {
         ),
         Notice::UnknownPhase { phase } => {
             let message = format!(
-                "the object is in the phase {phase:?}, which its Configurator does not have: nothing is done"
+                "the object is in the phase {phase:?}, which its Configurator does not declare, so the machine stops"
             );
             (true, "UnknownPhase", message)
         }
         Notice::PhasesInCircle { phase } => {
-            let message = format!(
-                "phases without work follow one another in a circle; the object stays in {phase}"
-            );
+            let message = format!("phases without work form a cycle; the object stays in {phase}");
             (true, "PhasesInCircle", message)
         }
     })

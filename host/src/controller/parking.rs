@@ -130,9 +130,9 @@ impl Availability {
                 tracing::warn!(%server, "the server is down; the runs that need it are parked");
             }
             Some(Unavailable::Refusing) => {
-                tracing::warn!(%server, "the server refuses several objects alike; their runs are parked");
+                tracing::warn!(%server, "the server refuses several objects with the same status; their runs are parked");
             }
-            None => tracing::info!(%server, "the server is back; its runs go on"),
+            None => tracing::info!(%server, "the server is available again; its runs resume"),
         }
         let is_parked = unavailable.keys().any(|one| one.sink == server.sink);
         self.metrics.parked(server.sink, is_parked);

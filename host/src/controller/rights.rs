@@ -113,7 +113,7 @@ impl Verdict {
             }
             Self::CannotAsk { message } => {
                 let message = format!(
-                    "the cluster cannot be asked what it allows; it is asked again: {message}"
+                    "cannot check the permissions in the cluster; the host retries: {message}"
                 );
                 ("Unknown", "CannotAsk", message)
             }
@@ -124,7 +124,7 @@ impl Verdict {
 fn asked(needed: usize) -> String {
     match needed.checked_sub(MAX_QUESTIONS) {
         Some(more @ 1..) => {
-            format!("the {MAX_QUESTIONS} rights that it was asked for; {more} more are needed")
+            format!("the {MAX_QUESTIONS} rights that the host checked; {more} more are needed")
         }
         _ => format!("the {needed} rights that are needed"),
     }

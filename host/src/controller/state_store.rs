@@ -232,7 +232,7 @@ impl StateStore {
                 && is_needed
             {
                 let why = format!(
-                    "its phase {phase:?} began under an earlier declaration, whose tree {digest} the config store does not have as a host has stored it"
+                    "its phase {phase:?} began under an earlier declaration, whose tree {digest} is missing from the config store or was modified"
                 );
                 return untrusted(held, &why);
             }
@@ -408,7 +408,7 @@ impl StateStore {
             .record_revision(&held.uid, known, &entry, Vec::new(), fences);
         if !is_written.await? {
             let message = format!(
-                "another writer has recorded a state of {} meanwhile; it is read again",
+                "another writer has recorded a state of {} meanwhile; the host reads it again",
                 held.key
             );
             return Err(Fault::new(FaultKind::ResourceConflict, message));
@@ -501,7 +501,7 @@ impl StateStore {
         configurator.watch.fields.apply(&mut object);
         Document::of(&object).map_err(|error| {
             let message = format!(
-                "the object {} cannot be shown to a handler: {error}",
+                "the object {} cannot be passed to a handler: {error}",
                 held.key
             );
             Fault::new(FaultKind::ResourceGeneric, message)

@@ -382,7 +382,7 @@ fn module_loaded(known: &ObservedState) -> (bool, &'static str, String) {
             Some(why) => (
                 true,
                 "SourceUnavailable",
-                format!("{digest} is loaded, and may be old: {why}"),
+                format!("{digest} is loaded, but may be stale: {why}"),
             ),
         },
         (None, None) => (false, "Loading", "the module is being loaded".into()),
@@ -417,7 +417,7 @@ fn degraded(known: &ObservedState, others: &[HostStatus]) -> (bool, &'static str
         return (
             true,
             "SinkUnavailable",
-            format!("runs are parked until the {sink} sink is back: {why}"),
+            format!("runs are parked until the {sink} sink is available again: {why}"),
         );
     }
     match counts(known, others).failed {
@@ -450,7 +450,7 @@ fn degraded(known: &ObservedState, others: &[HostStatus]) -> (bool, &'static str
             others => format!("{object} and {others} others keep"),
         };
         let message = format!(
-            "{changing} changing because of the runs that answer each change; these runs are spaced out"
+            "{changing} changing because each run causes another change; the host delays these runs"
         );
         return (true, "HotLoop", message);
     }
@@ -473,7 +473,7 @@ fn permitted(known: &ObservedState) -> (&'static str, &'static str, String) {
         None => (
             "Unknown",
             "Asking",
-            "the cluster is asked what it allows when the Configurator runs".into(),
+            "the host checks the permissions when the Configurator runs".into(),
         ),
     }
 }

@@ -150,7 +150,7 @@ fn phase(
     if let Some(kind) = is_at_rest {
         let at = |field: &str| format!("{path}.{field}");
         if has_work {
-            let message = format!("nothing is done in a {kind} phase: it has no tree");
+            let message = format!("a {kind} phase cannot have a tree");
             return Err(invalid_field(path, &message));
         }
         for (field, is_there) in [
@@ -160,7 +160,7 @@ fn phase(
         ] {
             if is_there {
                 let message =
-                    format!("nothing is done in a {kind} phase, so nothing follows from it");
+                    format!("a {kind} phase runs no tree, so it cannot have this transition");
                 return Err(invalid_field(&at(field), &message));
             }
         }
@@ -246,7 +246,7 @@ fn reached(spec: &MachineSpec, initial: &str) -> Result<(), DeclarationError> {
     for (index, phase) in spec.phases.iter().enumerate() {
         if !reached.contains(phase.name.as_str()) {
             let message = format!(
-                "nothing leads to the phase {:?}; where a handler names it in `next`, its phase must say so in `next`",
+                "nothing leads to the phase {:?}; if a handler selects it, list it in `next` of that handler's phase",
                 phase.name
             );
             return Err(invalid_field(
@@ -315,7 +315,8 @@ fn place(spec: Option<&StateSpec>) -> Result<StatePlace, DeclarationError> {
     ] {
         let is_within = |other: &Vec<String>| other.starts_with(one) || one.starts_with(other);
         if others.into_iter().any(is_within) {
-            let message = "the phase, the state and the memento are different fields, none of them within another";
+            let message =
+                "the phase, the state and the memento must be separate fields that do not overlap";
             return Err(invalid_field(path, message));
         }
     }

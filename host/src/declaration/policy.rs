@@ -253,7 +253,7 @@ mod tests {
         check(
             json!({"modules": {"signers": ["nobody"]}}),
             expect![[
-                r#"spec.modules.signers: a signer is a public key in PEM, which begins with -----BEGIN PUBLIC KEY-----"#
+                r#"spec.modules.signers: a signer must be a public key in PEM, which begins with -----BEGIN PUBLIC KEY-----"#
             ]],
         );
         check(

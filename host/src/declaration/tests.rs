@@ -39,7 +39,9 @@ fn errors_name_the_path_of_the_invalid_field() {
     check(|_| {}, expect!["pods watches Pod in []"]);
     check(
         |object| object["metadata"]["name"] = "a".repeat(64).into(),
-        expect!["metadata.name: must have at most 63 characters: finalizers carry it"],
+        expect![
+            "metadata.name: must have at most 63 characters, because it is part of a finalizer"
+        ],
     );
     check(
         |object| object["spec"]["module"] = json!({}),
@@ -52,7 +54,7 @@ fn errors_name_the_path_of_the_invalid_field() {
     check(
         |object| object["spec"]["chain"]["phases"] = json!([{"name": "root"}, {"name": "root"}]),
         expect![[
-            r#"spec.chain.phases[1].name: two phases are named "root"; each needs a name of its own"#
+            r#"spec.chain.phases[1].name: two phases are named "root"; names must be unique"#
         ]],
     );
     for change in [

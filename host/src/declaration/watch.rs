@@ -126,7 +126,7 @@ pub(super) fn selector(path: &str, spec: &LabelSelector) -> Result<Selector, Dec
             .all(|letter| letter.is_ascii_alphanumeric() || "-_./".contains(letter))
     };
     if let Some(text) = labels.chain(expressions).find(|text| !is_label(text)) {
-        let message = format!("{text:?} is neither the key nor the value of a label");
+        let message = format!("{text:?} is not a valid label key or value");
         return Err(invalid_field(path, &message));
     }
     Selector::try_from(spec.clone()).map_err(|error| invalid_field(path, &error.to_string()))

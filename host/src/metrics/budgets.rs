@@ -49,12 +49,12 @@ impl Collector for Budgets {
             ),
             (
                 "background_waiting",
-                "Jobs that wait for a turn in the background.",
+                "Background jobs that wait to be scheduled.",
                 waiting(self.background.waiting()),
             ),
             (
                 "long_calls_waiting",
-                "Calls that wait for a long turn.",
+                "Long calls that wait to be scheduled.",
                 waiting(self.guest.waiting_long_calls()),
             ),
             (

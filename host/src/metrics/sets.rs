@@ -104,7 +104,7 @@ impl SetFamilies {
         );
         registry.register(
             "set_fights",
-            "Members that others changed again and again, and whose corrections were spaced out",
+            "Members that others changed repeatedly, and whose corrections were delayed",
             self.fights.clone(),
         );
         registry.register(

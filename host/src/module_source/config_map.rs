@@ -48,7 +48,7 @@ impl ModuleSource for ConfigMaps {
         match data.remove(key) {
             Some(bytes) => Ok(bytes.0.into()),
             None if found.data.unwrap_or_default().contains_key(key) => Err(refused(format!(
-                "has {key:?} as text: a module is binaryData, as of `kubectl create configmap {name} --from-file={key}=MODULE`"
+                "has {key:?} as text: a module must be binaryData, as created by `kubectl create configmap {name} --from-file={key}=MODULE`"
             ))),
             None => Err(refused(format!(
                 "has no binaryData {key:?}; it has: {}",

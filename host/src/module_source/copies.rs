@@ -62,7 +62,7 @@ impl Copies {
         }
         if found.mode() & 0o022 != 0 {
             return Err(refused(
-                "others may write to it; take that right from them with `chmod go-w`",
+                "others may write to it; restrict it with `chmod go-w`",
             ));
         }
         let copies = Self {
@@ -108,7 +108,7 @@ impl Copies {
         }
         let kept = self.write(&path, bytes).and_then(|()| self.evict(&path));
         if let Err(error) = kept {
-            tracing::warn!(path = %path.display(), "a copy of a module is not kept: {error}");
+            tracing::warn!(path = %path.display(), "cannot store a copy of a module: {error}");
         }
     }
 

@@ -68,7 +68,7 @@ pub enum PolicyError {
         missing: String,
     },
     /// The module has no signature from a listed signer.
-    #[error("{policy} wants modules to be signed by one of modules.signers: {why}")]
+    #[error("{policy} requires modules to be signed by one of modules.signers: {why}")]
     Unsigned {
         /// The policy that was violated.
         policy: PolicyOwner,
@@ -159,7 +159,7 @@ impl ModulePolicy {
             return Ok(());
         }
         Err(self.unsigned(
-            "one in a ConfigMap has no signature; push it to a registry, or let the operator put it among the host's files",
+            "a module in a ConfigMap has no signature; push it to a registry, or ask the operator to add it to the host's module folder",
         ))
     }
 }

@@ -103,7 +103,7 @@ pub(super) async fn preview(
         .changes
         .iter()
         .filter(|change| change.action == ChangeAction::Create);
-    let lost = created.map(|change| format!("{} is created again; the data in its volumes and its generated values do not come back", change.object));
+    let lost = created.map(|change| format!("{} is created again; the data in its volumes and its generated values are not restored", change.object));
     preview.irreversible = lost.chain(history.irreversible()).collect();
     preview.notes.push(format!(
         "the set goes from revision {from} back to revision {held}"

@@ -139,7 +139,7 @@ impl<M: Clone + Send + 'static> RecordingInProgress<M> {
                     input.context.seed = replacer.seed(input.context.seed);
                     waiting.push_back((number, call.module));
                     Err(CallFault::Host {
-                        message: "it was not made again".into(),
+                        message: "the host could not repeat the call".into(),
                     })
                 }
             };

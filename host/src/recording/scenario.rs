@@ -84,7 +84,7 @@ impl Recording {
             }
         }
         let description = format!(
-            "As recorded of {} on {}.",
+            "Recorded from {} on {}.",
             self.objects.join(", "),
             self.time
         );

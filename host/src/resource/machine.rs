@@ -15,7 +15,7 @@ use super::PipelineStepSpec;
 #[serde(rename_all = "camelCase")]
 #[x_kube(
     validation = Rule::new("self.phases.all(p, self.phases.exists_one(q, q.name == p.name))")
-        .message("each phase must have a name of its own")
+        .message("phase names must be unique")
         .field_path(".phases")
 )]
 pub struct MachineSpec {

@@ -47,7 +47,7 @@ impl SetRun<'_> {
                 let goal = Goal::None(TerminationPolicy::Delete, None);
                 self.turn(&mut set, &inbox, goal, None).await?;
                 match set.members.inventory().count() {
-                    0 => "its members have lost its marks".to_owned(),
+                    0 => "the host removed its marks from the members".to_owned(),
                     number => format!("{number} of its members still have its marks"),
                 }
             }

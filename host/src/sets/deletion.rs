@@ -80,7 +80,7 @@ impl SetRun<'_> {
             self.publisher.publish(HostEvent::warning(
                 self.subject(member),
                 "SetKept",
-                "the object is being deleted, but its termination policy is DoNotTerminate: nothing of its set is deleted, and the object stays; change the policy to delete it".to_owned(),
+                "the object is being deleted, but its termination policy is DoNotTerminate: the object and its members remain; change the policy to delete it".to_owned(),
             ));
         }
         if let Rest::Complete = rest {

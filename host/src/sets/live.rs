@@ -315,7 +315,7 @@ impl LiveSet {
         (differs && self.is_applied(key, wanted)).then(|| Rejection {
             kind: RejectionKind::RetryAt(next),
             message: format!(
-                "{key} is changed by others again and again; the next correction is at {next}"
+                "{key} is changed by others repeatedly; the next correction is at {next}"
             ),
         })
     }

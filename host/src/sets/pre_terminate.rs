@@ -180,7 +180,7 @@ pub(super) fn check(run: &Run, redactor: &Redactor, requests: &[Request]) -> Res
         let text = text_of(std::slice::from_ref(request));
         if redactor.redact(&text) != text {
             return Err(named(invalid(
-                "it has the value of a secret, and such requests are stored; have what it asks for read the secret".to_owned(),
+                "it contains a secret, but the host stores such requests; pass a reference to the secret instead".to_owned(),
             )));
         }
         ready_when(request).map_err(|error| named(invalid(error)))?;

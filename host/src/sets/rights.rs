@@ -103,7 +103,7 @@ pub(super) fn check(run: &Run, wanted: &Wanted) -> Result<(), Fault> {
         Some(reason) => Err(Fault::new(
             FaultKind::ResourcePermission,
             format!(
-                "nothing of the set was written, because rules are missing: {reason}. The set needs:\n{}",
+                "no member was written, because rules are missing: {reason}. The set needs:\n{}",
                 rules(&lacking)
             ),
         )),

@@ -296,7 +296,7 @@ impl SetRun<'_> {
         };
         self.sets.metrics.repaired();
         let conflicts = match conflict {
-            None if key.partition().is_some() => " the store does not say by whom",
+            None if key.partition().is_some() => " the store does not record the writer",
             None => " no field manager has the fields that differed",
             Some(conflict) => conflict.split(FIELDS_OF_OTHERS).nth(1).unwrap_or(conflict),
         };
@@ -314,15 +314,13 @@ impl SetRun<'_> {
         if is_fight {
             self.sets.metrics.fight_began();
             let advice = match key.partition() {
-                None => {
-                    "list the fields in `ignored-paths` of the entry, or have the others leave them alone"
-                }
-                Some(_) => "have the others leave it alone, or remove the entry",
+                None => "list the fields in `ignored-paths` of the entry, or stop the other writer",
+                Some(_) => "stop the other writer, or remove the entry",
             };
             emit_event(
                 "DriftContested",
                 format!(
-                    "{key} is changed by others again and again, and is corrected less and less often from now on; {advice}:{conflicts}"
+                    "{key} is changed by others repeatedly, so the host corrects it with a backoff; {advice}:{conflicts}"
                 ),
             );
         }

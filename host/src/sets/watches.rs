@@ -268,7 +268,7 @@ impl MemberWatches {
                 namespace = watched.namespace,
                 is_wide,
                 message,
-                "members of sets may not be watched, so they are watched in each namespace, or listed"
+                "the host may not watch the members of sets; it falls back to watching each namespace, or to polling"
             );
             if is_wide {
                 self.narrow.insert(watched.group_kind());

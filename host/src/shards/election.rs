@@ -164,7 +164,7 @@ impl Election {
             let rolled_back = self.ring.take_rolled_back();
             if !rolled_back.is_empty() {
                 for lease in rolled_back {
-                    let message = "the API server has the Lease in an older state than it was: the control plane was restored from a backup. What was known of Leases is read again. Watches of other objects may see no change until the host is restarted";
+                    let message = "the Lease reverted to an older state: the control plane was restored from a backup. The host reads all Leases again. Watches of other objects may see no change until the host is restarted";
                     self.warn_about(&lease, message);
                 }
                 // A watch from a version in the future reports nothing.
@@ -221,7 +221,7 @@ impl Election {
                 }
             }
             Err(error) => {
-                tracing::warn!(%error, "the Leases cannot be watched; it is tried again");
+                tracing::warn!(%error, "the Leases cannot be watched; the host retries");
             }
         }
     }
@@ -270,7 +270,7 @@ impl Election {
                     self.under_way.push(look.boxed());
                 }
                 Err(error) => {
-                    tracing::warn!(lease = self.name_of(&lease), %error, "the Lease could not be written; it is tried again");
+                    tracing::warn!(lease = self.name_of(&lease), %error, "the Lease could not be written; the host retries");
                     self.ring.failed(&lease, now);
                 }
             },
@@ -429,7 +429,10 @@ impl Election {
             }
             RingAction::Begin { shard, transitions } => self.raise(shard, transitions),
             RingAction::Drain(shard) => {
-                tracing::info!(shard, "the shard is given back when its runs have ended");
+                tracing::info!(
+                    shard,
+                    "the host releases the shard when its runs have ended"
+                );
                 self.call_off(shard);
                 self.ending.insert(shard);
                 self.shards.drain(shard);

@@ -94,7 +94,7 @@ impl HttpSink {
         let seen = authority(&url);
         if checked != seen {
             return Err(generic(format!(
-                "the URL does not name its host plainly: {checked:?} is {seen:?}"
+                "the host of the URL is ambiguous: {checked:?} is {seen:?}"
             )));
         }
         let client = self.clients.client(&scope.configurator.to_string(), &url);

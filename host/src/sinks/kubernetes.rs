@@ -128,7 +128,7 @@ impl KubernetesSink {
             let frame = frame.map_err(|error| {
                 Fault::new(
                     FaultKind::ApiServerUnavailable,
-                    format!("{what}: the answer broke off: {error}"),
+                    format!("{what}: the response was interrupted: {error}"),
                 )
             })?;
             if let Ok(data) = frame.into_data() {

@@ -368,7 +368,7 @@ impl Handle {
 }
 
 fn broken() -> io::Error {
-    io::Error::other("the disk failed, as the test wanted")
+    io::Error::other("a test injected a disk failure")
 }
 
 impl StorageBackend for Handle {

@@ -311,7 +311,7 @@ impl Client {
             Ok(named)
         } else {
             Err(refused(format!(
-                "is a standby, and the active node at {} may not be sent the token: use https, or list it in `addresses`",
+                "is a standby, and the active node at {} is not trusted with the token: use https, or list it in `addresses`",
                 shown(&named)
             )))
         }
@@ -334,7 +334,7 @@ impl Client {
             let why = causes(error);
             (
                 Cause::Broken,
-                format!("Vault at {address} broke off: {why}"),
+                format!("Vault at {address} closed the connection: {why}"),
             )
         };
         VaultFailure {

@@ -226,7 +226,7 @@ impl VaultSecretStore {
                 _ if reply.is_success() || reply.status == 404 => Fault::new(
                     FaultKind::ResourcePermission,
                     format!(
-                        "{what}: Vault does not say what is mounted at {}/: allow reading {path}",
+                        "{what}: cannot look up the Vault engine at {}/: allow reading {path}",
                         self.mount
                     ),
                 ),

@@ -230,7 +230,7 @@ impl Sessions {
         }
         drop(state);
         self.changed.notify_one();
-        tracing::info!(lease = ?session.lease.map(|lease| lease.whole), renewed = is_renewed, "logged in at Vault");
+        tracing::info!(lease = ?session.lease.map(|lease| lease.whole), renewed = is_renewed, "logged in to Vault");
         Ok(session)
     }
 

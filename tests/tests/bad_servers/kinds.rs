@@ -29,7 +29,10 @@ async fn a_kind_or_version_that_is_not_served_is_looked_for_again() -> Result<()
     let actual = cluster
         .until_condition("idle", "Ready", "False WatchedKindMissing")
         .await?;
-    expect!["False WatchedKindMissing: the API has no kind Deployment in apps/v1beta9; it is looked for again"].assert_eq(&actual);
+    expect![
+        "False WatchedKindMissing: the API has no kind Deployment in apps/v1beta9; the host retries"
+    ]
+    .assert_eq(&actual);
     cluster.apply(&idle("kinds.example.com/v1", "Late")).await?;
     let actual = cluster
         .until_condition(
@@ -38,7 +41,7 @@ async fn a_kind_or_version_that_is_not_served_is_looked_for_again() -> Result<()
             "False WatchedKindMissing: the API has no kind Late",
         )
         .await?;
-    expect!["False WatchedKindMissing: the API has no kind Late in kinds.example.com/v1; it is looked for again"].assert_eq(&actual);
+    expect!["False WatchedKindMissing: the API has no kind Late in kinds.example.com/v1; the host retries"].assert_eq(&actual);
     let definition = |versions: Value| {
         json!({
             "apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",

@@ -219,7 +219,7 @@ async fn a_failed_permission_review_does_not_block_runs() -> Result<()> {
     world.apply(&greeter(json!([greeting_rule()]))).await?;
     let actual =
         until_condition(&world.client, "greeter", "Permitted", "Unknown CannotAsk").await?;
-    expect!["Unknown CannotAsk: the cluster cannot be asked what it allows; it is asked again: 404 page not found"].assert_eq(&actual);
+    expect!["Unknown CannotAsk: cannot check the permissions in the cluster; the host retries: 404 page not found"].assert_eq(&actual);
     let maps = world.objects("v1", "ConfigMap", "rights-shop").await?;
     world
         .until("the greeting", || async {
@@ -241,6 +241,6 @@ async fn a_failed_permission_review_does_not_block_runs() -> Result<()> {
         Ok(actual.contains("256"))
     })
     .await?;
-    expect!["True AllAllowed: the cluster allows the 256 rights that it was asked for; 51 more are needed"].assert_eq(&actual);
+    expect!["True AllAllowed: the cluster allows the 256 rights that the host checked; 51 more are needed"].assert_eq(&actual);
     world.stop().await
 }

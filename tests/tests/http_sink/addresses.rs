@@ -489,29 +489,29 @@ async fn a_url_must_name_its_host_plainly() {
         http://10.0.0.1\@127.0.0.1:PORT/
             ResourcePermission: 10.0.0.1: not permitted by the operator (setting http_inner_hosts); the log of the runtime has the reason
         http://127.0.0.1:0080/
-            ResourceGeneric: the URL does not name its host plainly: "127.0.0.1:0080" is "127.0.0.1"
+            ResourceGeneric: the host of the URL is ambiguous: "127.0.0.1:0080" is "127.0.0.1"
         http://127.0.0.1:/
-            ResourceGeneric: the URL does not name its host plainly: "127.0.0.1:" is "127.0.0.1"
+            ResourceGeneric: the host of the URL is ambiguous: "127.0.0.1:" is "127.0.0.1"
         http://2130706433:PORT/
-            ResourceGeneric: the URL does not name its host plainly: "2130706433:PORT" is "127.0.0.1:PORT"
+            ResourceGeneric: the host of the URL is ambiguous: "2130706433:PORT" is "127.0.0.1:PORT"
         http://0x7f.1:PORT/
-            ResourceGeneric: the URL does not name its host plainly: "0x7f.1:PORT" is "127.0.0.1:PORT"
+            ResourceGeneric: the host of the URL is ambiguous: "0x7f.1:PORT" is "127.0.0.1:PORT"
         http://127.1:PORT/
-            ResourceGeneric: the URL does not name its host plainly: "127.1:PORT" is "127.0.0.1:PORT"
+            ResourceGeneric: the host of the URL is ambiguous: "127.1:PORT" is "127.0.0.1:PORT"
         http://0177.0.0.1:PORT/
-            ResourceGeneric: the URL does not name its host plainly: "0177.0.0.1:PORT" is "127.0.0.1:PORT"
+            ResourceGeneric: the host of the URL is ambiguous: "0177.0.0.1:PORT" is "127.0.0.1:PORT"
         http://%6cocalhost:PORT/
-            ResourceGeneric: the URL does not name its host plainly: "%6cocalhost:PORT" is "localhost:PORT"
+            ResourceGeneric: the host of the URL is ambiguous: "%6cocalhost:PORT" is "localhost:PORT"
         http://local	host:PORT/
-            ResourceGeneric: the URL does not name its host plainly: "local\thost:PORT" is "localhost:PORT"
+            ResourceGeneric: the host of the URL is ambiguous: "local\thost:PORT" is "localhost:PORT"
         http://[0:0:0:0:0:0:0:1]:PORT/
-            ResourceGeneric: the URL does not name its host plainly: "[0:0:0:0:0:0:0:1]:PORT" is "[::1]:PORT"
+            ResourceGeneric: the host of the URL is ambiguous: "[0:0:0:0:0:0:0:1]:PORT" is "[::1]:PORT"
         http://[::ffff:127.0.0.1]:PORT/
-            ResourceGeneric: the URL does not name its host plainly: "[::ffff:127.0.0.1]:PORT" is "[::ffff:7f00:1]:PORT"
+            ResourceGeneric: the host of the URL is ambiguous: "[::ffff:127.0.0.1]:PORT" is "[::ffff:7f00:1]:PORT"
         http://①②⑦.0.0.1:PORT/
-            ResourceGeneric: the URL does not name its host plainly: "①②⑦.0.0.1:PORT" is "127.0.0.1:PORT"
+            ResourceGeneric: the host of the URL is ambiguous: "①②⑦.0.0.1:PORT" is "127.0.0.1:PORT"
         http://lőcalhost:PORT/
-            ResourceGeneric: the URL does not name its host plainly: "lőcalhost:PORT" is "xn--lcalhost-1sb:PORT"
+            ResourceGeneric: the host of the URL is ambiguous: "lőcalhost:PORT" is "xn--lcalhost-1sb:PORT"
     "#]].assert_eq(&table);
     assert_eq!(server.requests(), Vec::<String>::new());
 }

@@ -247,7 +247,7 @@ async fn a_flow_with_a_tampered_tree_is_not_run() -> Result<()> {
         .await?;
     things.until_generation().await?;
     let why = things.until_failed().await?;
-    expect![[r#"the stored state is not trusted, so nothing is done: its phase "Work" began under an earlier declaration, whose tree 397e616645da4c7b35af7aad2b76235c the config store does not have as a host has stored it. A Command with verb Restart starts again at the initial phase"#]].assert_eq(&why);
+    expect![[r#"the stored state is not trusted, so the machine stops: its phase "Work" began under an earlier declaration, whose tree 397e616645da4c7b35af7aad2b76235c is missing from the config store or was modified. A Command with verb Restart starts again at the initial phase"#]].assert_eq(&why);
     things.world.stop().await
 }
 

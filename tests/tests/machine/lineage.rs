@@ -73,7 +73,7 @@ async fn an_older_state_is_refused_when_the_configurator_is_recreated() -> Resul
     things.put_status(&older).await?;
     things.world.apply(&machine(spec())).await?;
     let why = refusal(&things).await?;
-    expect!["the stored state is not trusted, so nothing is done: an older state was put back: revision 2, after 6 was stored. A Command with verb Restart starts again at the initial phase"].assert_eq(&why);
+    expect!["the stored state is not trusted, so the machine stops: an older state was restored: revision 2, after 6 was stored. A Command with verb Restart starts again at the initial phase"].assert_eq(&why);
     assert_eq!(things.key("sent").await?, None, "nothing is sent twice");
     // A person restarts the machine.
     assert_eq!(things.command("Restart", json!({})).await?, "done");
@@ -126,7 +126,7 @@ async fn a_state_does_not_move_between_configurators() -> Result<()> {
         outcome = outcome => panic!("it goes on: {outcome:?}"),
         why = things.until_failed_in("others") => why?,
     };
-    expect!["the stored state is not trusted, so nothing is done: it does not follow revision 2, the newest on record: it is a state of another Configurator, or one that was replaced. A Command with verb Restart starts again at the initial phase"].assert_eq(&why);
+    expect!["the stored state is not trusted, so the machine stops: it does not follow revision 2, the newest on record: it is a state of another Configurator, or one that was replaced. A Command with verb Restart starts again at the initial phase"].assert_eq(&why);
     things.world.stop().await
 }
 
@@ -182,7 +182,7 @@ async fn put_back(servers: &Servers, status: &Value) -> Result<()> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_step_is_not_sent_again_after_a_rollback_of_the_status() -> Result<()> {
     let why = a_rollback_does_not_send_again(json!({"in": "Status"})).await?;
-    expect!["the stored state is not trusted, so nothing is done: an older state was put back: revision 2, after 5 was stored. A Command with verb Restart starts again at the initial phase"].assert_eq(&why);
+    expect!["the stored state is not trusted, so the machine stops: an older state was restored: revision 2, after 5 was stored. A Command with verb Restart starts again at the initial phase"].assert_eq(&why);
     Ok(())
 }
 
@@ -208,7 +208,7 @@ async fn a_state_is_refused_when_its_configurator_was_gone_for_too_long() -> Res
         .await?;
     things.world.apply(&machine(spec())).await?;
     let why = refusal(&things).await?;
-    expect!["the stored state is not trusted, so nothing is done: the config store has no record of it: it is a state of another Configurator, or the record was removed. A Command with verb Restart starts again at the initial phase"].assert_eq(&why);
+    expect!["the stored state is not trusted, so the machine stops: the config store has no record of it: it is a state of another Configurator, or the record was removed. A Command with verb Restart starts again at the initial phase"].assert_eq(&why);
     assert_eq!(things.command("Restart", json!({})).await?, "done");
     until_waiting(&things).await?;
     things.world.stop().await

@@ -51,19 +51,19 @@ async fn check(patch: impl FnOnce(&Value) -> Value, expected: Expect) -> Result<
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_forged_phase_is_noticed() -> Result<()> {
-    check(|_| json!({"phase": "Done"}), expect!["the stored state is not trusted, so nothing is done: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"]).await
+    check(|_| json!({"phase": "Done"}), expect!["the stored state is not trusted, so the machine stops: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"]).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_phase_that_does_not_exist_is_noticed() -> Result<()> {
-    check(|_| json!({"phase": "Nowhere"}), expect!["the stored state is not trusted, so nothing is done: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"]).await
+    check(|_| json!({"phase": "Nowhere"}), expect!["the stored state is not trusted, so the machine stops: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"]).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_forged_node_is_noticed() -> Result<()> {
     check(
         |_| json!({"state": {"Work": {"state": {"pause": {"done": true}}}}}),
-        expect!["the stored state is not trusted, so nothing is done: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"],
+        expect!["the stored state is not trusted, so the machine stops: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"],
     )
     .await
 }
@@ -72,7 +72,7 @@ async fn a_forged_node_is_noticed() -> Result<()> {
 async fn a_node_of_another_form_is_noticed() -> Result<()> {
     check(
         |_| json!({"state": {"Work": {"done": "yes", "more": [1]}}}),
-        expect!["the stored state is not trusted, so nothing is done: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"],
+        expect!["the stored state is not trusted, so the machine stops: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"],
     )
     .await
 }
@@ -81,27 +81,27 @@ async fn a_node_of_another_form_is_noticed() -> Result<()> {
 async fn a_removed_node_is_noticed() -> Result<()> {
     check(
         |_| json!({"state": {"Work": {"state": {"before": null}}}}),
-        expect!["the stored state is not trusted, so nothing is done: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"],
+        expect!["the stored state is not trusted, so the machine stops: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"],
     )
     .await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_removed_memento_is_noticed() -> Result<()> {
-    check(|_| json!({"memento": null}), expect!["the stored state is not trusted, so nothing is done: its memento was removed. A Command with verb Restart starts again at the initial phase"]).await
+    check(|_| json!({"memento": null}), expect!["the stored state is not trusted, so the machine stops: its memento was removed. A Command with verb Restart starts again at the initial phase"]).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_removed_state_is_noticed() -> Result<()> {
-    check(|_| Value::Null, expect!["the stored state is not trusted, so nothing is done: its memento was removed. A Command with verb Restart starts again at the initial phase"]).await
+    check(|_| Value::Null, expect!["the stored state is not trusted, so the machine stops: its memento was removed. A Command with verb Restart starts again at the initial phase"]).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_invalid_memento_is_noticed() -> Result<()> {
-    check(|_| json!({"memento": "2.2.base.seal.{}"}), expect!["the stored state is not trusted, so nothing is done: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"]).await?;
+    check(|_| json!({"memento": "2.2.base.seal.{}"}), expect!["the stored state is not trusted, so the machine stops: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"]).await?;
     check(
         |_| json!({"memento": "x".repeat(100_000)}),
-        expect!["the stored state is not trusted, so nothing is done: its memento was not written by a host of this version. A Command with verb Restart starts again at the initial phase"],
+        expect!["the stored state is not trusted, so the machine stops: its memento was not written by a host of this version. A Command with verb Restart starts again at the initial phase"],
     )
     .await
 }
@@ -112,7 +112,7 @@ async fn a_deeply_nested_state_is_noticed() -> Result<()> {
         json!({"done": true}),
         |below, _| json!({"state": {"x": below}}),
     );
-    check(move |_| json!({"state": {"Work": deep}}), expect!["the stored state is not trusted, so nothing is done: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"]).await
+    check(move |_| json!({"state": {"Work": deep}}), expect!["the stored state is not trusted, so the machine stops: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"]).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -127,7 +127,7 @@ async fn an_oversized_state_is_noticed() -> Result<()> {
         .collect();
     check(
         move |_| json!({"state": {"Work": {"state": nodes}}}),
-        expect!["the stored state is not trusted, so nothing is done: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"],
+        expect!["the stored state is not trusted, so the machine stops: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"],
     )
     .await
 }
@@ -141,7 +141,7 @@ async fn the_state_of_another_object_is_noticed() -> Result<()> {
     let other = things.get("two").await?["status"].clone();
     things.put_status(&other).await?;
     let why = things.until_failed().await?;
-    expect!["the stored state is not trusted, so nothing is done: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"].assert_eq(&why);
+    expect!["the stored state is not trusted, so the machine stops: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"].assert_eq(&why);
     assert_eq!(things.key("after").await?, None, "nothing is done");
     things.world.stop().await
 }
@@ -162,7 +162,7 @@ async fn an_older_state_that_is_put_back_is_noticed() -> Result<()> {
         outcome = outcome => panic!("it goes on: {outcome:?}"),
         why = things.until_failed() => why?,
     };
-    expect!["the stored state is not trusted, so nothing is done: an older state was put back: revision 2, after 5 was stored. A Command with verb Restart starts again at the initial phase"].assert_eq(&why);
+    expect!["the stored state is not trusted, so the machine stops: an older state was restored: revision 2, after 5 was stored. A Command with verb Restart starts again at the initial phase"].assert_eq(&why);
     assert_eq!(things.key("after").await?, None, "no step is done twice");
     things.world.stop().await
 }

@@ -48,7 +48,7 @@ fn inspect_explains_why_a_file_is_an_invalid_module() -> Result<()> {
         error_output += &place.program("inspect", name).fails()?;
     }
     expect![[r#"
-        error: core.wasm is a core WebAssembly module, not a component. Make it one with `wasm-tools component new`
+        error: core.wasm is a core WebAssembly module, not a component. Convert it with `wasm-tools component new`
         error: script.wasm is not a WebAssembly file: it does not begin with \0asm. A module is a component of the world configurator:handler/configurator@0.1.0
         error: empty.wasm is not a WebAssembly file: it is empty. A module is a component of the world configurator:handler/configurator@0.1.0
         error: text.wat is not a WebAssembly file: it seems to be WebAssembly text; convert it with `wasm-tools parse`. A module is a component of the world configurator:handler/configurator@0.1.0
@@ -209,7 +209,7 @@ fn validate_checks_settings() -> Result<()> {
     expect![[r#"
         ✓ settings.toml
         ✗ pod-config.yaml pod-config
-          spec.limits.memory is 64Mi, and the modules of this host have 32Mi of memory in all; lower spec.limits.memory, or raise the setting guest_memory of the host
+          spec.limits.memory is 64Mi, and the modules of this host have 32Mi of memory in total; lower spec.limits.memory, or raise the setting guest_memory of the host
     "#]].assert_eq(&validate("--config settings.toml pod-config.yaml --modules modules").fails()?);
     place.write("settings.toml", "polcy = \"policy.yaml\"\n")?;
     let folder = place.folder().canonicalize()?.display().to_string();

@@ -103,7 +103,7 @@ fn metrics_count_what_happened() -> Result<()> {
         # HELP configurator_answer_memory_limit_bytes Memory that answers may take, with the reserve.
         # TYPE configurator_answer_memory_limit_bytes gauge
         configurator_answer_memory_limit_bytes
-        # HELP configurator_background_waiting Jobs that wait for a turn in the background.
+        # HELP configurator_background_waiting Background jobs that wait to be scheduled.
         # TYPE configurator_background_waiting gauge
         configurator_background_waiting 0
         # HELP configurator_call_cpu_seconds CPU time of a call.
@@ -136,10 +136,10 @@ fn metrics_count_what_happened() -> Result<()> {
         # HELP configurator_guest_memory_waiting Calls that wait for memory.
         # TYPE configurator_guest_memory_waiting gauge
         configurator_guest_memory_waiting 0
-        # HELP configurator_lease_rollbacks Leases that were found in an older state than they had been.
+        # HELP configurator_lease_rollbacks Leases that reverted to an older state.
         # TYPE configurator_lease_rollbacks counter
         configurator_lease_rollbacks_total 0
-        # HELP configurator_long_calls_waiting Calls that wait for a long turn.
+        # HELP configurator_long_calls_waiting Long calls that wait to be scheduled.
         # TYPE configurator_long_calls_waiting gauge
         configurator_long_calls_waiting 0
         # HELP configurator_objects Watched objects, by state.
@@ -159,13 +159,13 @@ fn metrics_count_what_happened() -> Result<()> {
         configurator_requests_total{sink="configstore",outcome="ok"} 2
         configurator_requests_total{sink="kubernetes",outcome="ok"} 4
         configurator_requests_total{sink="secretstore",outcome="ok"} 2
-        # HELP configurator_runs Runs that ended or are resting, by outcome.
+        # HELP configurator_runs Runs that ended or paused, by outcome.
         # TYPE configurator_runs counter
         configurator_runs_total{configurator_namespace="",configurator="pod-config",outcome="succeeded"} 2
         # HELP configurator_shards Shards that this host holds, when hosts share the objects.
         # TYPE configurator_shards gauge
         configurator_shards 0
-        # HELP configurator_shards_lost Shards that were lost instead of given back.
+        # HELP configurator_shards_lost Shards that were lost instead of released.
         # TYPE configurator_shards_lost counter
         configurator_shards_lost_total 0"##]]
     .assert_eq(&lines.join("\n"));

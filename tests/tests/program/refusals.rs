@@ -218,13 +218,13 @@ fn a_wrong_secret_store_key_is_refused() -> Result<()> {
     refuses(
         place.host("").env("CONFIGURATOR_SECRET_KEY", other),
         expect![[r#"
-            error: data/secrets.redb was sealed with another key; give the key that it was made with
+            error: data/secrets.redb was sealed with another key; provide the original key
         "#]],
     );
     refuses(
         place.host("").env("CONFIGURATOR_SECRET_KEY", "hello"),
         expect![[r#"
-            error: the key of the secret store from the setting secret_key is not 32 bytes in Base64; make one with `head -c 32 /dev/urandom | base64`
+            error: the key of the secret store from the setting secret_key is not 32 bytes in Base64; generate one with `head -c 32 /dev/urandom | base64`
         "#]],
     );
     place.write("open.key", other)?;
@@ -233,7 +233,7 @@ fn a_wrong_secret_store_key_is_refused() -> Result<()> {
             .host("--secret-key-file open.key")
             .without_env("CONFIGURATOR_SECRET_KEY"),
         expect![[r#"
-            error: open.key may be read by others than its owner; restrict it with `chmod 600 open.key`
+            error: open.key is readable by other users; restrict it with `chmod 600 open.key`
         "#]],
     );
     assert_eq!(place.revisions()?, before);

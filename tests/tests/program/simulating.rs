@@ -82,7 +82,7 @@ fn another_outcome_is_shown_as_a_difference_and_accepted_on_demand() -> Result<(
         .collect();
     expect![[r#"
         ✗ a-pod-appears TIME A Pod takes its configuration from Node, Namespace, workload and itself
-          what happened differs from what was accepted:
+          the result differs from the golden file:
           --- scenarios/a-pod-appears.golden.yaml
           +++ what happened
           @@ -1,7 +1,7 @@
@@ -200,7 +200,7 @@ fn a_junit_report_has_the_same_results() -> Result<()> {
         <testsuites name="configurator simulate" tests="2" skipped="0" failures="1" errors="0">
             <testsuite name="scenarios" tests="2" skipped="0" errors="0" failures="1">
                 <testcase name="a-pod-appears">
-                    <failure message="what happened differs from what was accepted:">what happened differs from what was accepted:
+                    <failure message="the result differs from the golden file:">the result differs from the golden file:
         --- scenarios/a-pod-appears.golden.yaml
         +++ what happened
         @@ -1,7 +1,7 @@

@@ -118,7 +118,7 @@ fn runs_that_outlive_the_grace_period_are_dropped() -> Result<()> {
     assert!(since.elapsed() >= Duration::from_secs(1));
     let complaint = host.stderr();
     let (_, complaint) = complaint.trim_end().split_once(" WARN ").unwrap();
-    expect!["configurator_host::host: runs are still under way; they are dropped grace=1s"]
+    expect!["configurator_host::host: runs are still in progress; the host cancels them grace=1s"]
         .assert_eq(complaint);
     Ok(())
 }

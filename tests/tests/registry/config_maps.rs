@@ -44,7 +44,7 @@ async fn a_module_is_loaded_from_the_binary_data_of_a_config_map() -> Result<()>
     until_module_condition(
         &world,
         ("False", "ModuleNotFound"),
-        "a module is binaryData",
+        "a module must be binaryData",
     )
     .await?;
     world

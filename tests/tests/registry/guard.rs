@@ -268,7 +268,7 @@ async fn a_token_server_sends_a_login_to_no_other_server() {
     .await;
     for login in [Login::anonymous(), me(), identity(&address)] {
         let outcome = pulled(&address, login, &plain(&[&address, &tokens, &other])).await;
-        expect!["the registry's token server redirects, which is not followed: a login is sent to no other server"].assert_eq(&outcome);
+        expect!["the registry's token server redirects, but the host does not send credentials to another server"].assert_eq(&outcome);
     }
     assert_eq!(asked.load(Ordering::Relaxed), 0);
 }

@@ -180,7 +180,7 @@ async fn a_garbage_manifest_is_refused() -> Result<()> {
     )
     .await?;
     check(|_| status("503 Service Unavailable"), "it answers 503").await?;
-    check(|_| status("404 Not Found"), "nothing of this name").await
+    check(|_| status("404 Not Found"), "no artifact with this name").await
 }
 
 #[tokio::test]
@@ -199,13 +199,13 @@ async fn bytes_that_do_not_match_the_manifest_are_refused() -> Result<()> {
             true => ok(&variant(1)),
             false => ok(&manifest(&variant(1), 10)),
         },
-        "more than the 10 bytes that the manifest says",
+        "more than the 10 bytes that the manifest declares",
     )
     .await?;
     check(|_| ok(&manifest(b"x", 1 << 40)), "134217728 are allowed").await?;
     check(
         |_| ok(&vec![b' '; 5 << 20]),
-        "the registry answers more than the 4194304 bytes",
+        "the registry returned more than the 4194304 bytes",
     )
     .await
 }

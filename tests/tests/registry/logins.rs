@@ -86,7 +86,12 @@ async fn a_pull_secret_has_the_login() -> Result<()> {
         }))
         .await?;
     with("opaque").await?;
-    until_module_condition(&world, ("False", "ModuleNotFound"), "is of another type").await?;
+    until_module_condition(
+        &world,
+        ("False", "ModuleNotFound"),
+        "does not have the type",
+    )
+    .await?;
     // Content that a user pasted into the Secret by mistake does not leak.
     let pasted = logins("pasted", &json!({&server.address: "czNjcmV0OnMzY3JldA=="}));
     world.apply(&pasted).await?;

@@ -63,7 +63,7 @@ async fn all_policies_of_a_namespace_must_allow_a_module() -> Result<()> {
     until_module_condition(
         &world,
         denied,
-        "the ConfiguratorPolicy a wants modules to be signed",
+        "the ConfiguratorPolicy a requires modules to be signed",
     )
     .await?;
     let registry = at(&server, name, Login::anonymous());
@@ -75,7 +75,7 @@ async fn all_policies_of_a_namespace_must_allow_a_module() -> Result<()> {
     until_module_condition(
         &world,
         denied,
-        "the ConfiguratorPolicy b wants modules to be signed",
+        "the ConfiguratorPolicy b requires modules to be signed",
     )
     .await?;
     registry.sign(&pushed, &theirs).await?;
@@ -84,7 +84,7 @@ async fn all_policies_of_a_namespace_must_allow_a_module() -> Result<()> {
     // A module in a ConfigMap has no signature.
     let map = json!({"configMap": {"name": "m", "key": "m"}, "digest": bench::digest(&variant(1))});
     world.apply(&configurator(&map)).await?;
-    until_module_condition(&world, denied, "one in a ConfigMap has no signature").await?;
+    until_module_condition(&world, denied, "a module in a ConfigMap has no signature").await?;
     world.stop().await
 }
 

@@ -282,13 +282,13 @@ async fn a_push_that_the_registry_refuses_is_reported_with_a_remedy() -> Result<
         (
             "413 Content Too Large",
             expect![[r"
-                error: REGISTRY/team/login-ui:1: the registry, or a proxy before it, takes nothing of this size: it answers 413
+                error: REGISTRY/team/login-ui:1: the registry, or a proxy in front of it, rejects a request of this size with status 413
             "]],
         ),
         (
             "404 Not Found",
             expect![[r"
-                error: REGISTRY/team/login-ui:1: the registry has nothing of this name; you may need to create the repository first
+                error: REGISTRY/team/login-ui:1: the registry has no artifact with this name; you may need to create the repository first
             "]],
         ),
         (
@@ -301,7 +301,7 @@ async fn a_push_that_the_registry_refuses_is_reported_with_a_remedy() -> Result<
         (
             "202 Accepted",
             expect![[r"
-                error: REGISTRY/team/login-ui:1: the registry takes an upload and does not say where it goes on
+                error: REGISTRY/team/login-ui:1: the registry accepted an upload, but its Location header is missing
             "]],
         ),
     ] {
@@ -359,7 +359,7 @@ async fn local_errors_are_reported_with_a_remedy() -> Result<()> {
         &server,
         strange,
         expect![[r"
-            error: ca.pem: there is no certificate in it: one in PEM begins with -----BEGIN CERTIFICATE-----
+            error: ca.pem: no certificate found: a PEM certificate begins with -----BEGIN CERTIFICATE-----
         "]],
     )?;
     std::fs::write(
@@ -370,7 +370,7 @@ async fn local_errors_are_reported_with_a_remedy() -> Result<()> {
     let output = host.folder(folder.path()).output()?;
     let text = String::from_utf8(output.stderr)?;
     assert!(
-        text.contains("cannot use registries.ca ca.pem: there is no certificate in it"),
+        text.contains("cannot use registries.ca ca.pem: no certificate found"),
         "{text}"
     );
     Ok(())

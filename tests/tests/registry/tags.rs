@@ -126,7 +126,7 @@ async fn a_missing_or_invalid_module_is_reported() -> Result<()> {
     until_module_condition(
         &world,
         ("False", "ModuleNotFound"),
-        "the registry has nothing of this name",
+        "the registry has no artifact with this name",
     )
     .await?;
     push(&server, "team/none:1", b"no component".to_vec()).await?;

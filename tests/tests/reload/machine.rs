@@ -307,7 +307,7 @@ async fn a_pinned_phase_whose_module_is_gone_reports_it_and_can_be_restarted() -
     check(
         &shown,
         expect![[
-            r#""the phase has begun with the module ONE and stays on it (spec.machine.moduleUpgrade is Pinned), but it is unavailable: the source has TWO instead, and there is no copy. Put it back, or start the phase again with a Command with verb Restart""#
+            r#""the phase has begun with the module ONE and stays on it (spec.machine.moduleUpgrade is Pinned), but it is unavailable: the source has TWO instead, and there is no copy. Restore the module, or restart the phase with a Command with verb Restart""#
         ]],
     );
     assert_eq!(

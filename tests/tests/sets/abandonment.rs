@@ -21,7 +21,7 @@ on_both!(
         let failure = scene.failure("web").await?;
         assert!(failure.contains("the set was abandoned"), "{failure}");
         let messages = scene.events("SetAbandoned").await?;
-        assert_eq!(messages, ["the set is abandoned, and no member was deleted (moved to another team): its members have lost its marks"]);
+        assert_eq!(messages, ["the set is abandoned, and no member was deleted (moved to another team): the host removed its marks from the members"]);
         let after = scene.config_map("a").await?.unwrap();
         assert_eq!(after["metadata"]["uid"], before["metadata"]["uid"]);
         assert_eq!(after["metadata"]["labels"], Value::Null);

@@ -229,7 +229,7 @@ on_both!(
         scene.world.until("a correction is delayed", || async {
             scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"text": "mine"}})).await?;
             let status = scene.object_set("web").await?.unwrap().status.unwrap();
-            Ok(status.waiting_for.contains("is changed by others again and again")
+            Ok(status.waiting_for.contains("is changed by others repeatedly")
                 && scene.config_map("a").await?.unwrap()["data"]["text"] == "mine")
         }).await?;
         // An entry that has changed is written at once.

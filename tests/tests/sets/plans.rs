@@ -435,7 +435,7 @@ async fn failures(scene: Scene) -> Result<()> {
             scene.applying(json!([key(&scene, "level", "1")])),
             expect![[r#"
                 ConfigMap NS/web
-                  error: ResourcePermission: nothing of the set was written, because rules are missing: entry "level": spec.capabilities has no rule that allows configstore: {prefixes: [basic/NS-level], verbs: [get]}. The set needs:
+                  error: ResourcePermission: no member was written, because rules are missing: entry "level": spec.capabilities has no rule that allows configstore: {prefixes: [basic/NS-level], verbs: [get]}. The set needs:
                     configstore:
                     - {prefixes: ["basic/NS-level"], verbs: [create, delete, get, update]}
                 Plan for 1 owner: 1 failing.

@@ -175,7 +175,7 @@ on_both!(
         }).await?;
         watched(&scene, "rights").await?;
         let failure = scene.failure("rights").await?;
-        assert!(failure.starts_with("ResourcePermission: to find out whether its object is ready: "), "{failure}");
+        assert!(failure.starts_with("ResourcePermission: cannot check whether its object is ready: "), "{failure}");
         scene.delete_owner("rights").await?;
         scene.until_gone("rights").await?;
         for name in ["first", "second", "last"] {

@@ -216,7 +216,7 @@ on_both!(
         scene.put("limits", "99").await?;
         scene.until_value("limits", Some("10")).await?;
         let events = scene.events("DriftRepaired").await?;
-        expect!["config-store key basic/SCENE-limits was changed by others and is corrected: the store does not say by whom"]
+        expect!["config-store key basic/SCENE-limits was changed by others and is corrected: the store does not record the writer"]
             .assert_eq(&events[0].replace(&scene.name, "SCENE"));
 
         scene.world.config.write(vec![Write::Delete(scene.key_of("gone"))], &[]).await?;
@@ -280,7 +280,7 @@ on_both!(
         scene.owner("shop", json!([entry("web", "1"), key(&scene, "limits", "10"), secret(&scene, "password")])).await?;
         let failure = scene.failure("shop").await?;
         expect![[r#"
-            ResourcePermission: nothing of the set was written, because rules are missing: entry "limits": spec.capabilities has no rule that allows configstore: {prefixes: [basic/SCENE-limits], verbs: [get]}. The set needs:
+            ResourcePermission: no member was written, because rules are missing: entry "limits": spec.capabilities has no rule that allows configstore: {prefixes: [basic/SCENE-limits], verbs: [get]}. The set needs:
             configstore:
             - {prefixes: ["basic/SCENE-limits"], verbs: [create, delete, get, update]}
             secretstore:

@@ -79,7 +79,7 @@ async fn hold(scene: Scene) -> Result<()> {
     scene.world.settled(&[&scene.name]).await?;
     let planned = scene.check_plan(scene.undoing(None), expect![[r#"
         ConfigMap NS/web
-          cannot be restored: ConfigMap NS/old is created again; the data in its volumes and its generated values do not come back
+          cannot be restored: ConfigMap NS/old is created again; the data in its volumes and its generated values are not restored
           cannot be restored: the kubernetes request "flush" was sent and is not reversed
           create  ConfigMap NS/old (entry "old")
           update  ConfigMap NS/a (entry "a")

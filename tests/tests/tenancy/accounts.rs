@@ -103,7 +103,7 @@ async fn the_rights_are_those_of_the_service_account() -> Result<()> {
     world.apply(&object("one")).await?;
 
     // The host has all permissions, and the ServiceAccount has none.
-    check_ready(&world, "ServiceAccountForbidden", expect!["the ServiceAccount team-a/default may not list configmaps in team-a: grant it by a Role and a RoleBinding; the host asks again"]).await?;
+    check_ready(&world, "ServiceAccountForbidden", expect!["the ServiceAccount team-a/default may not list configmaps in team-a: grant it by a Role and a RoleBinding; the host retries"]).await?;
 
     // The ServiceAccount may read, so the Configurator runs, but the server refuses its writes.
     grant(&world, "reads", "default", &["list", "watch"]).await?;
@@ -128,7 +128,7 @@ async fn the_rights_are_those_of_the_service_account() -> Result<()> {
 
     // Another ServiceAccount has different permissions.
     world.apply(&copier(Some("robot"))).await?;
-    check_ready(&world, "ServiceAccountForbidden", expect!["the ServiceAccount team-a/robot may not list configmaps in team-a: grant it by a Role and a RoleBinding; the host asks again"]).await?;
+    check_ready(&world, "ServiceAccountForbidden", expect!["the ServiceAccount team-a/robot may not list configmaps in team-a: grant it by a Role and a RoleBinding; the host retries"]).await?;
     grant(
         &world,
         "robot",
@@ -150,7 +150,7 @@ async fn a_module_is_read_with_the_rights_of_the_service_account() -> Result<()>
     let mut of_map = copier(Some("reader"));
     of_map["spec"]["module"] = json!({"configMap": {"name": "module"}, "digest": digest});
     world.apply(&of_map).await?;
-    check_ready(&world, "ServiceAccountForbidden", expect!["the ServiceAccount team-a/reader may not get configmaps module in team-a: grant it by a Role and a RoleBinding; the host asks again"]).await?;
+    check_ready(&world, "ServiceAccountForbidden", expect!["the ServiceAccount team-a/reader may not get configmaps module in team-a: grant it by a Role and a RoleBinding; the host retries"]).await?;
     grant(&world, "reader", "reader", &["get"]).await?;
     check_ready(
         &world,
@@ -164,7 +164,7 @@ async fn a_module_is_read_with_the_rights_of_the_service_account() -> Result<()>
     of_registry["spec"]["module"] =
         json!({"oci": {"reference": "localhost:1/module:1", "pullSecret": secret}});
     world.apply(&of_registry).await?;
-    check_ready(&world, "ServiceAccountForbidden", expect!["the ServiceAccount team-a/reader may not get secrets registry in team-a: grant it by a Role and a RoleBinding; the host asks again"]).await?;
+    check_ready(&world, "ServiceAccountForbidden", expect!["the ServiceAccount team-a/reader may not get secrets registry in team-a: grant it by a Role and a RoleBinding; the host retries"]).await?;
     world.stop().await
 }
 
@@ -181,6 +181,6 @@ async fn an_api_that_ignores_impersonation_is_refused() -> Result<()> {
     servers.cluster = Cluster::from(Client::new(forgetful, "default"));
     let world = with_teams(servers).await?;
     world.apply(&copier(None)).await?;
-    check_ready(&world, "CannotImpersonate", expect![[r#"the host cannot act as the ServiceAccount team-a/default; it retries: the API server takes its requests as those of "kubernetes-admin" in the groups ["system:masters", "system:authenticated"]"#]]).await?;
+    check_ready(&world, "CannotImpersonate", expect![[r#"the host cannot act as the ServiceAccount team-a/default; it retries: the API server authenticates its requests as "kubernetes-admin" in the groups ["system:masters", "system:authenticated"]"#]]).await?;
     world.stop().await
 }

@@ -245,7 +245,7 @@ async fn a_quota_lets_the_oldest_run(servers: Servers) -> Result<()> {
     // Configurators created in the same second are ordered by uid.
     until_created_later(&world).await?;
     world.apply(&named("younger")).await?;
-    check_of(&world, "younger", "QuotaExceeded", expect!["QuotaExceeded: the quota of Configurators in the namespace is 1, and as many are older: delete one of them, or ask an administrator of the cluster for a higher quota"]).await?;
+    check_of(&world, "younger", "QuotaExceeded", expect!["QuotaExceeded: the quota of Configurators in the namespace is 1, and older Configurators have used it up: delete one of them, or ask an administrator of the cluster for a higher quota"]).await?;
     until(&world, "Running").await?;
     let kind = "configurator.dev/v1alpha1";
     let all = world.objects(kind, "Configurator", "team-a").await?;

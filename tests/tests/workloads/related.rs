@@ -71,7 +71,7 @@ async fn a_tenant_cannot_watch_a_cluster_scoped_kind() -> Result<()> {
 async fn a_missing_kind_is_named() -> Result<()> {
     check(
         json!({"apiVersion": "v1", "kind": "Teapot"}),
-        expect!["WatchedKindMissing: the API has no kind Teapot in v1; it is looked for again"],
+        expect!["WatchedKindMissing: the API has no kind Teapot in v1; the host retries"],
     )
     .await
 }

@@ -311,7 +311,7 @@ spec:
                 type: object
                 x-kubernetes-validations:
                 - fieldPath: .phases
-                  message: each phase must have a name of its own
+                  message: phase names must be unique
                   rule: self.phases.all(p, self.phases.exists_one(q, q.name == p.name))
               concurrency:
                 default: 4
@@ -1194,7 +1194,7 @@ spec:
                 type: object
                 x-kubernetes-validations:
                 - fieldPath: .phases
-                  message: each phase must have a name of its own
+                  message: phase names must be unique
                   rule: self.phases.all(p, self.phases.exists_one(q, q.name == p.name))
               module:
                 description: The WebAssembly component with the handlers.
@@ -1845,7 +1845,7 @@ spec:
               message: "sets are not valid with batches: a set belongs to one object"
               rule: "!has(self.sets) || !has(self.chain) || !has(self.chain.batch)"
             - fieldPath: .sets
-              message: Pods, Nodes and Namespaces cannot own a set, because they may carry no finalizer
+              message: Pods, Nodes and Namespaces cannot own a set, because the host adds no finalizers to them
               rule: "!has(self.sets) || !(self.watch.apiVersion == 'v1' && self.watch.kind in ['Pod', 'Node', 'Namespace'])"
           status:
             description: The state of a Configurator, as its hosts report it.
@@ -2630,7 +2630,7 @@ spec:
                 type: object
                 x-kubernetes-validations:
                 - fieldPath: .phases
-                  message: each phase must have a name of its own
+                  message: phase names must be unique
                   rule: self.phases.all(p, self.phases.exists_one(q, q.name == p.name))
               concurrency:
                 default: 4
@@ -3513,7 +3513,7 @@ spec:
                 type: object
                 x-kubernetes-validations:
                 - fieldPath: .phases
-                  message: each phase must have a name of its own
+                  message: phase names must be unique
                   rule: self.phases.all(p, self.phases.exists_one(q, q.name == p.name))
               module:
                 description: The WebAssembly component with the handlers.
@@ -4164,7 +4164,7 @@ spec:
               message: "sets are not valid with batches: a set belongs to one object"
               rule: "!has(self.sets) || !has(self.chain) || !has(self.chain.batch)"
             - fieldPath: .sets
-              message: Pods, Nodes and Namespaces cannot own a set, because they may carry no finalizer
+              message: Pods, Nodes and Namespaces cannot own a set, because the host adds no finalizers to them
               rule: "!has(self.sets) || !(self.watch.apiVersion == 'v1' && self.watch.kind in ['Pod', 'Node', 'Namespace'])"
           status:
             description: The state of a Configurator, as its hosts report it.

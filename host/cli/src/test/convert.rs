@@ -102,7 +102,7 @@ fn write_all(args: &ConvertArgs) -> anyhow::Result<(usize, Vec<PathBuf>)> {
     }
     ensure!(
         !sources.is_empty(),
-        "these folders have no chainsaw-test.yaml and no steps of kuttl"
+        "these folders have no chainsaw-test.yaml and no kuttl steps"
     );
     std::fs::create_dir_all(&args.output)
         .with_context(|| format!("cannot create {}", args.output.display()))?;

@@ -84,7 +84,7 @@ impl DesiredSet {
         }
         if self.entries.is_empty() && !self.allow_empty {
             return Err(invalid(
-                "the set has no entries, which would delete all members; set `allow-empty` if that is meant",
+                "the set has no entries, which would delete all members; set `allow-empty` if you intend that",
             ));
         }
         self.check_termination()?;
@@ -167,7 +167,7 @@ impl DesiredSet {
             }
             if request.ready_when.is_some() && !request.operation.answers_object() {
                 return Err(invalid(format!(
-                    "the request {:?} of `pre-terminate` has `ready-when`, and no object to be ready: it must read or write one Kubernetes object, and not delete it",
+                    "the request {:?} of `pre-terminate` has `ready-when`, but no object to check: it must read or write one Kubernetes object, and not delete it",
                     request.name
                 )));
             }
@@ -207,7 +207,7 @@ impl DesiredSet {
             match (is_namespaced, namespace.is_empty()) {
                 (Some(true), true) if rules.owner.namespace.is_empty() => {
                     return wrong(invalid(format!(
-                        "{kind} is namespaced, and the owner has no namespace: name `metadata.namespace`"
+                        "{kind} is namespaced, and the owner has no namespace: set `metadata.namespace`"
                     )));
                 }
                 (Some(true), true) => rules.owner.namespace.clone_into(namespace),
@@ -261,7 +261,7 @@ fn defined_kinds(described: &[ParsedEntry]) -> HashMap<(String, String), Option<
 
 fn describe(entry: &DesiredEntry, defaults: Defaults<'_>) -> Result<ParsedEntry, Fault> {
     if entry.timeout == Some(Duration::ZERO) {
-        return Err(invalid("a timeout of zero leaves no time to be ready"));
+        return Err(invalid("the readiness timeout must be greater than zero"));
     }
     let is_object = matches!(entry.content, Content::Kubernetes(_));
     if !entry.ignored_paths.is_empty() && !is_object {
@@ -306,7 +306,7 @@ fn describe_object(object: &Value) -> Result<ParsedEntry, Fault> {
     let described = object::describe(object).map_err(|error| invalid(error.to_string()))?;
     if let Some(name) = reserved_in(object) {
         return Err(invalid(format!(
-            "the label or annotation {name:?} is the host's own"
+            "the label or annotation {name:?} is reserved for the host"
         )));
     }
     let scope = field::at(object, "/spec/scope").and_then(Value::as_str);
@@ -350,7 +350,7 @@ impl Owner<'_> {
             return Err(invalid("the set contains its own owner"));
         }
         if *kind == "ObjectSet" && *group == "configurator.dev" {
-            return Err(invalid("ObjectSets are the host's own"));
+            return Err(invalid("ObjectSets are reserved for the host"));
         }
         match provides {
             Some(Provides::Namespace(namespace)) if namespace == self.namespace => {

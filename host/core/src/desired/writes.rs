@@ -36,7 +36,7 @@ pub fn check_writes(
         for member in members_of(entry, defaults) {
             if let Some(request) = written.get(&member) {
                 return Err(format!(
-                    "request {request:?} writes {member}, the member of the entry {:?} of the set: leave it to the set, or take the entry out",
+                    "request {request:?} writes {member}, the member of the entry {:?} of the set: remove the request or the entry",
                     entry.name
                 ));
             }

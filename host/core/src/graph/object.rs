@@ -42,7 +42,7 @@ impl fmt::Display for ObjectError {
                 "the object has `metadata.generateName` and no `metadata.name`; give it a name, so that the set can find it again",
             ),
             Self::List { kind } => {
-                write!(f, "{kind} is a list of objects; make an entry of each item")
+                write!(f, "{kind} is a list of objects; create one entry per item")
             }
         }
     }
@@ -154,7 +154,7 @@ mod tests {
         );
         check(
             json!({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "RoleList", "items": []}),
-            expect!["RoleList is a list of objects; make an entry of each item"],
+            expect!["RoleList is a list of objects; create one entry per item"],
         );
         check(
             json!({"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "metadata": {"name": "a"}}),

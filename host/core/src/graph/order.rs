@@ -48,7 +48,7 @@ impl fmt::Display for OrderError {
             Self::Unknown { name, dependency } => {
                 write!(
                     f,
-                    "{name:?} depends on {dependency:?}, and no entry has that name"
+                    "{name:?} depends on {dependency:?}, but no entry has that name"
                 )
             }
             Self::Cycle { path } => {

@@ -365,11 +365,11 @@ fn claim(entry: &Entry, member: Option<&Member>, present: &Present) -> Ownership
             Ownership::Ours { is_labelled: true }
         }
         (MemberOwner::ThisSet { .. }, _) => Ownership::Foreign(format!(
-            "{} carries the labels of this set, and the inventory does not have it; delete it, or remove the labels and set `on-existing` to `adopt`",
+            "{} carries the labels of this set, but is missing from its inventory; delete it, or remove the labels and set `on-existing` to `adopt`",
             entry.key
         )),
         (MemberOwner::Other(owner), _) => Ownership::Foreign(format!(
-            "{} belongs to {owner}; remove it there, or here",
+            "{} belongs to {owner}; remove it from that owner or from this set",
             entry.key
         )),
         (MemberOwner::Unowned, Some(member)) if member.uid.as_ref() == Some(&present.uid) => {

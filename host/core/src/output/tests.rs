@@ -313,7 +313,7 @@ fn the_outcome_is_done_or_failed_without_requests() {
         expect![[r#"
             done: ok
             failed: ok
-            failed with requests: ResourceGeneric: the output is invalid: an outcome `failed` must come without requests
+            failed with requests: ResourceGeneric: the output is invalid: an outcome `failed` must not have requests
             again: UnsupportedResourceOperation: the output asks for too much: the outcome `again` is valid in nodes of a machine only
             again later: UnsupportedResourceOperation: the output asks for too much: the outcome `again` is valid in nodes of a machine only
             wait: UnsupportedResourceOperation: the output asks for too much: the outcome `wait` is valid in nodes of a machine only
@@ -413,14 +413,14 @@ fn requests_of_a_graph_have_an_order() {
             no requests: ok
             one: ok
             two: ok
-            unknown: ResourceGeneric: the output is invalid: request "a": `depends-on` names "b", and no request of this output has that name
+            unknown: ResourceGeneric: the output is invalid: request "a": `depends-on` names "b", but no request of this output has that name
             itself: ResourceGeneric: the output is invalid: request "a": it depends on itself: "a" → "a"
             circle: ResourceGeneric: the output is invalid: request "a": it depends on itself: "a" → "c" → "b" → "a"
             after a declarative one: ResourceGeneric: the output is invalid: request "a": it is declarative, so no request may depend on it
             a declarative one after another: ok
-            a declarative one that is ready: ResourceGeneric: the output is invalid: request "a": `ready-when` needs an object to be ready: it is for requests that read or write one Kubernetes object, do not delete it, and are not declarative
-            a key that is ready: ResourceGeneric: the output is invalid: request "a": `ready-when` needs an object to be ready: it is for requests that read or write one Kubernetes object, do not delete it, and are not declarative
-            an object that is deleted is ready: ResourceGeneric: the output is invalid: request "a": `ready-when` needs an object to be ready: it is for requests that read or write one Kubernetes object, do not delete it, and are not declarative
+            a declarative one that is ready: ResourceGeneric: the output is invalid: request "a": `ready-when` needs an object to check: it is for requests that read or write one Kubernetes object, do not delete it, and are not declarative
+            a key that is ready: ResourceGeneric: the output is invalid: request "a": `ready-when` needs an object to check: it is for requests that read or write one Kubernetes object, do not delete it, and are not declarative
+            an object that is deleted is ready: ResourceGeneric: the output is invalid: request "a": `ready-when` needs an object to check: it is for requests that read or write one Kubernetes object, do not delete it, and are not declarative
         "#]],
     );
 }
@@ -456,7 +456,7 @@ fn a_timeout_is_not_zero() {
         ],
         expect![[r#"
             1 ms: ok
-            zero: ResourceGeneric: request "a": the output is invalid: a timeout of zero leaves no time to answer
+            zero: ResourceGeneric: request "a": the output is invalid: the timeout must be greater than zero
         "#]],
     );
 }

@@ -15,7 +15,10 @@ impl Run {
     /// Continues with the results of the requests. `results` holds one result for each request, in order.
     pub fn on_results(&mut self, results: Vec<RequestResult>, now: Timestamp) -> Step {
         let Some(plan) = self.plan.take() else {
-            let fault = Fault::new(FaultKind::ResourceGeneric, "results came without requests");
+            let fault = Fault::new(
+                FaultKind::ResourceGeneric,
+                "the run received results without pending requests",
+            );
             return self.react(host_failure(fault, Reaction::Fail));
         };
         // Without a failure, this phase's entry is complete, and its requests are never sent again.

@@ -37,7 +37,7 @@ impl exit::Host for CallState {
 }
 
 fn exited(status: u8) -> wasmtime::Error {
-    wasmtime::Error::msg(format!("the guest ended itself with exit status {status}"))
+    wasmtime::Error::msg(format!("the guest exited with status {status}"))
 }
 
 impl stdin::Host for CallState {

@@ -96,9 +96,7 @@ impl Wasi {
 
     fn push<T: Send + 'static>(&mut self, entry: T) -> wasmtime::Result<Resource<T>> {
         self.table.push(entry).map_err(|_| {
-            wasmtime::Error::msg(format!(
-                "the guest holds more than {HANDLES} handles of WASI"
-            ))
+            wasmtime::Error::msg(format!("the guest holds more than {HANDLES} WASI handles"))
         })
     }
 

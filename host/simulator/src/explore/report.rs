@@ -56,7 +56,7 @@ impl fmt::Display for Finding {
         if !self.faults.is_empty() {
             let faults = BTreeMap::from([("faults", &self.faults)]);
             let text = serde_saphyr::to_string(&faults).map_err(|_| fmt::Error)?;
-            write!(f, "\nto see it, add to the scenario:")?;
+            write!(f, "\nto reproduce it, add to the scenario:")?;
             for line in text.trim_end().lines() {
                 write!(f, "\n  {line}")?;
             }
@@ -82,8 +82,8 @@ impl fmt::Display for Entropy {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let on = match (self.is_of_clock, self.is_of_seed) {
             (true, false) => "the clock",
-            (false, true) => "chance",
-            _ => "the clock and chance",
+            (false, true) => "randomness",
+            _ => "the clock and randomness",
         };
         write!(
             f,

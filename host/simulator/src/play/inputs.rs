@@ -67,7 +67,9 @@ impl World<'_> {
                 tokio::time::sleep((*span).into()).await;
                 Ok(())
             }
-            Step::Restart { .. } => Err("there is no host that could be restarted".into()),
+            Step::Restart { .. } => {
+                Err("cannot restart the host, because it is not running".into())
+            }
         }
     }
 

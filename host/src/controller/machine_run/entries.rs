@@ -60,7 +60,7 @@ impl MachineRun {
         let got = await_while_polling_leaves(leaves, ended, own.earlier.get(pinned)).await;
         got.map_err(|why| {
             format!(
-                "the phase has begun with the module {pinned} and stays on it (spec.machine.moduleUpgrade is Pinned), but it is unavailable: {why}. Put it back, or start the phase again with a Command with verb Restart"
+                "the phase has begun with the module {pinned} and stays on it (spec.machine.moduleUpgrade is Pinned), but it is unavailable: {why}. Restore the module, or restart the phase with a Command with verb Restart"
             )
         })
     }
@@ -129,7 +129,7 @@ impl MachineRun {
                 };
                 let passed = holds.unwrap_or_else(|error| {
                     // The usual reason is a field that does not exist yet.
-                    tracing::debug!(object = %self.member.key, phase = phase.name, expression = text, %error, "a check has no answer");
+                    tracing::debug!(object = %self.member.key, phase = phase.name, expression = text, %error, "a check returned no result");
                     false
                 });
                 self.events.push_back(Event::Checked { token, passed });

@@ -45,7 +45,7 @@ pub(super) fn end_by_failure(start: &RunStart, failure: Failure) -> RunEnd {
 /// Returns the failure for an untrusted state. The machine does not run until a user restarts it.
 pub(super) fn untrusted(start: &RunStart, why: &str) -> Finish {
     let message = format!(
-        "the stored state is not trusted, so nothing is done: {why}. A Command with verb Restart starts again at the initial phase"
+        "the stored state is not trusted, so the machine stops: {why}. A Command with verb Restart starts again at the initial phase"
     );
     Finish::Failed {
         failure: host_failure(

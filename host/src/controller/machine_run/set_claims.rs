@@ -32,7 +32,7 @@ impl SetClaim {
             return Err(Fault::new(
                 FaultKind::UnsupportedResourceOperation,
                 format!(
-                    "the output asks for too much: the node {other:?} has returned the set of the object, and the node {:?} runs beside it; return the whole set in one of them, or have them run one after another",
+                    "the output asks for too much: the node {other:?} has returned the set of the object, and the node {:?} runs in parallel with it; return the whole set in one of them, or run them serially",
                     self.path
                 ),
             ));

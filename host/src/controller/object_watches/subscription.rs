@@ -142,7 +142,10 @@ impl Shared {
                     Ok(event) => event,
                     Err(error) => {
                         let error = objects::explained(&error);
-                        tracing::debug!(error, "the listing failed; falling back to an own watch");
+                        tracing::debug!(
+                            error,
+                            "the listing failed; falling back to a separate watch"
+                        );
                         return Poll::Ready(None);
                     }
                 };
@@ -153,7 +156,7 @@ impl Shared {
                 return Poll::Ready(Some(Ok(event)));
             }
             let Some(notification) = ready!(self.notifications.poll_recv(context)) else {
-                tracing::debug!("too slow for the shared watch; falling back to an own watch");
+                tracing::debug!("too slow for the shared watch; falling back to a separate watch");
                 return Poll::Ready(None);
             };
             let is_following = matches!(self.stage, Stage::Following);

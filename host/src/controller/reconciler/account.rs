@@ -60,13 +60,13 @@ async fn check_rights(
             Ok(true) => {}
             Ok(false) => {
                 let message = format!(
-                    "the {account} may not {right}: grant it by a Role and a RoleBinding; the host asks again"
+                    "the {account} may not {right}: grant it by a Role and a RoleBinding; the host retries"
                 );
                 return Err(Refusal::denied("ServiceAccountForbidden", message));
             }
             Err(error) => {
                 let message = format!(
-                    "the API cannot be asked whether the {account} may {right}; it is asked again: {}",
+                    "cannot check whether the {account} may {right}; the host retries: {}",
                     objects::explained(&error)
                 );
                 return Err(Refusal::for_now("CannotAsk", message));

@@ -35,7 +35,7 @@ pub(super) fn check_handlers(
         };
         if !fits {
             let what = match (found.accepts, &configurator.machine) {
-                (Accepts::Batch, Some(_)) => "batches, and a machine has none",
+                (Accepts::Batch, Some(_)) => "batches, which a machine does not support",
                 (Accepts::Batch, None) => "batches: add spec.chain.batch",
                 _ => "one object: remove spec.chain.batch",
             };
@@ -63,7 +63,7 @@ fn check_capabilities(
         .and_then(|spec| declaration::capabilities(&spec).map_err(|error| error.to_string()));
     let mut wanted = wanted.map_err(|error| {
         let message = format!(
-            "the handler {name:?} of {place} says what it asks for in another form than spec.capabilities: {error}"
+            "the handler {name:?} of {place} declares capabilities that do not have the form of spec.capabilities: {error}"
         );
         Refusal::new("ModuleInvalid", message)
     })?;

@@ -148,18 +148,22 @@ pub(super) async fn discover(
     shared: &Shared,
     kind: &GroupVersionKind,
 ) -> Result<(ApiResource, WatchedResource), Refusal> {
-    let (resource, capabilities) = discovery::pinned_kind(&shared.client, kind)
-        .await
-        .map_err(|error| {
-            let api_version = api_version(&kind.group, &kind.version);
-            let kind = &kind.kind;
-            let message = if objects::is_missing(&error) {
-                format!("the API has no kind {kind} in {api_version}; it is looked for again")
-            } else {
-                format!("the API cannot be asked for the kind {kind} in {api_version}; it is asked again: {}", objects::explained(&error))
-            };
-            Refusal::for_now("WatchedKindMissing", message)
-        })?;
+    let (resource, capabilities) =
+        discovery::pinned_kind(&shared.client, kind)
+            .await
+            .map_err(|error| {
+                let api_version = api_version(&kind.group, &kind.version);
+                let kind = &kind.kind;
+                let message = if objects::is_missing(&error) {
+                    format!("the API has no kind {kind} in {api_version}; the host retries")
+                } else {
+                    format!(
+                        "cannot look up the kind {kind} in {api_version}; the host retries: {}",
+                        objects::explained(&error)
+                    )
+                };
+                Refusal::for_now("WatchedKindMissing", message)
+            })?;
     let watched = WatchedResource::of(&resource, &capabilities);
     Ok((resource, watched))
 }
@@ -278,7 +282,7 @@ pub(super) async fn check_state(
         )),
         Err(error) => {
             let error = objects::explained(&error);
-            Err(not_kept(format!("its definition cannot be read; it is tried again: {error}")))
+            Err(not_kept(format!("its definition cannot be read; the host retries: {error}")))
         }
     }
 }
@@ -311,7 +315,7 @@ pub fn check_memory(configurator: &Configurator, memory: u64) -> Result<(), Refu
         return Ok(());
     }
     let message = format!(
-        "spec.limits.memory is {}, and the modules of this host have {} of memory in all; lower spec.limits.memory, or raise the setting guest_memory of the host",
+        "spec.limits.memory is {}, and the modules of this host have {} of memory in total; lower spec.limits.memory, or raise the setting guest_memory of the host",
         format_bytes(wanted),
         format_bytes(memory)
     );

@@ -31,7 +31,7 @@ pub(super) async fn check_configurators(
         true => Err(Refusal::denied(
             QUOTA_EXCEEDED,
             format!(
-                "the quota of Configurators in the namespace is {quota}, and as many are older: delete one of them, or ask an administrator of the cluster for a higher quota"
+                "the quota of Configurators in the namespace is {quota}, and older Configurators have used it up: delete one of them, or ask an administrator of the cluster for a higher quota"
             ),
         )),
     }

@@ -99,18 +99,17 @@ impl Reconciler {
         let owner = &set.spec.owner;
         let goes = match policy {
             _ if resource.spec.sets.is_none() => {
-                "it stays until spec.sets is put back, and the sets are gone"
+                "it stays until you restore spec.sets, and the sets are deleted"
             }
             SetsDeletionSpec::Block => {
                 "it stays until their owners are deleted, or spec.deletion.sets is Delete or Orphan"
             }
             SetsDeletionSpec::Delete => "it stays until their members are deleted",
-            SetsDeletionSpec::Orphan => {
-                "it stays until their members, which are not deleted, have lost their marks"
-            }
+            SetsDeletionSpec::Orphan => "it stays until the host has released their members",
         };
-        let message =
-            format!("the Configurator is being deleted and still has sets, one of {owner}: {goes}");
+        let message = format!(
+            "the Configurator is being deleted and still has sets, such as the set of {owner}: {goes}"
+        );
         tracing::info!(configurator = %resource.key(), "{message}");
         let uid = resource.uid().unwrap_or_default();
         let subject = Subject::configurator(&resource.key(), &uid);

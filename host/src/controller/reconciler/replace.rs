@@ -59,7 +59,7 @@ impl Reconciler {
         let shared = &self.shared;
         let by_finalizer = configurator.deletion.by == DeletionBy::Finalizer;
         if by_finalizer && let Err(error) = hold(&shared.client, &key).await {
-            tracing::warn!(configurator = %key, %error, "the Configurator could not be held by its finalizer");
+            tracing::warn!(configurator = %key, %error, "cannot add the finalizer to the Configurator");
         }
         self.kind_to_release = (!by_finalizer).then(|| Box::new(resource.clone()));
         if shared.shards.is_none() {

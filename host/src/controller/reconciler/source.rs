@@ -71,7 +71,7 @@ impl Reconciler {
         {
             let resource = self.desired.borrow().clone();
             let key = resource.key();
-            tracing::warn!(configurator = %key, "the module may be old: {message}");
+            tracing::warn!(configurator = %key, "the module may be stale: {message}");
             let uid = resource.uid().unwrap_or_default();
             let subject = Subject::configurator(&key, &uid);
             let event = HostEvent::warning(subject, "ModuleSourceUnavailable", message.clone());

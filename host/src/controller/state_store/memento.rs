@@ -74,7 +74,7 @@ pub(super) fn follows(
     }
     Err(match revision < newest {
         true => {
-            format!("an older state was put back: revision {revision}, after {newest} was stored")
+            format!("an older state was restored: revision {revision}, after {newest} was stored")
         }
         false => format!(
             "it does not follow revision {newest}, the newest on record: it is a state of another Configurator, or one that was replaced"
@@ -116,7 +116,7 @@ mod tests {
             booked: accepted
             later: accepted
             much later: accepted
-            older: an older state was put back: revision 3, after 7 was stored
+            older: an older state was restored: revision 3, after 7 was stored
             of another branch: it does not follow revision 7, the newest on record: it is a state of another Configurator, or one that was replaced
             later, of another branch: it does not follow revision 7, the newest on record: it is a state of another Configurator, or one that was replaced
         "#]]

@@ -175,7 +175,7 @@ impl Worker {
                 tracing::warn!(
                     configurator = %self.parts.configurator.key,
                     error,
-                    "the watch failed; it is tried again"
+                    "the watch failed; the host retries"
                 );
                 self.watch_error = Some(error);
                 return;
@@ -320,7 +320,7 @@ impl Worker {
                 self.queue.observe(observed, now)
             }
             Err(error) => {
-                tracing::warn!(configurator = %self.parts.configurator.key, %error, "an object is left alone");
+                tracing::warn!(configurator = %self.parts.configurator.key, %error, "the host skips an object");
                 Vec::new()
             }
         }

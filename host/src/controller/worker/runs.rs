@@ -421,7 +421,7 @@ fn names(failed: &FailureStatus, key: &ObjectRef) -> bool {
 fn broken_off(members: Vec<Member>) -> RunOutcome<PausedWork> {
     let fault = Fault::new(
         FaultKind::ResourceGeneric,
-        "the run was aborted: another host took over an object of it, or the host has a bug",
+        "the run was aborted: another host took over one of its objects, or the host has a bug",
     );
     let tries = Tries {
         failures: 1,

@@ -130,7 +130,7 @@ fn names_are_there_and_differ() {
     check(
         |machine| machine["phases"][0]["serial"][1]["name"] = json!("first"),
         expect![[
-            r#"spec.machine.phases[0].serial[1].name: two nodes beside each other are named "first"; each needs a name of its own"#
+            r#"spec.machine.phases[0].serial[1].name: two sibling nodes are named "first"; names must be unique"#
         ]],
     );
     check(
@@ -221,7 +221,7 @@ fn phases_lead_to_phases() {
     check(
         |machine| machine["phases"][0]["onError"] = json!(null),
         expect![[
-            r#"spec.machine.phases[1]: nothing leads to the phase "Interrupted"; where a handler names it in `next`, its phase must say so in `next`"#
+            r#"spec.machine.phases[1]: nothing leads to the phase "Interrupted"; if a handler selects it, list it in `next` of that handler's phase"#
         ]],
     );
     check(
@@ -239,12 +239,12 @@ fn phases_lead_to_phases() {
     );
     check(
         |machine| machine["phases"][2]["handler"] = json!("x"),
-        expect!["spec.machine.phases[2]: nothing is done in a terminal phase: it has no tree"],
+        expect!["spec.machine.phases[2]: a terminal phase cannot have a tree"],
     );
     check(
         |machine| machine["phases"][1]["onDone"] = json!("Done"),
         expect![
-            "spec.machine.phases[1].onDone: nothing is done in a stable phase, so nothing follows from it"
+            "spec.machine.phases[1].onDone: a stable phase runs no tree, so it cannot have this transition"
         ],
     );
     check(
@@ -326,7 +326,7 @@ fn the_state_is_in_fields_of_the_status() {
             machine["state"] = json!({"statePath": ".status.x", "mementoPath": ".status.x.y"})
         },
         expect![
-            "spec.machine.state.statePath: the phase, the state and the memento are different fields, none of them within another"
+            "spec.machine.state.statePath: the phase, the state and the memento must be separate fields that do not overlap"
         ],
     );
 }

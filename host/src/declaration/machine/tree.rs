@@ -180,7 +180,7 @@ impl<'a> Trees<'a> {
             let node = self.node(&path, &spec, growth)?;
             if nodes.iter().any(|other| other.name == node.name) {
                 let message = format!(
-                    "two nodes beside each other are named {:?}; each needs a name of its own",
+                    "two sibling nodes are named {:?}; names must be unique",
                     node.name
                 );
                 return Err(invalid_field(&format!("{path}.name"), &message));

@@ -11,7 +11,7 @@ pub struct Authority(Vec<CertificateDer<'static>>);
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum AuthorityError {
     /// The text contains no certificate.
-    #[error("there is no certificate in it: one in PEM begins with -----BEGIN CERTIFICATE-----")]
+    #[error("no certificate found: a PEM certificate begins with -----BEGIN CERTIFICATE-----")]
     Nothing,
     /// One of the certificates is invalid.
     #[error("its certificate {number} cannot be read: {why}")]
@@ -70,13 +70,13 @@ mod tests {
         check(
             "",
             expect![
-                "there is no certificate in it: one in PEM begins with -----BEGIN CERTIFICATE-----"
+                "no certificate found: a PEM certificate begins with -----BEGIN CERTIFICATE-----"
             ],
         );
         check(
             include_str!("testdata/cosign.pub"),
             expect![
-                "there is no certificate in it: one in PEM begins with -----BEGIN CERTIFICATE-----"
+                "no certificate found: a PEM certificate begins with -----BEGIN CERTIFICATE-----"
             ],
         );
         check(

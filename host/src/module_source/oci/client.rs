@@ -75,7 +75,7 @@ pub enum RegistryError {
     #[error("{0}")]
     Garbled(String),
     /// The requested item does not exist.
-    #[error("the registry has nothing of this name")]
+    #[error("the registry has no artifact with this name")]
     Missing,
     /// The request has no login, or the registry does not accept the login.
     #[error(
@@ -179,7 +179,7 @@ impl Registry {
         let artifact = Artifact::read(text)?;
         match self.reference.digest() {
             Some(pinned) if pinned != artifact.digest() => Err(RegistryError::Garbled(format!(
-                "the registry answers with the manifest {}, which was not asked for",
+                "the registry returned the manifest {}, which is not the requested one",
                 artifact.digest()
             ))),
             _ => Ok(artifact),
@@ -230,7 +230,7 @@ impl Registry {
             match receive(answer, limit).await? {
                 (bytes, true) => Ok(bytes),
                 (_, false) => Err(garbled(format!(
-                    "answers more than the {limit} bytes that the manifest says"
+                    "returned more than the {limit} bytes that the manifest declares"
                 ))),
             }
         })
@@ -241,7 +241,7 @@ impl Registry {
         let found = bytes.digest();
         if found.to_string() != *named {
             return Err(garbled(format!(
-                "answers with other bytes than the manifest says: {found} instead of {named}"
+                "returned content that does not match the manifest: {found} instead of {named}"
             )));
         }
         Ok(bytes)
@@ -495,10 +495,7 @@ impl Found<'_> {
             | RegistryError::NotPermitted(_) => {
                 self.first_error.get_or_insert(error);
             }
-            _ => tracing::debug!(
-                manifest = self.manifest,
-                "a signature is passed over: {error}"
-            ),
+            _ => tracing::debug!(manifest = self.manifest, "skipping a signature: {error}"),
         }
     }
 }

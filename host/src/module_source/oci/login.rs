@@ -35,7 +35,7 @@ pub enum LoginError {
     Form(String),
     /// The configuration delegates the login to a credential helper.
     #[error(
-        "the login at {registry} is kept by the program docker-credential-{program}, which is not asked"
+        "the login at {registry} is kept by the program docker-credential-{program}, which is unsupported"
     )]
     Elsewhere {
         /// The registry.
@@ -228,7 +228,7 @@ mod tests {
             text,
             "example.com/a",
             expect![
-                "the login at example.com is kept by the program docker-credential-desktop, which is not asked"
+                "the login at example.com is kept by the program docker-credential-desktop, which is unsupported"
             ],
         );
         check(text, "other.com/a", expect!["nobody"]);

@@ -76,7 +76,7 @@ fn refused(code: StatusCode, text: &[u8]) -> RegistryError {
         }
         StatusCode::NOT_FOUND => RegistryError::Missing,
         StatusCode::PAYLOAD_TOO_LARGE => RegistryError::Refused(
-            "the registry, or a proxy before it, takes nothing of this size: it answers 413"
+            "the registry, or a proxy in front of it, rejects a request of this size with status 413"
                 .to_owned(),
         ),
         code if code.is_server_error() => RegistryError::Failing {
@@ -117,12 +117,12 @@ mod tests {
         check_refused(
             404,
             unknown,
-            expect!["the registry has nothing of this name"],
+            expect!["the registry has no artifact with this name"],
         );
         check_refused(
             404,
             "<html>",
-            expect!["the registry has nothing of this name"],
+            expect!["the registry has no artifact with this name"],
         );
         let invalid = r#"{"errors": [{"code": "SIZE_INVALID", "message": "too short", "detail": 1}, {"code": "OWN"}]}"#;
         check_refused(
@@ -134,7 +134,7 @@ mod tests {
             413,
             "<html>",
             expect![
-                "the registry, or a proxy before it, takes nothing of this size: it answers 413"
+                "the registry, or a proxy in front of it, rejects a request of this size with status 413"
             ],
         );
         check_refused(

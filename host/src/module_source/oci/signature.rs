@@ -218,7 +218,7 @@ impl Signer {
     pub fn from_pem(pem: &str) -> Result<Self, KeyError> {
         let key = SubjectPublicKeyInfoDer::from_pem_slice(pem.as_bytes()).map_err(|_| {
             KeyError::new(
-                "a signer is a public key in PEM, which begins with -----BEGIN PUBLIC KEY-----",
+                "a signer must be a public key in PEM, which begins with -----BEGIN PUBLIC KEY-----",
             )
         })?;
         RawPublicKeyEntity::try_from(&key)
@@ -292,7 +292,7 @@ impl SigningKey {
             Some(text) => decrypted(&text, password)?,
             None => PrivatePkcs8KeyDer::from_pem_slice(pem.as_bytes())
                 .map_err(|_| {
-                    KeyError::new("a signing key is PEM that begins with -----BEGIN PRIVATE KEY----- or -----BEGIN ENCRYPTED SIGSTORE PRIVATE KEY-----")
+                    KeyError::new("a signing key must be PEM that begins with -----BEGIN PRIVATE KEY----- or -----BEGIN ENCRYPTED SIGSTORE PRIVATE KEY-----")
                 })?
                 .secret_pkcs8_der()
                 .to_vec(),
@@ -329,7 +329,8 @@ impl SigningKey {
         let payload =
             serde_json::to_string(&payload).map_err(|error| KeyError::new(error.to_string()))?;
         let signed = self.0.sign(&SystemRandom::new(), payload.as_bytes());
-        let signed = signed.map_err(|_| KeyError::new("the system has no random numbers"))?;
+        let signed =
+            signed.map_err(|_| KeyError::new("cannot get random numbers from the system"))?;
         Ok(Signature {
             payload,
             signature: BASE64_STANDARD.encode(signed),
@@ -359,7 +360,7 @@ fn encrypted(pem: &str) -> Result<Option<Vec<u8>>, KeyError> {
 }
 
 fn decrypted(text: &[u8], password: &str) -> Result<Vec<u8>, KeyError> {
-    let strange = || KeyError::new("the key is encrypted in a way that is not known here");
+    let strange = || KeyError::new("the encryption of the key is unsupported");
     let Encrypted {
         kdf,
         cipher,

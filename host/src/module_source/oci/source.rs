@@ -120,7 +120,7 @@ impl Registries {
         let found = found.ok_or_else(|| refused("is not there"))?;
         if found.type_.as_deref() != Some(LOGINS) {
             return Err(refused(&format!(
-                "is of another type than {LOGINS}: make it with `kubectl create secret docker-registry`"
+                "does not have the type {LOGINS}: create it with `kubectl create secret docker-registry`"
             )));
         }
         let data = found.data.unwrap_or_default();
@@ -147,7 +147,7 @@ impl Registries {
                 return Err(policy.unsigned(match signatures.len() {
                     0 => format!("the manifest {digest} has no signature"),
                     some => format!(
-                        "none of the {some} signatures of the manifest {digest} is by one of them"
+                        "none of the {some} signatures of the manifest {digest} matches a signer"
                     ),
                 }));
             }

@@ -112,14 +112,14 @@ impl Transport {
     pub fn location(answer: &Response) -> Result<Url, RegistryError> {
         let garbled = |why: &str| {
             RegistryError::Garbled(format!(
-                "the registry takes an upload and {why} where it goes on"
+                "the registry accepted an upload, but its Location header is {why}"
             ))
         };
         let location = answer.headers().get(LOCATION);
-        let location = location.ok_or_else(|| garbled("does not say"))?;
+        let location = location.ok_or_else(|| garbled("missing"))?;
         let location = location.to_str().ok();
         let url = location.and_then(|location| answer.url().join(location).ok());
-        url.ok_or_else(|| garbled("does not say in a readable form"))
+        url.ok_or_else(|| garbled("invalid"))
     }
 
     /// Sends a read request with these headers.
@@ -361,14 +361,14 @@ impl Transport {
             StatusCode::BAD_REQUEST if is_exchange => return Err(RegistryError::Unauthorized),
             StatusCode::NOT_FOUND | StatusCode::METHOD_NOT_ALLOWED if is_exchange => {
                 return Err(RegistryError::Refused(
-                    "the registry does not exchange identity tokens: it wants a login with name and password"
+                    "the registry does not exchange identity tokens: log in with a name and a password"
                         .to_owned(),
                 ));
             }
             StatusCode::NOT_FOUND => return Err(strange()),
             status if status.is_redirection() => {
                 return Err(RegistryError::Garbled(
-                    "the registry's token server redirects, which is not followed: a login is sent to no other server"
+                    "the registry's token server redirects, but the host does not send credentials to another server"
                         .to_owned(),
                 ));
             }
@@ -377,7 +377,7 @@ impl Transport {
         let text = read(answer, MAX_TOKEN).await?;
         // Never show the response, because it may contain a token.
         let garbled =
-            || RegistryError::Garbled("the registry's token server answers no token".to_owned());
+            || RegistryError::Garbled("the registry's token server returned no token".to_owned());
         let token: Token = serde_json::from_slice(&text).map_err(|_| garbled())?;
         let token = token.token.or(token.access_token);
         let token = token.filter(|token| !token.is_empty());
@@ -422,7 +422,7 @@ pub(super) async fn read(answer: Response, limit: usize) -> Result<Vec<u8>, Regi
     match receive(answer, limit).await? {
         (body, true) => Ok(body),
         (_, false) => Err(RegistryError::Garbled(format!(
-            "the registry answers more than the {limit} bytes that this may have"
+            "the registry returned more than the {limit} bytes that are allowed"
         ))),
     }
 }

@@ -70,7 +70,7 @@ impl Page {
     /// Returns the fault for a page that another writer has changed since it was read.
     pub(super) fn overtaken(&self) -> Fault {
         let message = format!(
-            "another host has written the ObjectSet {} meanwhile; it is read again",
+            "another host has written the ObjectSet {} meanwhile; the host reads it again",
             self.object_set
         );
         Fault::new(FaultKind::ResourceConflict, message)

@@ -30,7 +30,7 @@ pub enum OpenSecretsError {
     #[error(transparent)]
     Read(#[from] StoreError),
     /// The file was sealed with another key.
-    #[error("{store} was sealed with another key; give the key that it was made with")]
+    #[error("{store} was sealed with another key; provide the original key")]
     WrongKey {
         /// The path of the file.
         store: String,

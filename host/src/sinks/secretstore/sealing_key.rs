@@ -24,14 +24,14 @@ impl std::fmt::Debug for SealingKey {
 pub enum KeyError {
     /// The text is not 32 bytes in Base64.
     #[error(
-        "the key of the secret store from {origin} is not 32 bytes in Base64; make one with `head -c 32 /dev/urandom | base64`"
+        "the key of the secret store from {origin} is not 32 bytes in Base64; generate one with `head -c 32 /dev/urandom | base64`"
     )]
     Malformed {
         /// The origin of the text.
         origin: String,
     },
     /// Other users have access to the file.
-    #[error("{path} may be read by others than its owner; restrict it with `chmod 600 {path}`", path = path.display())]
+    #[error("{path} is readable by other users; restrict it with `chmod 600 {path}`", path = path.display())]
     Exposed {
         /// The file.
         path: PathBuf,
@@ -45,7 +45,7 @@ pub enum KeyError {
         source: std::io::Error,
     },
     /// The operating system provided no random bytes.
-    #[error("the operating system gave no random bytes: {0}")]
+    #[error("cannot get random numbers from the system: {0}")]
     Random(getrandom::Error),
 }
 

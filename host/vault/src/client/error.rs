@@ -39,7 +39,7 @@ pub enum VaultError {
     #[error("vault: `timeout_seconds` must be at least 1")]
     Timeout,
     /// The CA file cannot be read.
-    #[error("vault: the authority {path} cannot be read: {source}", path = path.display())]
+    #[error("vault: the CA file {path} cannot be read: {source}", path = path.display())]
     ReadCa {
         /// The file.
         path: PathBuf,
@@ -47,7 +47,7 @@ pub enum VaultError {
         source: std::io::Error,
     },
     /// The CA file contains no certificate.
-    #[error("vault: the authority {path} holds no certificate in PEM", path = path.display())]
+    #[error("vault: the CA file {path} contains no PEM certificate", path = path.display())]
     Ca {
         /// The file.
         path: PathBuf,

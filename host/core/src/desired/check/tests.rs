@@ -135,7 +135,7 @@ fn a_namespace_is_filled_in_where_the_kind_has_one() {
         cluster,
         set([map("a")]),
         expect![[
-            r#"ResourceGeneric: entry "a": ConfigMap is namespaced, and the owner has no namespace: name `metadata.namespace`"#
+            r#"ResourceGeneric: entry "a": ConfigMap is namespaced, and the owner has no namespace: set `metadata.namespace`"#
         ]],
     );
 }
@@ -207,7 +207,7 @@ fn names_are_used_once() {
 fn dependencies_and_orders_are_checked() {
     check(
         set([after(&["b"], map("a"))]),
-        expect![[r#"ResourceGeneric: "a" depends on "b", and no entry has that name"#]],
+        expect![[r#"ResourceGeneric: "a" depends on "b", but no entry has that name"#]],
     );
     check(
         set([after(&["a"], map("a"))]),
@@ -233,7 +233,7 @@ fn dependencies_and_orders_are_checked() {
     check(
         ordered,
         expect![[
-            r#"ResourceGeneric: the order `provision` names "x", and no entry has that name"#
+            r#"ResourceGeneric: the order `provision` names "x", but no entry has that name"#
         ]],
     );
 }
@@ -243,7 +243,7 @@ fn an_empty_set_must_be_meant() {
     check(
         set([]),
         expect![
-            "ResourceGeneric: the set has no entries, which would delete all members; set `allow-empty` if that is meant"
+            "ResourceGeneric: the set has no entries, which would delete all members; set `allow-empty` if you intend that"
         ],
     );
     let empty = DesiredSet {
@@ -309,7 +309,7 @@ fn what_no_server_could_accept_is_found_before_anything_is_written() {
     check(
         set([map("a"), object("list", list)]),
         expect![[
-            r#"ResourceGeneric: entry "list": ConfigMapList is a list of objects; make an entry of each item"#
+            r#"ResourceGeneric: entry "list": ConfigMapList is a list of objects; create one entry per item"#
         ]],
     );
     check(
@@ -324,7 +324,7 @@ fn what_no_server_could_accept_is_found_before_anything_is_written() {
     };
     check(
         set([hasty]),
-        expect![[r#"ResourceGeneric: entry "a": a timeout of zero leaves no time to be ready"#]],
+        expect![[r#"ResourceGeneric: entry "a": the readiness timeout must be greater than zero"#]],
     );
     let ignoring = DesiredEntry {
         ignored_paths: vec!["spec replicas".into()],
@@ -393,7 +393,7 @@ fn termination_is_checked() {
     check(
         before(vec![request("x", &["a"])]),
         expect![[
-            r#"ResourceGeneric: `pre-terminate`: "x" depends on "a", and no entry has that name"#
+            r#"ResourceGeneric: `pre-terminate`: "x" depends on "a", but no entry has that name"#
         ]],
     );
     check(
@@ -431,7 +431,7 @@ fn termination_is_checked() {
     check(
         before(vec![awaited]),
         expect![[
-            r#"ResourceGeneric: the request "x" of `pre-terminate` has `ready-when`, and no object to be ready: it must read or write one Kubernetes object, and not delete it"#
+            r#"ResourceGeneric: the request "x" of `pre-terminate` has `ready-when`, but no object to check: it must read or write one Kubernetes object, and not delete it"#
         ]],
     );
 }

@@ -43,7 +43,7 @@ fn a_request_may_not_write_an_object_of_the_set() {
         named(),
         &[get("b"), apply("a")],
         expect![[
-            r#"request "a" writes ConfigMap ns/a, the member of the entry "entry" of the set: leave it to the set, or take the entry out"#
+            r#"request "a" writes ConfigMap ns/a, the member of the entry "entry" of the set: remove the request or the entry"#
         ]],
     );
     for verb in KubernetesVerb::ALL
@@ -62,7 +62,7 @@ fn a_request_may_not_write_an_object_of_the_set() {
         map(r#"{"name": "a"}"#),
         &[changed(KubernetesVerb::Delete, |_| {})],
         expect![[
-            r#"request "r" writes ConfigMap ns/a, the member of the entry "entry" of the set: leave it to the set, or take the entry out"#
+            r#"request "r" writes ConfigMap ns/a, the member of the entry "entry" of the set: remove the request or the entry"#
         ]],
     );
     check(
@@ -73,7 +73,7 @@ fn a_request_may_not_write_an_object_of_the_set() {
             request.namespace.clear();
         })],
         expect![[
-            r#"request "r" writes Node a, the member of the entry "entry" of the set: leave it to the set, or take the entry out"#
+            r#"request "r" writes Node a, the member of the entry "entry" of the set: remove the request or the entry"#
         ]],
     );
     // Another version of the same kind is the same object.
@@ -85,7 +85,7 @@ fn a_request_may_not_write_an_object_of_the_set() {
             request.kind = "Deployment".into();
         })],
         expect![[
-            r#"request "r" writes Deployment.apps ns/a, the member of the entry "entry" of the set: leave it to the set, or take the entry out"#
+            r#"request "r" writes Deployment.apps ns/a, the member of the entry "entry" of the set: remove the request or the entry"#
         ]],
     );
 }
@@ -142,7 +142,7 @@ fn a_request_may_not_write_a_member_in_a_store() {
         value(Some("team")),
         &[put("a", "other")],
         expect![[
-            r#"request "a" writes config-store key team/basic/a, the member of the entry "entry" of the set: leave it to the set, or take the entry out"#
+            r#"request "a" writes config-store key team/basic/a, the member of the entry "entry" of the set: remove the request or the entry"#
         ]],
     );
     check(
@@ -154,7 +154,7 @@ fn a_request_may_not_write_a_member_in_a_store() {
         password.clone(),
         &[secret(SecretVerb::Delete, "a")],
         expect![[
-            r#"request "a" writes secret-store secret team/a, the member of the entry "entry" of the set: leave it to the set, or take the entry out"#
+            r#"request "a" writes secret-store secret team/a, the member of the entry "entry" of the set: remove the request or the entry"#
         ]],
     );
     check(

@@ -63,7 +63,7 @@ fn a_cycle_is_reported_with_its_path() {
 fn an_unknown_node_name_is_reported() {
     check(
         &["a", "b: a c"],
-        expect![[r#""b" depends on "c", and no entry has that name"#]],
+        expect![[r#""b" depends on "c", but no entry has that name"#]],
     );
     check(
         &["a", "b", "a: b"],

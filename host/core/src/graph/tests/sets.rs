@@ -53,7 +53,7 @@ fn entries_that_form_no_graph_are_refused() {
     check(
         &["a: c"],
         &none,
-        expect![[r#""a" depends on "c", and no entry has that name"#]],
+        expect![[r#""a" depends on "c", but no entry has that name"#]],
     );
     let order = |terminate: &[&str]| Orders {
         terminate: groups(terminate),
@@ -62,7 +62,7 @@ fn entries_that_form_no_graph_are_refused() {
     check(
         &["a", "b"],
         &order(&["a", "c"]),
-        expect![[r#"the order `terminate` names "c", and no entry has that name"#]],
+        expect![[r#"the order `terminate` names "c", but no entry has that name"#]],
     );
     check(
         &["a", "b"],
@@ -647,8 +647,8 @@ fn existing_objects_are_treated_according_to_their_entries() {
             confirm adopted created
             failed
               refused: failed: ConfigMap shop/refused exists and belongs to no set; delete it, or set `on-existing` to `adopt`
-              foreign: failed: ConfigMap shop/foreign belongs to ObjectSet shop/other; remove it there, or here
-              lost: failed: ConfigMap shop/lost carries the labels of this set, and the inventory does not have it; delete it, or remove the labels and set `on-existing` to `adopt`
+              foreign: failed: ConfigMap shop/foreign belongs to ObjectSet shop/other; remove it from that owner or from this set
+              lost: failed: ConfigMap shop/lost carries the labels of this set, but is missing from its inventory; delete it, or remove the labels and set `on-existing` to `adopt`
         "#]],
     );
     // An entry that only creates never changes what it has created.
@@ -660,8 +660,8 @@ fn existing_objects_are_treated_according_to_their_entries() {
             update adopted
             failed
               refused: failed: ConfigMap shop/refused exists and belongs to no set; delete it, or set `on-existing` to `adopt`
-              foreign: failed: ConfigMap shop/foreign belongs to ObjectSet shop/other; remove it there, or here
-              lost: failed: ConfigMap shop/lost carries the labels of this set, and the inventory does not have it; delete it, or remove the labels and set `on-existing` to `adopt`
+              foreign: failed: ConfigMap shop/foreign belongs to ObjectSet shop/other; remove it from that owner or from this set
+              lost: failed: ConfigMap shop/lost carries the labels of this set, but is missing from its inventory; delete it, or remove the labels and set `on-existing` to `adopt`
         "#]],
     );
     check(

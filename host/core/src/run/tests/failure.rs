@@ -368,8 +368,8 @@ fn what_becomes_of_a_call_without_output() {
         failed: ResourceGeneric: phase "root": the handler returned an error: no node yet
         failed: ResourceGeneric: phase "root": the handler returned an error: no node yet
         restart after 752 ms: ResourceGeneric: phase "root": the handler trapped: boom
-        restart after 752 ms: ResourceGeneric: phase "root": the handler passed its deadline of 1s: boom
-        restart after 752 ms: ResourceGeneric: phase "root": the handler passed its memory limit of 64 bytes: boom
+        restart after 752 ms: ResourceGeneric: phase "root": the handler exceeded its deadline of 1s: boom
+        restart after 752 ms: ResourceGeneric: phase "root": the handler exceeded its memory limit of 64 bytes: boom
         restart after 752 ms: ResourceGeneric: phase "root": the handler's stack overflowed: boom
         restart after 752 ms: ResourceGeneric: phase "root": the host could not make the call: boom
         failed: ResourceGeneric: phase "root": the input has 2 bytes; limits.inputSize allows 1
