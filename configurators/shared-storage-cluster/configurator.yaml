@@ -58,7 +58,7 @@ spec:
       POD_FAILED: {action: Remediate, handler: recreatePod, attempts: 3}
       IMAGE_PULL_FAILED:
         guidance: |
-          The image of a Pod is not to be had. Push it, or correct `spec.version`, delete the Pod, then resume.
+          The image of a Pod cannot be pulled. Push it, or correct `spec.version`, delete the Pod, then resume.
       STORAGE_LOST:
         guidance: |
           The volume behind the claim is gone. Restore it from a backup under the same name, then resume.

@@ -42,7 +42,7 @@ async fn main() -> Result<()> {
     let (Some(workspace), Some(modules), Some(place)) = (args.next(), args.next(), args.next())
     else {
         anyhow::bail!(
-            "usage: demo WORKSPACE MODULES PLACE, where PLACE is a folder for embedded stores or a file that describes servers; `cargo xtask demo` knows them"
+            "usage: demo WORKSPACE MODULES PLACE, where PLACE is a folder for embedded stores or a file that describes servers; or run `cargo xtask demo`"
         );
     };
     let servers = if place.is_file() {
@@ -132,7 +132,7 @@ async fn embedded(folder: &Path) -> Result<Servers> {
 /// Connects to the cluster, etcd and Vault that `cargo xtask controlplane` describes.
 async fn real(description: &Path) -> Result<Servers> {
     let text = std::fs::read_to_string(description)?;
-    let about: Value = serde_json::from_str(&text).context("the servers are described in JSON")?;
+    let about: Value = serde_json::from_str(&text).context("the description of the servers is not valid JSON")?;
     let path = |pointer: &str| PathBuf::from(objects::text(&about, pointer));
     let ca = path("/ca");
     let kubeconfig = Kubeconfig::read_from(path("/kubernetes/kubeconfig"))?;
@@ -240,7 +240,7 @@ impl Demo {
             let names: Vec<String> = found.iter().map(ResourceExt::name_any).collect();
             anyhow::Ok(names)
         };
-        self.until("the cluster has made the Pods", || async {
+        self.until("the cluster has created the Pods", || async {
             Ok(named().await?.len() == 3)
         })
         .await?;
@@ -252,7 +252,7 @@ impl Demo {
         pods.patch("orders-0", &PatchParams::default(), &Patch::Merge(&patch))
             .await?;
         for name in &names {
-            self.until(&format!("{name} knows the disk of its Node"), || async {
+            self.until(&format!("{name} has the disk setting of its Node"), || async {
                 let key = format!("appconf/shop/{name}/disk");
                 Ok(self.value(&key).await?.is_some())
             })
@@ -344,7 +344,7 @@ impl Demo {
         };
         tokio::time::timeout(PATIENCE, report.wait_for(both))
             .await
-            .context("it did not settle")??;
+            .context("timed out waiting for the host to settle")??;
         Ok(())
     }
 
@@ -361,7 +361,7 @@ impl Demo {
         };
         tokio::time::timeout(PATIENCE, waiting)
             .await
-            .with_context(|| format!("in vain: {what}"))??;
+            .with_context(|| format!("timed out waiting until {what}"))??;
         anstream::println!("{GOOD}✓ {what}{GOOD:#}");
         Ok(())
     }
@@ -369,7 +369,7 @@ impl Demo {
     /// Shows a desired set through its creation, drift, change and deletion.
     async fn desired_set(&self, workspace: &Path) -> Result<()> {
         let folder = workspace.join("examples/books");
-        title("A set comes up in order: the database first, then what needs it");
+        title("A set comes up in order: the database first, then its dependents");
         self.apply_file(&folder.join("definition.yaml")).await?;
         let manifests = workspace.join("configurators/manifests");
         self.apply_file(&manifests.join("crd.yaml")).await?;
@@ -382,7 +382,7 @@ impl Demo {
         let granted = declared.pointer_mut("/spec/capabilities/kubernetes");
         let granted = granted.and_then(Value::as_array_mut);
         granted
-            .context("rules of the Configurator")?
+            .context("the Configurator has no Kubernetes capabilities")?
             .push(databases);
         self.apply(&declared).await?;
         self.release(&folder, 1).await?;
@@ -402,12 +402,12 @@ impl Demo {
         databases
             .patch_status("books", &PatchParams::default(), &Patch::Merge(&running))
             .await?;
-        self.until("its page is there since the database runs", || async {
+        self.until("the page exists, now that the database is running", || async {
             Ok(self.title_of("books-page").await?.as_deref() == Some("Books"))
         })
         .await?;
 
-        title("Somebody changes an object of the set: the host corrects it");
+        title("A user changes an object of the set: the host corrects it");
         let maps = self.api("v1", "ConfigMap").await?;
         let changed = json!({"data": {"title": "Closed"}});
         maps.patch(
@@ -487,7 +487,7 @@ impl Demo {
     }
 
     async fn show(&self) -> Result<()> {
-        title("What there is now");
+        title("The current state");
         for (key, value) in self.config.scan("").await? {
             if !key.starts_with("ledger/") {
                 anstream::println!("{NAME}{key}{NAME:#} {FAINT}{value:.100}{FAINT:#}");

@@ -224,7 +224,7 @@ func (r *RequestResult) Response() (*HTTPResponse, error) {
 		return nil, err
 	}
 	if r.HTTPResponse == nil {
-		return nil, Fatal(fmt.Sprintf("the result `%s` is none of an HTTP request", r.RequestName))
+		return nil, Fatal(fmt.Sprintf("the result `%s` is not the result of an HTTP request", r.RequestName))
 	}
 	return r.HTTPResponse, nil
 }
@@ -242,7 +242,7 @@ func (r *HTTPResponse) Header(name string) string {
 // Read parses the body, like [JSON.Read]. It returns a fatal error if the body is invalid JSON.
 func (r *HTTPResponse) Read(into any) error {
 	if !utf8.Valid(r.Body) || !json.Valid(r.Body) {
-		return Fatal("the body of the answer is no JSON")
+		return Fatal("the response body is not valid JSON")
 	}
-	return JSON(r.Body).read(into, "the body of the answer")
+	return JSON(r.Body).read(into, "the response body")
 }

@@ -66,10 +66,10 @@ func TestAnAnswerOfAnEndpointIsRead(t *testing.T) {
 	}
 	for _, other := range []string{"tea", "", "{} {}", "\"\xff\"", "\ufeff{}"} {
 		response.Body = []byte(other)
-		checkFatal(t, response.Read(&body), "the body of the answer is no JSON")
+		checkFatal(t, response.Read(&body), "the response body is not valid JSON")
 	}
 	_, err = answered().Response()
-	checkFatal(t, err, "the result `pods` is none of an HTTP request")
+	checkFatal(t, err, "the result `pods` is not the result of an HTTP request")
 }
 
 func TestKindsAreInTheContractsWords(t *testing.T) {

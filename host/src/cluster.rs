@@ -225,10 +225,10 @@ type Connection = HttpClient<HttpsConnector<Connector>, Body>;
 #[derive(Clone)]
 struct Connections {
     short: Connection,
-    /// For the applies of members of sets. A wave waits for all its responses, so they are read in batches.
+    /// The connection that applies members of desired sets. A wave waits for all its responses, so they are read in batches.
     member_applies: CountedConnection,
     watches: Arc<Pool>,
-    /// For the watches of members of sets. Most of their events only confirm a write of the host, so they are read in batches.
+    /// The connections that watch members of desired sets. Most events only confirm a write of the host, so they are read in batches.
     member_watches: Arc<Pool>,
 }
 

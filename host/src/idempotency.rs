@@ -7,7 +7,7 @@
 //!
 //! ```text
 //! effects/{uid of the configurator}/{uid of the object}/{scope}/cause      {"object", "trigger", "occasion", "cause"}
-//! effects/{uid of the configurator}/{uid of the object}/{scope}/{entry}    a request that is not answered yet
+//! effects/{uid of the configurator}/{uid of the object}/{scope}/{entry}    a request that has no response yet
 //! ```
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};

@@ -79,7 +79,7 @@ pub(crate) async fn check(
     })
 }
 
-/// Why the impersonation of a ServiceAccount failed.
+/// The reason why the impersonation of a ServiceAccount failed.
 pub(crate) struct ImpersonationError {
     /// True if the API server responded. If false, the impersonation may still work.
     pub(crate) is_answer: bool,

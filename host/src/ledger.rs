@@ -39,7 +39,7 @@ struct Record {
     life: u64,
 }
 
-#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde asks so")]
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde requires this signature")]
 const fn is_zero(life: &u64) -> bool {
     *life == 0
 }
@@ -214,7 +214,7 @@ mod tests {
 
         async fn write(&self, writes: Vec<Write>, _: &[Fence]) -> Result<(), Fault> {
             if self.is_unavailable.load(Ordering::Relaxed) {
-                return Err(Fault::new(FaultKind::ConfigstoreUnavailable, "away"));
+                return Err(Fault::new(FaultKind::ConfigstoreUnavailable, "unavailable"));
             }
             self.written.lock().unwrap().extend(writes);
             Ok(())

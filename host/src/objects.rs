@@ -20,7 +20,7 @@ const SERVED_WITHIN: Duration = Duration::from_secs(10);
 /// The interval for polling whether a new kind is served.
 const ASK_AGAIN: Duration = Duration::from_millis(50);
 
-/// Why an object could not be reached or written.
+/// The reason why an object could not be read or written.
 #[derive(Debug, thiserror::Error)]
 pub enum ObjectError {
     /// The API refused the request. The message is the server's own, which names the object and the field.

@@ -223,7 +223,7 @@ impl Rights {
     }
 
     /// Grants the permissions for the host's own work on a Configurator: writing its status, publishing Events, and reading Commands.
-    pub fn configurator(&mut self, configurator: &Configurator, watched: &WatchedResource) {
+    pub fn grant_configurator(&mut self, configurator: &Configurator, watched: &WatchedResource) {
         let ObjectRef { namespace, name } = &configurator.key;
         let name = name.as_str();
         let scope = match namespace.as_str() {
@@ -331,7 +331,7 @@ impl Rights {
 
     /// Grants the permissions for a Configurator's watch and for writes to the watched objects. `statuses` is true if handlers write
     /// statuses.
-    pub fn watch(
+    pub fn grant_watch(
         &mut self,
         configurator: &Configurator,
         watched: &WatchedResource,

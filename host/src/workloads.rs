@@ -20,7 +20,7 @@ const DEFINITIONS: &str = include_str!("../../configurators/workloads/crd.yaml")
 const CONFIGURATORS: &str = include_str!("../../configurators/workloads/configurator.yaml");
 const DEFAULTS: &str = include_str!("../../configurators/workloads/defaults/cluster.yaml");
 
-/// Why the workloads could not be installed.
+/// The reason why the workloads could not be installed.
 #[derive(Debug, thiserror::Error)]
 pub enum WorkloadsError {
     /// A built-in manifest is malformed.

@@ -69,7 +69,7 @@ impl Time {
         Ok(world)
     }
 
-    /// Waits until `observe` returns the wanted value. In virtual time, it must do so after exactly [`SETTLE`].
+    /// Waits until `observe` returns the expected value. In virtual time, it must do so after exactly [`SETTLE`].
     async fn reach<T, F>(self, wanted: T, observe: impl Fn() -> F) -> Result<()>
     where
         T: PartialEq + Debug,
@@ -108,7 +108,7 @@ struct Rollouts {
 /// Starts a cluster, applies the application, rolls it out three times, and drains a Node. Returns `None` if this machine lacks the data.
 ///
 /// # Errors
-/// When the API refuses a request, or a rollout or the drain does not end as expected.
+/// Fails if the API refuses a request, or a rollout or the drain does not end as expected.
 pub async fn exercise(application: &Application, time: Time) -> Result<Option<Elapsed>> {
     let expected = application.workloads;
     let Some(objects) = manifests(application.paths)? else {

@@ -136,7 +136,7 @@ impl ConnectionInfo {
     /// Returns an admin client for the API.
     ///
     /// # Errors
-    /// When the kubeconfig cannot be read.
+    /// Fails if the kubeconfig cannot be read.
     pub async fn client(&self) -> Result<Client> {
         Ok(self.cluster().await?.client)
     }
@@ -144,7 +144,7 @@ impl ConnectionInfo {
     /// Returns an admin connection to the API, configured like a host's.
     ///
     /// # Errors
-    /// When the kubeconfig cannot be read.
+    /// Fails if the kubeconfig cannot be read.
     pub async fn cluster(&self) -> Result<Cluster> {
         let kubeconfig = Kubeconfig::read_from(&self.kubernetes.kubeconfig)?;
         let config =
@@ -155,7 +155,7 @@ impl ConnectionInfo {
     /// Returns the API, a separate config store and the secret store.
     ///
     /// # Errors
-    /// When the kubeconfig or a certificate cannot be read.
+    /// Fails if the kubeconfig or a certificate cannot be read.
     pub async fn servers(&self) -> Result<Servers> {
         Ok(Servers {
             cluster: self.cluster().await?,
@@ -202,7 +202,7 @@ impl ConnectionInfo {
     /// Returns the TLS options for etcd: the client identity and the CA.
     ///
     /// # Errors
-    /// When a certificate cannot be read.
+    /// Fails if a certificate cannot be read.
     pub fn etcd_tls(&self) -> Result<ConnectOptions> {
         let identity = Identity::from_pem(
             std::fs::read(&self.store.cert)?,
@@ -245,7 +245,7 @@ impl ControlPlane {
     /// Starts the servers and returns when all are ready.
     ///
     /// # Errors
-    /// When they are not built, or one does not start.
+    /// Fails if the servers are not built, or one does not start.
     pub async fn start(plan: &ControlPlaneOptions) -> Result<Self> {
         let folder = programs()?;
         let mut command = Command::new(folder.join("controlplane"));
@@ -372,7 +372,7 @@ fn programs() -> Result<PathBuf> {
     let folder = crate::guests::cache()?.join("controlplane");
     anyhow::ensure!(
         folder.join("controlplane").is_file() && folder.join("vault").is_file(),
-        "the servers are not built: run `cargo xtask controlplane --build`, or the tests by `cargo xtask test`"
+        "the servers are not built: run `cargo xtask controlplane --build`, or run the tests with `cargo xtask test`"
     );
     Ok(folder)
 }

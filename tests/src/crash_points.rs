@@ -119,7 +119,7 @@ impl CrashPoints {
     /// pass through.
     ///
     /// # Errors
-    /// When no port is free.
+    /// Fails if no port is free.
     pub async fn before_api(
         &self,
         api: Client,

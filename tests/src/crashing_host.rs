@@ -27,7 +27,7 @@ impl CrashingHost {
     /// Sets up hosts for this API that are killed at the crash points of their requests.
     ///
     /// # Errors
-    /// When no port is free, or the API refuses the definition of Configurators.
+    /// Fails if no port is free, or the API refuses the definition of Configurators.
     pub async fn new(
         client: Client,
         point: impl Fn(&ApiRequest<'_>) -> Option<String> + Send + Sync + 'static,
@@ -57,7 +57,7 @@ impl CrashingHost {
     /// Replaces the hosts' settings with this TOML text.
     ///
     /// # Errors
-    /// When the file cannot be written.
+    /// Fails if the file cannot be written.
     pub fn write_settings(&self, settings: &str) -> Result<()> {
         Ok(std::fs::write(
             self.folder.path().join("settings.toml"),
@@ -72,7 +72,7 @@ impl CrashingHost {
     /// Opens the hosts' secret store. No host may be running.
     ///
     /// # Errors
-    /// When it cannot be opened.
+    /// Fails if the store cannot be opened.
     pub async fn secrets(&self) -> Result<EmbeddedSecretStore> {
         let key = SealingKey::from_text(SECRET_KEY, "the test")?;
         std::fs::create_dir_all(self.data())?;
@@ -82,7 +82,7 @@ impl CrashingHost {
     /// Applies an object.
     ///
     /// # Errors
-    /// When the API refuses it.
+    /// Fails if the API refuses it.
     pub async fn apply(&self, object: &Value) -> Result<()> {
         apply(&self.client, object).await
     }
@@ -108,7 +108,7 @@ impl CrashingHost {
     pub async fn until(&self, is_over: impl AsyncFn() -> Result<bool>) -> Result<usize> {
         loop {
             self.points.watch(self.program()?.spawn()?);
-            let over = until("it is over", || is_over());
+            let over = until("the work is finished", || is_over());
             tokio::select! {
                 () = self.points.died() => {}
                 over = over => {

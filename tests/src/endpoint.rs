@@ -47,7 +47,7 @@ impl Endpoint {
     /// Starts listening.
     ///
     /// # Errors
-    /// When the machine has no port left.
+    /// Fails if no port is free.
     pub async fn start() -> Result<Self> {
         let listener = TcpListener::bind("127.0.0.1:0").await?;
         let authority = listener.local_addr()?.to_string();
@@ -109,24 +109,24 @@ async fn answer(Shared(state): Shared<Arc<State>>, headers: HeaderMap, body: Byt
         held.effects.push(body.clone());
         held.answered.insert(key.to_owned(), body);
     }
-    let answer = held.answered.get(key).cloned().unwrap_or_default();
+    let response = held.answered.get(key).cloned().unwrap_or_default();
     let is_lost = held.loses_answers;
     drop(held);
     state.requests.send_modify(|requests| *requests += 1);
     if is_lost {
-        let error = std::io::Error::other("broken off");
+        let error = std::io::Error::other("connection aborted");
         let body = futures::stream::iter([Err::<Bytes, _>(error)]);
         return Response::new(Body::from_stream(body));
     }
-    Response::new(Body::from(answer))
+    Response::new(Body::from(response))
 }
 
 /// Serves HTTP on loopback until the process ends, and returns its URL. `answer` receives the path and returns the bytes of the whole
 /// response. If it returns `None`, the connection stays open without a response.
 ///
 /// # Panics
-/// When no port is free.
-#[expect(clippy::expect_used, reason = "a test cannot go on without a port")]
+/// Panics if no port is free.
+#[expect(clippy::expect_used, reason = "a test cannot continue without a port")]
 pub fn plain(answer: fn(&str) -> Option<Vec<u8>>) -> String {
     use std::io::{BufRead as _, Write as _};
     let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a free port");

@@ -15,7 +15,7 @@ use tokio::sync::watch;
 pub enum Pass {
     /// Operations pass through.
     Open,
-    /// Operations wait until the position changes.
+    /// Operations wait until the mode changes.
     Held,
     /// Operations and probes fail as if the server were unavailable.
     Unavailable,
@@ -30,7 +30,7 @@ pub struct Gate {
 }
 
 impl Gate {
-    /// Creates a gate in this position.
+    /// Creates a gate in this mode.
     #[must_use]
     pub fn new(pass: Pass) -> Self {
         Self {
@@ -40,7 +40,7 @@ impl Gate {
         }
     }
 
-    /// Changes its position.
+    /// Changes the mode.
     pub fn set(&self, pass: Pass) {
         self.pass.send_replace(pass);
     }
@@ -81,7 +81,7 @@ impl Gate {
     }
 
     fn unavailable() -> Fault {
-        Fault::new(FaultKind::ConfigstoreUnavailable, "nobody answers")
+        Fault::new(FaultKind::ConfigstoreUnavailable, "no response")
     }
 }
 

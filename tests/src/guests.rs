@@ -10,12 +10,12 @@ use configurator_guest::digest::Digest;
 /// Returns the folder with the modules.
 ///
 /// # Errors
-/// When they have not been built.
+/// Fails if the modules have not been built.
 pub fn folder() -> Result<PathBuf> {
     let folder = cache()?.join("guests");
     anyhow::ensure!(
         folder.join("pod_config.wasm").is_file(),
-        "the modules are not built: run `cargo xtask guests`, or the tests by `cargo xtask test`"
+        "the modules are not built: run `cargo xtask guests`, or run the tests with `cargo xtask test`"
     );
     Ok(folder)
 }

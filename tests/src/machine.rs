@@ -53,7 +53,7 @@ impl Machine {
     /// Returns the objects that this Configurator watches.
     ///
     /// # Errors
-    /// When the API has no such kind.
+    /// Fails if the API has no such kind.
     pub async fn of(
         client: &Client,
         configurator: &str,
@@ -136,8 +136,8 @@ impl Machine {
     pub async fn command(&self, name: &str, verb: &str, more: Value) -> Result<String> {
         let order = self.create_command(name, verb, more).await?;
         let is_answered = || async { Ok(self.answer(&order).await?.is_some()) };
-        until("the Command is answered", is_answered).await?;
-        self.answer(&order).await?.context("no answer")
+        until("the Command has an outcome", is_answered).await?;
+        self.answer(&order).await?.context("the Command has no outcome")
     }
 
     /// Returns the outcome of a Command once it is executed or refused.

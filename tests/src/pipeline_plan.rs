@@ -1,5 +1,5 @@
-//! Plans of pipelines, as handlers get them.
-#![allow(clippy::unwrap_used, reason = "documents of literals are valid")]
+//! Sample pipeline plans, in the form that handlers receive.
+#![allow(clippy::unwrap_used, reason = "the documents are valid literals")]
 
 use std::time::Duration;
 

@@ -2,7 +2,7 @@
 
 #![allow(
     clippy::indexing_slicing,
-    reason = "the objects that are indexed are made here"
+    reason = "this module creates the objects that it indexes"
 )]
 
 use std::collections::BTreeMap;
@@ -160,7 +160,7 @@ fn healthy() -> Value {
 /// whose names start with `poison`.
 ///
 /// # Errors
-/// When the API refuses one.
+/// Fails if the API refuses one.
 async fn declare(world: &World, poison: Poison) -> Result<()> {
     for namespace in NAMESPACES.into_iter().chain(["large"]) {
         let object =
@@ -205,14 +205,14 @@ async fn declare(world: &World, poison: Poison) -> Result<()> {
     }
 }
 
-/// Creates `healthy` objects of each Configurator of [`OF`] beside `poisoned` ones, on a new host with its stores at `place`. Returns the time in
-/// milliseconds that each healthy object waited until it was handled, in the order in which the objects were created.
+/// Creates `healthy` objects of each Configurator of [`CONFIGURATORS`] beside `poisoned` ones, on a new host with its stores at `place`.
+/// Returns the milliseconds that each healthy object waited until it was handled, in creation order.
 ///
 /// The poisoned objects exist for the duration `before` ahead of the first healthy one, because the host treats an object's first two runs
 /// like any others.
 ///
 /// # Errors
-/// When the host or its API fails.
+/// Fails if the host or its API fails.
 pub async fn latencies(
     place: &Place,
     poison: Poison,
@@ -262,8 +262,8 @@ pub async fn latencies(
     let done = watcher.done();
     world.kill().await?;
     Ok(OF.map(|of| {
-        let of = since.iter().filter(|(its, ..)| *its == of);
-        let took = of.map(|(_, name, since)| done[name].saturating_duration_since(*since));
+        let matching = since.iter().filter(|(its, ..)| *its == of);
+        let took = matching.map(|(_, name, since)| done[name].saturating_duration_since(*since));
         took.map(|took| took.as_secs_f64() * 1e3).collect()
     }))
 }
@@ -279,7 +279,7 @@ pub fn percentile(latencies: &[f64], percent: usize) -> f64 {
 /// Creates or changes a poisoned object of the Configurator `same`. For [`Poison::CommandFlood`], also creates its Commands.
 ///
 /// # Errors
-/// When the API refuses it.
+/// Fails if the API refuses it.
 async fn poisoned_object(
     world: &World,
     poison: Poison,
@@ -310,7 +310,7 @@ async fn poisoned_object(
 /// Creates a healthy object of the Configurator `same` or `other`. Its key is written when it is handled.
 ///
 /// # Errors
-/// When the API refuses it.
+/// Fails if the API refuses it.
 async fn healthy_object(world: &World, of: &str, name: &str, number: usize) -> Result<()> {
     let namespace = NAMESPACES[number % NAMESPACES.len()];
     world.apply(&pod(name, namespace, Some(of))).await
@@ -371,7 +371,7 @@ impl Sink for WatchedSink {
             }
             Operation::Kubernetes(request) if request.name.starts_with("silent-") => {
                 tokio::time::sleep(scope.timeout.unwrap_or_default()).await;
-                return Err(refused("no answer"));
+                return Err(refused("no response"));
             }
             _ => {}
         }

@@ -97,7 +97,7 @@ impl Program {
     /// Starts the program and discards its output.
     ///
     /// # Errors
-    /// When it cannot be started.
+    /// Fails if the program cannot be started.
     pub fn spawn(mut self) -> Result<Child> {
         let program = format!("{:?}", self.command);
         self.command
@@ -110,7 +110,7 @@ impl Program {
     /// Starts the program and captures its output.
     ///
     /// # Errors
-    /// When it cannot be started.
+    /// Fails if the program cannot be started.
     pub fn start(self) -> Result<Running> {
         Running::start(self.command)
     }
@@ -118,7 +118,7 @@ impl Program {
     /// Runs the program to completion.
     ///
     /// # Errors
-    /// When it cannot be started.
+    /// Fails if the program cannot be started.
     pub fn output(mut self) -> Result<Output> {
         let program = format!("{:?}", self.command);
         self.command
@@ -198,7 +198,7 @@ impl Running {
     /// Starts a command and captures its output.
     ///
     /// # Errors
-    /// When it cannot be started.
+    /// Fails if the program cannot be started.
     pub fn start(mut command: Command) -> Result<Self> {
         let mut child = command
             .stdout(Stdio::piped())
@@ -240,7 +240,7 @@ impl Running {
     /// Waits until standard output contains `part`, and returns the output.
     ///
     /// # Errors
-    /// Fails if the process exits first, or after [`PATIENCE`].
+    /// Fails if the process exits first, or after [`WAIT_TIMEOUT`].
     pub fn until_printed(&self, part: &str) -> Result<String> {
         self.until_stdout(part, |text| text.contains(part))
     }
@@ -264,13 +264,13 @@ impl Running {
         holds: impl Fn(&str) -> bool,
     ) -> Result<String> {
         let found = self.stdout.until(patience, holds);
-        found.with_context(|| format!("{what:?} was not printed; complaints: {}", self.stderr()))
+        found.with_context(|| format!("{what:?} was not printed; stderr: {}", self.stderr()))
     }
 
     /// Waits until standard error contains `part`, and returns standard error.
     ///
     /// # Errors
-    /// Fails if the process exits first, or after [`PATIENCE`].
+    /// Fails if the process exits first, or after [`WAIT_TIMEOUT`].
     pub fn until_stderr(&self, part: &str) -> Result<String> {
         self.until_stderr_within(part, PATIENCE)
     }
@@ -281,13 +281,13 @@ impl Running {
     /// Fails on timeout.
     pub fn until_stderr_within(&self, part: &str, patience: Duration) -> Result<String> {
         let found = self.stderr.until(patience, |text| text.contains(part));
-        found.with_context(|| format!("{part:?} was no complaint; printed: {}", self.stdout()))
+        found.with_context(|| format!("{part:?} did not appear on stderr; stdout: {}", self.stdout()))
     }
 
     /// Sends a signal, such as `TERM`.
     ///
     /// # Errors
-    /// When the process has ended.
+    /// Fails if the process has ended.
     pub fn signal(&self, name: &str) -> Result<()> {
         // Every shell has `kill` built in.
         let sent = Command::new("sh")
@@ -308,12 +308,12 @@ impl Running {
     /// Waits until the process has exited and all its output is read, and returns the exit status.
     ///
     /// # Errors
-    /// When it takes longer than [`PATIENCE`].
+    /// Fails if it takes longer than [`WAIT_TIMEOUT`].
     pub fn ended(&mut self) -> Result<ExitStatus> {
         self.ended_within(PATIENCE)
     }
 
-    /// Like [`ended`](Self::ended), with a custom timeout.
+    /// Like [`wait_for_exit`](Self::wait_for_exit), with a custom timeout.
     ///
     /// # Errors
     /// Fails on timeout.
@@ -350,7 +350,7 @@ where
         if let Some(found) = look().map_err(Into::into)? {
             return Ok(found);
         }
-        ensure!(Instant::now() < deadline, "in vain: {what}");
+        ensure!(Instant::now() < deadline, "timed out waiting for: {what}");
         std::thread::sleep(Duration::from_millis(10));
     }
 }
@@ -424,7 +424,7 @@ impl CapturedOutput {
             .unwrap_or_else(PoisonError::into_inner);
         ensure!(
             output.is_closed,
-            "the process ended, but a child of it goes on printing"
+            "the process ended, but one of its children still holds the output open"
         );
         Ok(())
     }

@@ -21,7 +21,7 @@ pub struct RecordingConfigStore {
 impl RecordingConfigStore {
     /// Wraps a store and records the writes to it.
     #[must_use]
-    pub fn before(inner: Arc<dyn ConfigStore>) -> Self {
+    pub fn wrap(inner: Arc<dyn ConfigStore>) -> Self {
         Self {
             inner,
             is_holding: Arc::new(watch::Sender::new(false)),
@@ -54,7 +54,7 @@ impl RecordingConfigStore {
     /// Returns the keys that start with `prefix`, with their values.
     ///
     /// # Errors
-    /// When the store cannot be read.
+    /// Fails if the store cannot be read.
     pub async fn kept(&self, prefix: &str) -> Result<Vec<(String, String)>, Fault> {
         self.inner.scan(prefix).await
     }

@@ -25,7 +25,7 @@ impl RegistryServer {
     /// Starts a registry without authentication.
     ///
     /// # Errors
-    /// When it is not built, or does not start.
+    /// Fails if the registry is not built, or does not start.
     pub async fn start() -> Result<Self> {
         Self::of(None).await
     }
@@ -66,7 +66,7 @@ impl RegistryServer {
     /// Restarts the registry at the same address, with the same artifacts.
     ///
     /// # Errors
-    /// When it does not start.
+    /// Fails if the registry does not start.
     pub async fn begin(&mut self) -> Result<()> {
         let program = crate::guests::cache()?.join("controlplane/registry");
         let file = |name: &str| self.folder.path().join(name);
@@ -89,7 +89,7 @@ impl RegistryServer {
             .spawn()
             .with_context(|| {
                 format!(
-                    "{}: build it by `cargo xtask controlplane --build`",
+                    "{}: build it with `cargo xtask controlplane --build`",
                     program.display()
                 )
             })?;

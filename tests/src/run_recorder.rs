@@ -3,7 +3,7 @@
     clippy::unwrap_used,
     clippy::expect_used,
     clippy::indexing_slicing,
-    reason = "it panics where a test is to fail"
+    reason = "a panic fails the test"
 )]
 
 use std::collections::{BTreeMap, HashMap};
@@ -51,7 +51,7 @@ pub struct RecordedRun {
 }
 
 impl RunRecorder {
-    /// Creates an empty witness.
+    /// Creates an empty recorder.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
@@ -90,7 +90,7 @@ impl RunRecorder {
     /// test awaits this before it uses a module again.
     ///
     /// # Errors
-    /// When that takes longer than [`PATIENCE`].
+    /// Fails if that takes longer than [`WAIT_TIMEOUT`].
     pub async fn until_unused(&self, module: &str, changes: &Changes) -> Result<()> {
         until("all objects have left the module", async || {
             let seen = self.seen.lock().unwrap();
@@ -105,7 +105,7 @@ impl RunRecorder {
     /// Waits until the last change of each object has run on `module`.
     ///
     /// # Errors
-    /// When that takes longer than [`PATIENCE`].
+    /// Fails if that takes longer than [`WAIT_TIMEOUT`].
     pub async fn until_caught_up(&self, module: &str, changes: &Changes) -> Result<()> {
         until("the last changes have run", async || {
             Ok(changes.iter().all(|(object, contents)| {
@@ -131,11 +131,11 @@ impl RunRecorder {
                 let called: Vec<&str> = pass.calls.iter().map(|(phase, _)| &**phase).collect();
                 assert_eq!(called, phases, "{object}");
                 let number = contents.iter().position(|content| *content == pass.content);
-                let number = number.expect("content that was written");
+                let number = number.expect("the run has content that was never written");
                 let run = (number, pass.module());
                 if let Some(before) = before.replace(run) {
                     assert!(run.0 >= before.0, "older than the run before: {pass:?}");
-                    assert_ne!(run, before, "a run is doubled: {pass:?}");
+                    assert_ne!(run, before, "a run is duplicated: {pass:?}");
                 }
             }
             let last = Some((contents.len() - 1, running));
@@ -160,7 +160,7 @@ impl RunRecorder {
 }
 
 impl RecordedRun {
-    /// The module of all its calls; panics where they were of several.
+    /// Returns the module that all calls of the run used. Panics if they used several.
     pub fn module(&self) -> &str {
         let (_, first) = &self.calls[0];
         assert!(

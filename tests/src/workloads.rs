@@ -62,7 +62,7 @@ impl VirtualServers {
     /// Opens the API and the stores in memory.
     ///
     /// # Errors
-    /// When one cannot be opened.
+    /// Fails if the API or a store cannot be opened.
     pub async fn open() -> Result<Self> {
         let clock = VirtualClock::starting_at("2026-01-01T00:00:00Z".parse()?);
         let options = ApiServerOptions::new(move || {
@@ -86,7 +86,7 @@ impl VirtualServers {
     /// Starts a host on these servers.
     ///
     /// # Errors
-    /// When the host does not start.
+    /// Fails if the host does not start.
     pub async fn start(&self, change: impl FnOnce(HostBuilder) -> HostBuilder) -> Result<World> {
         let modules = ReadOnce {
             directory: ModuleDirectory::new(guests::folder()?),
@@ -103,7 +103,7 @@ impl VirtualServers {
 /// Starts an embedded API with workloads in virtual time. The clock of the runtime must be paused.
 ///
 /// # Errors
-/// When the host does not start.
+/// Fails if the host does not start.
 pub async fn simulated() -> Result<World> {
     let world = VirtualServers::open()
         .await?
@@ -119,7 +119,7 @@ pub async fn simulated() -> Result<World> {
 /// Starts a real control plane with KWOK and the default Nodes. It has no kube-scheduler, so a host runs the simulated scheduler, and nothing else.
 ///
 /// # Errors
-/// When a server does not start.
+/// Fails if a server does not start.
 pub async fn real() -> Result<(ControlPlane, World)> {
     const SCHEDULER: &str = "scheduler.workloads.configurator.dev";
     let plane = ControlPlane::start(&ControlPlaneOptions {

@@ -32,7 +32,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::program::SECRET_KEY;
 
-/// The label of the Configurators that the host of a scene runs.
+/// The label of the Configurators that the host of a scene runs. A scene is one test's share of a cluster.
 pub const SCENE: &str = "scene";
 
 /// The timeout for any wait in a test.
@@ -81,7 +81,7 @@ impl Place {
     /// Opens the embedded API and stores at this location.
     ///
     /// # Errors
-    /// When something cannot be opened.
+    /// Fails if the API or a store cannot be opened.
     pub async fn open(&self) -> Result<Servers> {
         let key = SealingKey::from_text(SECRET_KEY, "the test")?;
         let (store, config, secrets) = match &self.folder {
@@ -110,15 +110,15 @@ impl World {
     /// Starts a host in memory, with the modules that `cargo xtask guests` builds.
     ///
     /// # Errors
-    /// When something cannot be opened.
+    /// Fails if the API or a store cannot be opened.
     pub async fn start() -> Result<Self> {
         Self::start_at(&Place::default(), |builder| builder).await
     }
 
-    /// Starts a host at this place, with changes to its builder.
+    /// Starts a host with its stores at this location, with changes to its builder.
     ///
     /// # Errors
-    /// When something cannot be opened.
+    /// Fails if the API or a store cannot be opened.
     pub async fn start_at(
         place: &Place,
         change: impl FnOnce(HostBuilder) -> HostBuilder,
@@ -129,7 +129,7 @@ impl World {
     /// Starts a host on these servers, with changes to its builder.
     ///
     /// # Errors
-    /// When it cannot be built, or the API refuses the definition of Configurators.
+    /// Fails if the host cannot be built, or the API refuses the definition of Configurators.
     pub async fn start_on(
         servers: Servers,
         change: impl FnOnce(HostBuilder) -> HostBuilder,
@@ -201,7 +201,7 @@ impl World {
     /// Applies an object.
     ///
     /// # Errors
-    /// When the API refuses it.
+    /// Fails if the API refuses it.
     pub async fn apply(&self, object: &Value) -> Result<()> {
         apply(&self.client, object).await
     }
@@ -223,7 +223,7 @@ impl World {
     /// Applies the Configurator of a folder under `configurators/`, with changes.
     ///
     /// # Errors
-    /// When it cannot be read, or the API refuses it.
+    /// Fails if it cannot be read, or the API refuses it.
     pub async fn configure(&self, folder: &str, change: impl FnOnce(&mut Value)) -> Result<()> {
         let mut object = manifest(folder, "configurator.yaml")?;
         change(&mut object);
@@ -233,7 +233,7 @@ impl World {
     /// Returns the `Api` for a kind.
     ///
     /// # Errors
-    /// When the API has no such kind.
+    /// Fails if the API has no such kind.
     pub async fn objects(
         &self,
         api_version: &str,
@@ -246,7 +246,7 @@ impl World {
     /// Returns when every object has settled and these Configurators are known.
     ///
     /// # Errors
-    /// When that takes longer than [`PATIENCE`].
+    /// Fails if that takes longer than [`WAIT_TIMEOUT`].
     pub async fn settled(&self, configurators: &[&str]) -> Result<()> {
         self.settled_within(configurators, PATIENCE).await
     }
@@ -273,7 +273,7 @@ impl World {
     /// Waits until `holds` returns true.
     ///
     /// # Errors
-    /// When that takes longer than [`PATIENCE`], or `holds` fails.
+    /// Fails if that takes longer than [`WAIT_TIMEOUT`], or `holds` fails.
     pub async fn until<F>(&self, what: &str, holds: impl FnMut() -> F) -> Result<()>
     where
         F: Future<Output = Result<bool>>,
@@ -284,7 +284,7 @@ impl World {
     /// Returns all keys of the config store with their values, except the host's own keys.
     ///
     /// # Errors
-    /// When the store cannot be read.
+    /// Fails if the store cannot be read.
     pub async fn keys(&self) -> Result<Vec<(String, String)>> {
         let mut keys = self.config.scan("").await?;
         keys.retain(|(key, _)| !is_host_key(key));
@@ -294,7 +294,7 @@ impl World {
     /// Returns whether the secret store has this secret.
     ///
     /// # Errors
-    /// When the store cannot be read.
+    /// Fails if the store cannot be read.
     pub async fn has_secret(&self, name: &str) -> Result<bool> {
         Ok(self.secrets.get(name).await?.is_some())
     }
@@ -353,7 +353,7 @@ impl World {
 /// Applies an object.
 ///
 /// # Errors
-/// When the API refuses it.
+/// Fails if the API refuses it.
 pub async fn apply(client: &Client, object: &Value) -> Result<()> {
     objects::apply(client, object, &params()).await?;
     Ok(())
@@ -373,7 +373,7 @@ pub fn manifest(folder: &str, file: &str) -> Result<Value> {
 /// Waits until `holds` returns true.
 ///
 /// # Errors
-/// When that takes longer than [`PATIENCE`], or `holds` fails.
+/// Fails if that takes longer than [`WAIT_TIMEOUT`], or `holds` fails.
 pub async fn until<F>(what: &str, mut holds: impl FnMut() -> F) -> Result<()>
 where
     F: Future<Output = Result<bool>>,
@@ -386,7 +386,7 @@ where
     };
     tokio::time::timeout(PATIENCE, waiting)
         .await
-        .with_context(|| format!("in vain: {what}"))?
+        .with_context(|| format!("timed out waiting for: {what}"))?
 }
 
 /// Opens the store in this file once its previous user has released it. A client's tasks end shortly after the client.
@@ -402,13 +402,13 @@ async fn freed(file: &Path) -> Result<Store> {
         }
     };
     let opened = tokio::time::timeout(PATIENCE, opening).await;
-    Ok(opened.with_context(|| format!("{} is not let go of", file.display()))??)
+    Ok(opened.with_context(|| format!("{} is still locked by its previous user", file.display()))??)
 }
 
 /// Returns the runtime shared by all tests of a process, because starting a runtime maps a lot of memory.
 ///
 /// # Errors
-/// When the engine does not start.
+/// Fails if the engine does not start.
 pub fn guest() -> Result<GuestRuntime> {
     static SHARED: std::sync::Mutex<Option<GuestRuntime>> = std::sync::Mutex::new(None);
     let mut shared = SHARED
@@ -425,7 +425,7 @@ pub fn guest() -> Result<GuestRuntime> {
 /// Starts an engine that shares only the disk cache with the engine of [`guest`].
 ///
 /// # Errors
-/// When the engine does not start.
+/// Fails if the engine does not start.
 pub fn own_guest() -> Result<GuestRuntime> {
     let module_cache = crate::guests::folder()?
         .parent()
@@ -443,7 +443,7 @@ fn params() -> PatchParams {
 /// Reads a file as text.
 ///
 /// # Errors
-/// When it cannot be read.
+/// Fails if it cannot be read.
 pub fn read(path: &Path) -> Result<String> {
     std::fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))
 }

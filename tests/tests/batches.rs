@@ -43,7 +43,7 @@ async fn one_failing_object_does_not_fail_the_rest_of_a_batch_of_a_hundred() -> 
         .await?;
     let api: Api<ClusterConfigurator> = Api::all(world.client.clone());
     world
-        .until("the bad one is shown", || async {
+        .until("the failing object is reported", || async {
             let found = api.get("workload-config").await?;
             Ok(found
                 .status

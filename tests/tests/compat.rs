@@ -106,7 +106,7 @@ fn the_contract_matches_the_newest_version() {
         assert_eq!(
             read("wit"),
             read("tests/compat/v0_1/wit"),
-            "{file}: once 0.1.0 is released, a change of a type is a new version beside it; see CONTRIBUTING.md"
+            "{file}: once 0.1.0 is released, changing a type requires a new version of the contract; see CONTRIBUTING.md"
         );
     }
 }

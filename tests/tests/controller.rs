@@ -286,7 +286,7 @@ async fn the_host_is_ready_when_its_readiness_dependencies_have_succeeded() -> R
     assert!(!world.report().is_ready());
     assert!(
         !has_key(&world, "basic/made-web").await?,
-        "what readiness depends on goes first"
+        "readiness dependencies run first"
     );
     world
         .apply(&json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "elsewhere"}}))
@@ -312,12 +312,12 @@ async fn an_outage_parks_runs_and_ends_in_no_failure() -> Result<()> {
     }
     world.apply(&configurator).await?;
     let message = until_reason(&world, "parked", "Degraded", "SinkUnavailable").await?;
-    expect!["runs are parked until the configstore sink is available again: nobody answers"]
+    expect!["runs are parked until the configstore sink is available again: no response"]
         .assert_eq(&message);
     let asked = gate.refused();
     assert!(
         asked <= 20,
-        "{asked}: a run that is parked does not ask again"
+        "{asked}: a parked run does not resend its request"
     );
     gate.set(Pass::Open);
     world.settled(&["parked"]).await?;
@@ -387,7 +387,7 @@ async fn refuse_one(status: Option<u16>, retry_after: Option<Duration>) -> Resul
         world.apply(&object(&format!("web-{number}"))).await?;
     }
     world
-        .until("the neighbours to go through", || async {
+        .until("the other objects succeed", || async {
             Ok(world.keys().await?.len() == 20)
         })
         .await?;
@@ -503,7 +503,7 @@ async fn delayed_runs_share_a_part_of_the_response_memory() -> Result<()> {
     spec["retry"] = json!({"maxAttempts": 1, "initialDelay": "10ms", "maxDelay": "100ms"});
     world.apply(&configurator).await?;
     world
-        .until("a run to begin again, and two to rest", || async {
+        .until("one run restarts and two are paused", || async {
             let runs = resting.0.lock().unwrap();
             Ok(runs.begun_again > 0 && runs.now.len() >= 2)
         })
@@ -611,7 +611,7 @@ async fn a_stopping_host_finishes_active_runs_and_starts_no_new_ones() -> Result
     assert_eq!(
         keys.len(),
         1,
-        "the first run ended, the second never began: {keys:?}"
+        "the first run ended, the second never started: {keys:?}"
     );
     Ok(())
 }
@@ -664,7 +664,7 @@ async fn a_deleted_configurator_releases_its_objects() -> Result<()> {
         .await?;
     assert_eq!(maps.get("web").await?.finalizers(), [""; 0]);
     maps.delete("web", &DeleteParams::default()).await?;
-    assert!(maps.get_opt("web").await?.is_none(), "nothing holds it");
+    assert!(maps.get_opt("web").await?.is_none(), "no finalizer delays the deletion");
     world.stop().await
 }
 
@@ -720,7 +720,7 @@ async fn objects_of_a_namespace_that_is_not_watched_any_more_are_cleaned_up() ->
     configurator["spec"]["watch"]["namespaces"] = json!(["default"]);
     world.apply(&configurator).await?;
     world
-        .until("what was made for the other namespace is gone", || async {
+        .until("the key of the other namespace is deleted", || async {
             let keys: Vec<String> = world
                 .keys()
                 .await?
@@ -777,14 +777,14 @@ async fn misbehave(how: &str) -> Result<String> {
     world.settled(&["bad", "good"]).await?;
     assert!(
         has_key(&world, "basic/made-web").await?,
-        "its neighbour is handled"
+        "its neighbor is handled"
     );
     let api: Api<ClusterConfigurator> = Api::all(world.client.clone());
     let failures = || async {
         Ok::<_, anyhow::Error>(api.get("bad").await?.status.unwrap_or_default().failures)
     };
     world
-        .until("it is given up", || async {
+        .until("the object fails permanently", || async {
             Ok(!failures().await?.is_empty())
         })
         .await?;
@@ -841,7 +841,7 @@ async fn statuses_of_several_phases_are_limited_together() -> Result<()> {
         Ok::<_, anyhow::Error>(status.failures)
     };
     world
-        .until("it is given up", || async {
+        .until("the object fails permanently", || async {
             Ok(!failures().await?.is_empty())
         })
         .await?;

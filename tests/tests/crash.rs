@@ -115,7 +115,7 @@ async fn every_object_is_configured_after_fifty_kills() -> Result<()> {
     assert_eq!(
         keys.keys().cloned().collect::<Vec<_>>(),
         expected,
-        "no key is missing, and none is there twice"
+        "no key is missing, and none is duplicated"
     );
     assert_eq!(secrets.len(), PODS);
     assert!(

@@ -324,7 +324,7 @@ async fn a_missing_capability_fails_the_run_and_is_shown_until_it_is_given() -> 
     world.apply(&poor).await?;
     let api: Api<ClusterConfigurator> = Api::all(world.client.clone());
     world
-        .until("the failure is shown", || async {
+        .until("the failure is reported", || async {
             Ok(api
                 .get("hello")
                 .await?

@@ -73,7 +73,7 @@ fn findings_text(explored: &ExplorationReport) -> String {
         .collect()
 }
 
-#[expect(clippy::needless_pass_by_value, reason = "as expect! gives it")]
+#[expect(clippy::needless_pass_by_value, reason = "`expect!` returns an owned value")]
 fn check(spec: &str, found: Expect) {
     let folder = TempDir::new().unwrap();
     let scenario = scenario(&folder, spec).unwrap();

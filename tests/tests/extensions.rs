@@ -107,7 +107,7 @@ fn object() -> Value {
     })
 }
 
-/// Returns what the second phase saw.
+/// Returns the request results that the second phase received.
 async fn seen(world: &World) -> Result<String> {
     world.settled(&["sender"]).await?;
     let keys = world.keys().await?;
@@ -190,7 +190,7 @@ async fn a_graph_sends_extension_requests_in_dependency_order() -> Result<()> {
     world.apply(&configurator).await?;
     world.apply(&object()).await?;
     world
-        .until("the next phase has the answers", || async {
+        .until("the next phase has the responses", || async {
             Ok(seen(&world).await?.contains("serial"))
         })
         .await?;

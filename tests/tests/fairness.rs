@@ -114,7 +114,7 @@ kinds! {
     allocations_delay_no_others: Allocation,
     floods_of_the_log_delay_no_others: LogFlood,
     a_thousand_requests_delay_no_others: ManyRequests,
-    large_answers_delay_no_others: LargeAnswer,
+    large_responses_delay_no_others: LargeAnswer,
     throttled_requests_delay_no_others: Throttled,
     timeouts_delay_no_others: TimedOut,
     large_statuses_delay_no_others: LargeStatus,

@@ -271,7 +271,7 @@ async fn kill_at_each_write(is_late: bool) -> Result<usize> {
             return Ok(writes);
         }
     }
-    unreachable!("the number of writes ends");
+    unreachable!("a run has a finite number of writes");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -312,7 +312,7 @@ async fn a_batch_keeps_its_effect_until_its_members_change() -> Result<()> {
     assert_eq!(
         endpoint.effects().len(),
         3,
-        "each by itself is another effect"
+        "an object that runs alone causes a new effect"
     );
     world.stop().await
 }

@@ -78,7 +78,7 @@ impl Cluster {
         let operation = Operation::Kubernetes(request);
         tokio::time::timeout(PATIENCE, execute(&self.sink, &operation, &scope))
             .await
-            .expect("the sink does not answer")
+            .expect("the sink does not respond")
     }
 
     /// Sends a request that must succeed.
@@ -291,7 +291,7 @@ fn whole(text: impl Into<Bytes>) -> MadeUp {
         .boxed_unsync()
 }
 
-/// A mock API that responds with `answer` and records its requests.
+/// A mock API that responds through a callback and records its requests.
 struct MadeUpApi {
     cluster: Cluster,
     asked: Arc<Mutex<Vec<String>>>,
@@ -1307,12 +1307,12 @@ async fn dependents_are_deleted_in_the_foreground_in_the_background_or_orphaned(
         };
         let waits = tokio::time::timeout(PATIENCE, waiting)
             .await
-            .expect("in vain");
+            .expect("timed out waiting for the deletion");
         if policy == PropagationPolicy::Foreground {
-            assert!(waits, "the owner waits for what it owns");
+            assert!(waits, "the owner waits for its dependents");
         }
         if policy == PropagationPolicy::Background {
-            assert!(!waits, "the owner has gone at once");
+            assert!(!waits, "the owner is deleted immediately");
         }
     }
     expect![[r#"

@@ -220,7 +220,7 @@ impl Scene {
                     .status
                     .map(|status| status.failures);
                 let status = self.status().await?;
-                anyhow::bail!("in vain: {what}: the set is {status:#?}, failures: {failures:#?}")
+                anyhow::bail!("timed out waiting for: {what}: the set is {status:#?}, failures: {failures:#?}")
             }
         }
     }
@@ -248,12 +248,12 @@ impl Scene {
     /// Waits until no run is in progress, and returns the number of member requests that the host has sent.
     async fn requests_at_rest(&self) -> Result<u64> {
         let mut requests = None;
-        self.until("no run is under way", || {
+        self.until("no run is in progress", || {
             requests = self.requests();
             std::future::ready(Ok(requests.is_some()))
         })
         .await?;
-        requests.context("a run is under way")
+        requests.context("a run is in progress")
     }
 
     /// Waits until the host has sent `number` member requests and no run is in progress.
@@ -393,7 +393,7 @@ fn packed(files: &[PathBuf]) -> Result<Vec<BTreeMap<String, String>>> {
             size = 0;
         }
         size += text.len();
-        let name = file.file_name().context("it is no file")?.to_string_lossy();
+        let name = file.file_name().context("the path has no file name")?.to_string_lossy();
         if let Some(part) = parts.last_mut() {
             part.insert(format!("{name}.gz"), text);
         }
@@ -491,7 +491,7 @@ async fn a_shop_comes_up_in_order(scene: Scene) -> Result<()> {
             let has = |name: &str| names.iter().any(|there| there == name);
             for (name, called) in CALLS {
                 for called in called {
-                    assert!(!has(name) || has(called), "{called} went before {name}");
+                    assert!(!has(name) || has(called), "{called} was deleted before {name}");
                 }
             }
             Ok(())
@@ -512,7 +512,7 @@ async fn a_monitoring_stack_comes_and_goes(scene: Scene) -> Result<()> {
         }
     }
     files.sort();
-    // No server answers behind the APIService.
+    // No server backs the APIService.
     let spec = json!({"rules": [{"match": {"kind": "APIService"}, "readyWhen": "Exists"}]});
     scene.release("1", &files, spec.clone()).await?;
     let status = scene.until_ready(1).await?;

@@ -65,13 +65,13 @@ async fn recorded(folder: &Path, record: Option<bool>, records_all: bool) -> Res
     recorded_of(folder, &configurator(record), records_all).await
 }
 
-/// Like [`recorded`], with this Configurator.
+/// Like [`record_runs`], with this Configurator.
 async fn recorded_of(folder: &Path, configurator: &Value, records_all: bool) -> Result<World> {
     let servers = Place::default().open().await?;
     recorded_on(servers, folder, configurator, records_all).await
 }
 
-/// Like [`recorded_of`], on these servers.
+/// Like [`record_with`], on these servers.
 async fn recorded_on(
     servers: Servers,
     folder: &Path,

@@ -90,7 +90,7 @@ fn mistakes(change: impl FnOnce(String) -> String) -> Result<String> {
     let simulator = simulator()?;
     std::fs::write(&file, SMALL)?;
     let scenario = read(&file)?;
-    assert!(simulator.play(&scenario)?.accept(&scenario)?, "it is new");
+    assert!(simulator.play(&scenario)?.accept(&scenario)?, "the golden file is new");
     assert!(
         !simulator.play(&scenario)?.accept(&scenario)?,
         "nothing is written when nothing changed"
@@ -329,7 +329,7 @@ fn an_http_request_without_a_scripted_answer_fails_the_scenario() -> Result<()> 
     let failure = output
         .lines()
         .find(|line| line.starts_with("default/web failed permanently: "));
-    let reason = "the scenario has no answer for GET https://api.example/sites";
+    let reason = "the scenario has no response for GET https://api.example/sites";
     assert!(
         failure.is_some_and(|line| line.contains(reason)),
         "{output}"

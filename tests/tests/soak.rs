@@ -10,7 +10,7 @@
 )]
 #![allow(
     unsafe_code,
-    reason = "an allocator is unsafe by its trait; this one passes everything on"
+    reason = "`GlobalAlloc` is an unsafe trait; this allocator forwards every call"
 )]
 
 use std::alloc::{GlobalAlloc, Layout, System};
@@ -58,7 +58,7 @@ const OBJECTS: usize = 1_000;
 const REPLACED: usize = 100;
 /// More than the resync interval.
 const HALF_A_DAY: Duration = Duration::from_hours(12);
-/// Moments at which memory is measured each day, and the time between two of them. On a slow machine, work between runs can take a few of them.
+/// The number of memory samples per day, and their interval. On a slow machine, work between runs can span a few samples.
 const MOMENTS: usize = 12;
 const MOMENT: Duration = Duration::from_secs(5);
 /// The number of concurrent requests from the test.
@@ -91,7 +91,7 @@ unsafe impl GlobalAlloc for Counting {
 #[global_allocator]
 static ALLOCATOR: Counting = Counting;
 
-/// A clock that is fast, and that the test sets forward.
+/// A fast clock that the test can also advance.
 #[derive(Clone)]
 struct SetClock(watch::Sender<Timestamp>);
 
@@ -402,7 +402,7 @@ impl Month {
         let before = self.lists.load(Ordering::Relaxed);
         self.days.send_replace(day + 1);
         self.world
-            .until("the objects listed anew", || async {
+            .until("the objects are listed again", || async {
                 // One list for the Configurators, and one for their objects.
                 Ok(self.lists.load(Ordering::Relaxed) >= before + 2)
             })

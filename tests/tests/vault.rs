@@ -186,7 +186,7 @@ async fn until(what: &str, mut holds: impl FnMut() -> bool) -> Result<()> {
     };
     tokio::time::timeout(PATIENCE, waiting)
         .await
-        .with_context(|| format!("in vain: {what}"))
+        .with_context(|| format!("timed out waiting for: {what}"))
 }
 
 /// Waits until the store is usable. Until then, it must report that it is unavailable.
@@ -537,7 +537,7 @@ async fn an_unusable_login_or_mount_is_reported() -> Result<()> {
         // The probe checks the login and the mount, regardless of the token's permissions.
         actual += &format!("{mount}, {whose}: ");
         actual += &match store.probe().await {
-            Ok(()) => "it is there\n".to_owned(),
+            Ok(()) => "available\n".to_owned(),
             Err(fault) => shown(&fault, &[(&vault.about.vault.url, "URL")]),
         };
         for (name, verb) in [("read", "get"), ("read", "create"), ("other", "get")] {
@@ -556,11 +556,11 @@ async fn an_unusable_login_or_mount_is_reported() -> Result<()> {
         }
     }
     expect![[r#"
-        secret, documented: it is there
+        secret, documented: available
         secret, documented: get read: None
         secret, documented: create read: (Secret { version: 1, value: … }, true)
         secret, documented: get other: None
-        secret, wide: it is there
+        secret, wide: available
         secret, wide: get read: Some(Secret { version: 1, value: … })
         secret, wide: create read: (Secret { version: 1, value: … }, false)
         secret, wide: ResourcePermission: get secret "other": Vault at URL answers 403: permission denied; a policy of the host's token has to allow it
@@ -568,7 +568,7 @@ async fn an_unusable_login_or_mount_is_reported() -> Result<()> {
         nothing, wide: SecretstoreUnavailable: get secret "read": Vault has nothing mounted at nothing/: mount a KV engine of version 2 there with `vault secrets enable -path=nothing kv-v2`, or correct the setting `mount`
         nothing, wide: SecretstoreUnavailable: create secret "read": Vault has nothing mounted at nothing/: mount a KV engine of version 2 there with `vault secrets enable -path=nothing kv-v2`, or correct the setting `mount`
         nothing, wide: SecretstoreUnavailable: get secret "other": Vault has nothing mounted at nothing/: mount a KV engine of version 2 there with `vault secrets enable -path=nothing kv-v2`, or correct the setting `mount`
-        nothing, documented: it is there
+        nothing, documented: available
         nothing, documented: ResourcePermission: get secret "read": Vault at URL answers 403: permission denied; a policy of the host's token has to allow it
         nothing, documented: ResourcePermission: create secret "read": Vault at URL answers 403: permission denied; a policy of the host's token has to allow it
         nothing, documented: ResourcePermission: get secret "other": Vault at URL answers 403: permission denied; a policy of the host's token has to allow it
@@ -576,7 +576,7 @@ async fn an_unusable_login_or_mount_is_reported() -> Result<()> {
         old, wide: SecretstoreUnavailable: get secret "read": the KV engine that Vault has mounted at old/ is of version 1, which cannot write without overwriting: upgrade it with `vault kv enable-versioning old`, or correct the setting `mount`
         old, wide: SecretstoreUnavailable: create secret "read": the KV engine that Vault has mounted at old/ is of version 1, which cannot write without overwriting: upgrade it with `vault kv enable-versioning old`, or correct the setting `mount`
         old, wide: SecretstoreUnavailable: get secret "other": the KV engine that Vault has mounted at old/ is of version 1, which cannot write without overwriting: upgrade it with `vault kv enable-versioning old`, or correct the setting `mount`
-        old, documented: it is there
+        old, documented: available
         old, documented: ResourcePermission: get secret "read": Vault at URL answers 403: permission denied; a policy of the host's token has to allow it
         old, documented: ResourcePermission: create secret "read": Vault at URL answers 403: permission denied; a policy of the host's token has to allow it
         old, documented: ResourcePermission: get secret "other": Vault at URL answers 403: permission denied; a policy of the host's token has to allow it
@@ -979,7 +979,7 @@ async fn a_standby_names_the_active_node_and_is_followed() -> Result<()> {
     .await?;
     let refused = store_at(vec![door.url.clone()])?;
     let fault = refused.get("a").await.unwrap_err();
-    let names = [(&*door.url, "DOOR"), (&*standby, "STANDBY")];
+    let names = [(&*door.url, "PROXY"), (&*standby, "STANDBY")];
     let mut actual = shown(&fault, &names);
     let door = VaultProxy::new({
         let standby = standby.clone();
@@ -993,14 +993,14 @@ async fn a_standby_names_the_active_node_and_is_followed() -> Result<()> {
     })
     .await?;
     let refused = store_at(vec![door.url.clone()])?;
-    let names = [(&*door.url, "DOOR"), (&*standby, "STANDBY")];
+    let names = [(&*door.url, "PROXY"), (&*standby, "STANDBY")];
     actual += &shown(&refused.get("a").await.unwrap_err(), &names);
     // The exception is a redirect to a node that the operator has listed.
     let store_by_door = store_at(vec![door.url.clone(), standby.clone()])?;
     check_use(&store_by_door).await?;
     expect![[r#"
-        SecretstoreUnavailable: the login at Vault's auth/approle: Vault at DOOR redirects requests, but not to an active node
-        SecretstoreUnavailable: the login at Vault's auth/approle: Vault at DOOR is a standby, and the active node at STANDBY is not trusted with the token: use https, or list it in `addresses`
+        SecretstoreUnavailable: the login at Vault's auth/approle: Vault at PROXY redirects requests, but not to an active node
+        SecretstoreUnavailable: the login at Vault's auth/approle: Vault at PROXY is a standby, and the active node at STANDBY is not trusted with the token: use https, or list it in `addresses`
     "#]].assert_eq(&actual);
 
     // The active node steps down. Until the other node takes over, every fault must report the store as unavailable.
@@ -1094,8 +1094,8 @@ async fn sealed_uninitialised_and_non_vault_servers_are_distinguished() -> Resul
     expect![[r#"
         SecretstoreUnavailable: the secret store: Vault at URL is sealed: unseal it with `vault operator unseal`
         SecretstoreUnavailable: the token for Vault: Vault at URL is sealed: unseal it with `vault operator unseal`; it has asked the host to back off
-        SecretstoreUnavailable: the secret store: Vault at URL is not initialised: initialise it with `vault operator init`
-        SecretstoreUnavailable: the token for Vault: Vault at URL is not initialised: initialise it with `vault operator init`
+        SecretstoreUnavailable: the secret store: Vault at URL is not initialized: initialize it with `vault operator init`
+        SecretstoreUnavailable: the token for Vault: Vault at URL is not initialized: initialize it with `vault operator init`
         SecretstoreUnavailable: the secret store: Vault at URL is a disaster-recovery replica, which serves no requests
         SecretstoreUnavailable: the token for Vault: Vault at URL is a disaster-recovery replica, which serves no requests
         SecretstoreUnavailable: the secret store: Vault at URL answers 502, which is not a Vault response
@@ -1251,7 +1251,7 @@ async fn secrets_are_never_revealed() -> Result<()> {
         .into_iter()
         .chain([token, secret_id, "a value for nobody".into()])
     {
-        assert!(!actual.contains(&secret), "{secret} is shown");
+        assert!(!actual.contains(&secret), "{secret} is revealed");
     }
     Ok(())
 }
@@ -1345,7 +1345,7 @@ async fn pass(
     let (status, headers, body) = match act {
         Act::Respond(status, headers, body) => (status, headers, body.as_bytes().to_vec()),
         Act::Forward | Act::Lose => {
-            let (http, url) = target.context("there is nothing behind this door")?;
+            let (http, url) = target.context("this proxy has no backend")?;
             let method = seen.line.split(' ').next().unwrap().parse()?;
             let mut request = http.request(method, format!("{url}{}", seen.path()));
             for (name, value) in &seen.headers {

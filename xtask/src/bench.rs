@@ -13,11 +13,11 @@ const GRAPH_PARTS: [&str; 3] = ["plan", "embedded", "real"];
 #[derive(clap::Args)]
 pub struct Bench {
     #[command(subcommand)]
-    what: What,
+    benchmark: Benchmark,
 }
 
 #[derive(Subcommand)]
-enum What {
+enum Benchmark {
     /// Measure a run through both phases of pod-config, on durable embedded stores.
     Chain {
         /// Parts to measure: call, chain, host. Default: all.
@@ -69,8 +69,8 @@ impl Bench {
     /// Builds the benchmark with optimizations, and runs it.
     pub fn run(self) -> Result<()> {
         debian::protoc()?;
-        let parts = match self.what {
-            What::Chain {
+        let parts = match self.benchmark {
+            Benchmark::Chain {
                 mut parts,
                 real: false,
                 keep,
@@ -80,20 +80,20 @@ impl Bench {
                 }
                 parts
             }
-            What::Chain { real: true, .. } => {
+            Benchmark::Chain { real: true, .. } => {
                 controlplane::build()?;
                 vec!["real".to_owned()]
             }
-            What::Flow { alone: true } => vec!["flow".to_owned()],
-            What::Flow { alone: false } => {
+            Benchmark::Flow { alone: true } => vec!["flow".to_owned()],
+            Benchmark::Flow { alone: false } => {
                 let temporal = controlplane::temporal()?;
                 vec![
                     "flow".to_owned(),
                     format!("temporal={}", temporal.display()),
                 ]
             }
-            What::Waits => vec!["waits".to_owned()],
-            What::Modules { mut files } => {
+            Benchmark::Waits => vec!["waits".to_owned()],
+            Benchmark::Modules { mut files } => {
                 guests::build(&["workload-config"])?;
                 cargo::run(&["build", "--package", "configurator-cli"])?;
                 guests::build_others(&languages::tools()?)?;
@@ -108,29 +108,29 @@ impl Bench {
                 }
                 parts
             }
-            What::Fairness { kinds } => {
+            Benchmark::Fairness { kinds } => {
                 let kinds = kinds.into_iter().map(|kind| format!("kind={kind}"));
                 std::iter::once("fairness".to_owned())
                     .chain(kinds)
                     .collect()
             }
-            What::Graph { parts } => {
+            Benchmark::Graph { parts } => {
                 if parts.iter().any(|part| part == "real") {
                     controlplane::build()?;
                     controlplane::clients()?;
                 }
                 parts.iter().map(|part| format!("graph-{part}")).collect()
             }
-            What::Cluster => {
+            Benchmark::Cluster => {
                 guests::build(&["cluster"])?;
                 vec!["cluster".to_owned()]
             }
-            What::Workloads => {
+            Benchmark::Workloads => {
                 controlplane::build()?;
                 guests::build(&["workloads"])?;
                 vec!["workloads".to_owned(), "applications".to_owned()]
             }
-            What::Tests => {
+            Benchmark::Tests => {
                 controlplane::build()?;
                 guests::build(&["integration-test"])?;
                 // Including the benchmark's package gives both the same features, so they share their build.
@@ -156,7 +156,7 @@ impl Bench {
                 )?;
                 vec![format!("chainsaw={}", chainsaw::program()?.display())]
             }
-            What::Objects => {
+            Benchmark::Objects => {
                 controlplane::build()?;
                 vec!["objects".to_owned()]
             }

@@ -34,7 +34,7 @@ pub fn target() -> Result<PathBuf> {
 /// Installs into a folder of the cache, unless the folder was installed from the same files and by the same version of the program.
 ///
 /// # Errors
-/// When a file cannot be read, the program cannot be run, or `install` fails. The next call then installs again.
+/// Fails if a file cannot be read, the program cannot be run, or `install` fails. The next call then installs again.
 pub fn install(
     name: &str,
     files: &[PathBuf],
@@ -59,7 +59,7 @@ pub fn install(
         return Ok(folder);
     }
     eprintln!("xtask: installing {name}");
-    // A virtual environment of Python contains its own path, so it cannot be installed elsewhere and moved. The stamp is written last.
+    // A Python virtual environment contains its own path, so it cannot be installed elsewhere and moved. The stamp is written last.
     if folder.exists() {
         fs::remove_dir_all(&folder)
             .with_context(|| format!("cannot clear {}", folder.display()))?;

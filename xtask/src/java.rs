@@ -1,4 +1,4 @@
-//! The official client for Java, as a client of the API in tests.
+//! The official Java client, as a client of the API in tests.
 
 use std::path::PathBuf;
 use std::process::Command;

@@ -97,7 +97,7 @@ fn python_venv() -> Result<PathBuf> {
     })
 }
 
-/// Runs a tool, whose messages are shown.
+/// Runs a tool, and shows its output.
 pub fn run(command: &mut Command) -> Result<()> {
     let status = command
         .stdin(Stdio::null())
@@ -111,7 +111,7 @@ pub fn run(command: &mut Command) -> Result<()> {
     Ok(())
 }
 
-/// Runs the unit tests of the SDKs, of the examples and of the configurators in other languages than Rust, each in the runner of its language.
+/// Runs the unit tests of the SDKs, examples and configurators in languages other than Rust, each with its language's test runner.
 ///
 /// # Errors
 /// Fails if a test fails. The test's output appears above the error.

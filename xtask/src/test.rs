@@ -12,7 +12,7 @@ use crate::{cargo, chainsaw, controlplane, debian, guests, java, kopf, languages
 
 /// The number of test programs that run at the same time. Many tests wait for servers, so one program leaves processors idle.
 const PARALLEL_PROGRAMS: usize = 2;
-/// These start first, so that none of them runs alone at the end.
+/// The slowest test programs. They start first, so that none of them runs alone at the end.
 const SLOWEST: [&str; 6] = [
     "program",
     "testplane",
@@ -52,7 +52,7 @@ impl Test {
 
 /// Builds the test programs and all modules, and tests the SDKs.
 fn build_workspace(tools: &Tools) -> Result<()> {
-    // The program builds modules in other languages than Rust.
+    // The program builds modules in languages other than Rust.
     cargo::run(&["test", "--workspace", "--no-run"])?;
     guests::build(&[])?;
     guests::build_others(tools)?;
@@ -60,7 +60,7 @@ fn build_workspace(tools: &Tools) -> Result<()> {
     packages::check(tools)
 }
 
-/// Runs all tests of the workspace, also after a failure, and names the programs that failed.
+/// Runs all tests of the workspace, even after a failure, and names the programs that failed.
 fn run_programs() -> Result<()> {
     let metadata = Metadata::read()?;
     let mut names = Vec::from_iter(metadata.integration_tests());

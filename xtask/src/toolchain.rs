@@ -9,8 +9,8 @@ use crate::{cargo, debian};
 
 /// Finds a toolchain, and installs what is missing where that is possible.
 ///
-/// In this order: the ordinary one, if it has the target; Debian's, if it is complete; the ordinary one, if rustup can
-/// add the target; Debian's, if its packages can be installed.
+/// Prefers an installed toolchain: the default one if it has the target, or else Debian's. If neither is complete, adds the target with
+/// rustup. If that fails, installs the Debian packages.
 pub fn provide() -> Result<Toolchain> {
     if let Ok(found) = Toolchain::find(&cargo::workspace()) {
         return Ok(found);

@@ -17,7 +17,7 @@ use anyhow::{Context as _, Result, ensure};
 use configurator_tests::program::Running;
 use rustix::process::{Pid, Signal, kill_process_group};
 
-/// How long the servers may take to start: they are built beforehand.
+/// The timeout for starting or stopping the servers, which are built beforehand.
 const PATIENCE: Duration = Duration::from_secs(120);
 
 /// Returns the output of kubectl in a shell that has run the printed `export` lines.
@@ -66,6 +66,6 @@ fn the_servers_run_until_an_interrupt() -> Result<()> {
     kill_process_group(group, Signal::INT)?;
     let status = controlplane.ended_within(PATIENCE)?;
     assert!(status.success(), "{status}: {}", controlplane.stderr());
-    assert!(!Path::new(kubeconfig).exists(), "{kubeconfig} is left");
+    assert!(!Path::new(kubeconfig).exists(), "{kubeconfig} still exists");
     Ok(())
 }

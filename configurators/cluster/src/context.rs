@@ -34,7 +34,7 @@ pub struct Group {
 }
 
 impl Group {
-    /// Returns the name of the first Component that is not ready. Looks at the Components, because the phase of a group can be left over from an earlier run.
+    /// Returns the name of the first Component that is not ready. Checks each Component, because the phase of a group can be stale.
     pub fn first_unready(&self, existing: &Existing) -> Option<&String> {
         let is_ready = |live: &Component| {
             live.has_observed(&self.spec) && live.status.phase == Some(self.spec.goal())
@@ -44,7 +44,7 @@ impl Group {
     }
 }
 
-/// A Component that is to exist.
+/// A desired Component.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct PlannedComponent {

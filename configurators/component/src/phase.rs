@@ -17,10 +17,10 @@ pub enum Phase {
 /// The state of a StatefulSet, compared with the spec of its Component.
 #[derive(Clone, Copy)]
 pub enum Rollout {
-    /// Exactly the wanted Pods exist, and they are ready.
+    /// Exactly the desired Pods exist, and they are ready.
     Complete,
     Progressing,
-    /// A Pod of the wanted revision cannot run.
+    /// A Pod of the desired revision cannot run.
     Failing,
 }
 

@@ -119,7 +119,7 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
             let Metadata { name, uid, .. } = &pod.metadata;
             match is_updated(pod) {
                 true => rollout = Rollout::Failing,
-                // The controller of StatefulSets may wait forever for this Pod, although the spec has been corrected.
+                // The StatefulSet controller may wait forever for this Pod, although the spec has been corrected.
                 false => output.push(Request::new(
                     format!("replace {name}"),
                     POD.delete((namespace, name)).uid(uid),

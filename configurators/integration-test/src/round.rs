@@ -26,7 +26,7 @@ pub struct Round {
 }
 
 impl Round {
-    /// Starts a round, and removes the results of the one before from the status.
+    /// Starts a round, and removes the results of the previous round from the status.
     pub fn start(context: &mut Context<'_>) -> Self {
         for field in ["finalExpectations", "catch", "finally", "leaks"] {
             context.set_status(field, ());

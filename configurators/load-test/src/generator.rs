@@ -173,7 +173,7 @@ impl Generator {
         }
     }
 
-    /// Sends a batch, and counts its answers.
+    /// Sends a batch, and records its responses.
     fn exchange(
         &mut self,
         batch: &Batch,
@@ -258,7 +258,7 @@ impl Generator {
         }
     }
 
-    /// Shows the measurements at the end of each window, and concludes after the last batch.
+    /// Reports the measurements at the end of each window, and concludes after the last batch.
     fn report(&mut self, batch: &Batch, spec: &LoadSpec, context: &mut Context<'_>) {
         let closed = self.statistics.closed;
         let end = batch.time + if batch.is_last { WINDOW - 1 } else { 0 };

@@ -67,7 +67,7 @@ impl Phase for Running {
 }
 
 impl Running {
-    /// Advances the test. Any other stall than [`Stall::Pending`] ends it.
+    /// Advances the test. Any stall other than [`Stall::Pending`] ends it.
     fn run(&mut self, spec: &Spec, context: &mut Context<'_>) -> Stall {
         let checked = match self.refusals.allows_attempt(context.clock()) {
             true => self.check(spec, context),

@@ -1,4 +1,4 @@
-//! The intended times of the writes of a load. They do not depend on any answer.
+//! The intended times of the writes of a load. They do not depend on any response.
 
 use serde::Deserialize;
 use testplane::{Millis, digest, seconds};

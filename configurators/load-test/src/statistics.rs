@@ -18,7 +18,7 @@ const MAX_CLASSES: usize = 40;
 
 #[derive(Default, Serialize, Deserialize)]
 pub struct Statistics {
-    /// From the answer to a write until the object is ready.
+    /// From the response to a write until the object is ready.
     pub latency: Histogram,
     /// From the intended start of a write until the object is ready.
     response: Histogram,

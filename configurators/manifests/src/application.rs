@@ -9,7 +9,7 @@ use crate::object::Object;
 pub struct Application {
     /// The identity.
     pub metadata: Metadata,
-    /// The wanted state.
+    /// The desired state.
     pub spec: Spec,
 }
 
@@ -23,7 +23,7 @@ pub struct Metadata {
     pub namespace: String,
 }
 
-/// The wanted manifests and their options.
+/// The desired manifests and their options.
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Spec {
@@ -47,7 +47,7 @@ pub struct Treatment {
     pub rules: Vec<Rule>,
 }
 
-/// The environment variables that have addresses of Services.
+/// The environment variables that contain addresses of Services.
 #[derive(Debug, Deserialize)]
 pub struct Addresses {
     /// Patterns of their names.

@@ -4,10 +4,10 @@
 //! |---|---|
 //! | a workload | the ServiceAccount, ConfigMaps and Secrets that its Pods use |
 //! | a workload | the Services that its environment variables have addresses of, and the workloads behind them |
-//! | a binding of a role | the role |
-//! | an APIService, the configuration of webhooks | its Services, and the workloads behind them |
+//! | a role binding | the role |
+//! | an APIService, a webhook configuration | its Services, and the workloads behind them |
 //!
-//! Objects that the manifests lack are assumed to exist. The host itself puts definitions of kinds and Namespaces first. A workload does not wait for a
+//! Objects that the manifests lack are assumed to exist. The host itself applies CustomResourceDefinitions and Namespaces first. A workload does not wait for a
 //! PersistentVolumeClaim, because some are bound only when a Pod uses them.
 
 mod address;

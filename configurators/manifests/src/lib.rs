@@ -2,7 +2,7 @@
 //!
 //! | handler | does |
 //! |---|---|
-//! | [`root`](root::root) | asks for the ConfigMaps of an Application |
+//! | [`root`](root::root) | requests the ConfigMaps of an Application |
 //! | [`apply`](root::apply) | returns the objects in them as one set |
 //! | [`parameters`](root::parameters) | returns the objects in the parameter `manifests` as one set, for any owner |
 //!
@@ -22,7 +22,7 @@ use configurator_sdk::Handler;
 
 configurator_sdk::module! {
     handlers: [
-        Handler::new("root", root::root).description("Asks for the ConfigMaps of an Application."),
+        Handler::new("root", root::root).description("Requests the ConfigMaps of an Application."),
         Handler::new("apply", root::apply).description("Returns the objects of an Application as one set."),
         Handler::new("parameters", root::parameters).description("Returns the objects in the parameter `manifests` as one set."),
     ],

@@ -1,4 +1,4 @@
-//! Objects as a set.
+//! Builds a desired set from objects.
 
 use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;

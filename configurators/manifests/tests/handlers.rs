@@ -1,4 +1,4 @@
-//! The handlers are called like any function.
+//! Calls the handlers natively.
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "tests")]
 
 use std::fmt::Write as _;

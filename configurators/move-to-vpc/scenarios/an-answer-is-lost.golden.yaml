@@ -575,7 +575,7 @@ runs:
           subnet: new-a
     details:
       objects:
-        eni-2: asked for
+        eni-2: requested
     entry: 3
     node: InFlight/cloneENIs
     phase: InFlight
@@ -691,7 +691,7 @@ runs:
           asked: 0
     details:
       objects:
-        eni-2: asked for
+        eni-2: requested
     entry: 1
     node: InFlight/detachENIs
     phase: InFlight
@@ -713,7 +713,7 @@ runs:
           asked: 0
     details:
       objects:
-        eni-2: asked for
+        eni-2: requested
     entry: 2
     node: InFlight/detachENIs
     phase: InFlight
@@ -766,7 +766,7 @@ runs:
           asked: 0
     details:
       objects:
-        ins-1: asked for
+        ins-1: requested
     entry: 1
     node: InFlight/migrateInstances
     phase: InFlight
@@ -788,7 +788,7 @@ runs:
           asked: 0
     details:
       objects:
-        ins-1: asked for
+        ins-1: requested
     entry: 2
     node: InFlight/migrateInstances
     phase: InFlight
@@ -841,7 +841,7 @@ runs:
           asked: 0
     details:
       objects:
-        ins-1: asked for
+        ins-1: requested
     entry: 1
     node: InFlight/attachENIs
     phase: InFlight
@@ -863,7 +863,7 @@ runs:
           asked: 0
     details:
       objects:
-        ins-1: asked for
+        ins-1: requested
     entry: 2
     node: InFlight/attachENIs
     phase: InFlight
@@ -916,7 +916,7 @@ runs:
           asked: 0
     details:
       objects:
-        eip-1: asked for
+        eip-1: requested
     entry: 1
     node: InFlight/unbindEIPs
     phase: InFlight
@@ -938,7 +938,7 @@ runs:
           asked: 0
     details:
       objects:
-        eip-1: asked for
+        eip-1: requested
     entry: 2
     node: InFlight/unbindEIPs
     phase: InFlight
@@ -1034,7 +1034,7 @@ runs:
           subnet: new-a
     details:
       objects:
-        eip-1: asked for
+        eip-1: requested
     entry: 3
     node: InFlight/bindEIPs
     phase: InFlight

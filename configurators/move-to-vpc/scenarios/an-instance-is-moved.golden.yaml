@@ -632,7 +632,7 @@ runs:
           subnet: new-a
     details:
       objects:
-        eni-2: asked for
+        eni-2: requested
     entry: 3
     node: InFlight/cloneENIs
     phase: InFlight
@@ -672,7 +672,7 @@ runs:
           subnet: new-a
     details:
       objects:
-        eni-2: asked for
+        eni-2: requested
     entry: 4
     node: InFlight/cloneENIs
     phase: InFlight
@@ -833,7 +833,7 @@ runs:
           asked: 0
     details:
       objects:
-        eni-2: asked for
+        eni-2: requested
     entry: 1
     node: InFlight/detachENIs
     phase: InFlight
@@ -855,7 +855,7 @@ runs:
           asked: 0
     details:
       objects:
-        eni-2: asked for
+        eni-2: requested
     entry: 2
     node: InFlight/detachENIs
     phase: InFlight
@@ -938,7 +938,7 @@ runs:
           asked: 0
     details:
       objects:
-        ins-1: asked for
+        ins-1: requested
     entry: 1
     node: InFlight/migrateInstances
     phase: InFlight
@@ -960,7 +960,7 @@ runs:
           asked: 0
     details:
       objects:
-        ins-1: asked for
+        ins-1: requested
     entry: 2
     node: InFlight/migrateInstances
     phase: InFlight
@@ -1043,7 +1043,7 @@ runs:
           asked: 0
     details:
       objects:
-        ins-1: asked for
+        ins-1: requested
     entry: 1
     node: InFlight/attachENIs
     phase: InFlight
@@ -1065,7 +1065,7 @@ runs:
           asked: 0
     details:
       objects:
-        ins-1: asked for
+        ins-1: requested
     entry: 2
     node: InFlight/attachENIs
     phase: InFlight
@@ -1148,7 +1148,7 @@ runs:
           asked: 0
     details:
       objects:
-        eip-1: asked for
+        eip-1: requested
     entry: 1
     node: InFlight/unbindEIPs
     phase: InFlight
@@ -1170,7 +1170,7 @@ runs:
           asked: 0
     details:
       objects:
-        eip-1: asked for
+        eip-1: requested
     entry: 2
     node: InFlight/unbindEIPs
     phase: InFlight
@@ -1267,7 +1267,7 @@ runs:
           subnet: new-a
     details:
       objects:
-        eip-1: asked for
+        eip-1: requested
     entry: 3
     node: InFlight/bindEIPs
     phase: InFlight

@@ -85,7 +85,7 @@ fn planned(cloud: &Cloud<'_>) -> Result<Result<Plan, Box<Output>>, HandlerError>
         let new = pairs.get(subnet).copied().flatten();
         new.map(str::to_owned).ok_or_else(|| {
             HandlerError::fatal(format!(
-                "no subnet of {} takes the place of {subnet}",
+                "no subnet of {} matches {subnet}",
                 to.id
             ))
         })

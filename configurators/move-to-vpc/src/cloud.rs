@@ -151,7 +151,7 @@ impl<'a> Cloud<'a> {
         let answers = answers.try_into();
         answers
             .map(Consulted::Answers)
-            .map_err(|_| HandlerError::fatal("answers are missing"))
+            .map_err(|_| HandlerError::fatal("responses are missing"))
     }
 
     /// Returns the response to the request with this name, if the previous entry sent it. If the cloud is busy, returns the time to wait

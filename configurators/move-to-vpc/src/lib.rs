@@ -3,11 +3,11 @@
 //!
 //! | phase | handlers |
 //! |---|---|
-//! | Initializing | [`initialize`](initialize::initialize) notes what is to be moved |
-//! | PreFlight | checks of the [`account`], the [`instance`]s and the [`network`]s, side by side |
+//! | Initializing | [`initialize`](initialize::initialize) records what to move |
+//! | PreFlight | checks of the [`account`], the [`instance`]s and the [`network`]s, in parallel |
 //! | InFlight | [`pause`](pause::pause), [`clone_enis`](clone_enis::clone_enis), [`detach_enis`](detach_enis::detach_enis), [`migrate_instances`](migrate_instances::migrate_instances), [`attach_enis`](attach_enis::attach_enis), [`unbind_eips`](unbind_eips::unbind_eips), [`bind_eips`](bind_eips::bind_eips), one after another |
 //!
-//! Every leaf [asks](cloud::Cloud) the cloud, is entered again, and evaluates the responses. A leaf applies its changes as one
+//! Every leaf [queries](cloud::Cloud) the cloud, is entered again, and evaluates the responses. A leaf applies its changes as one
 //! [operation](operations) per object, with an idempotency key, so it can safely repeat a request at any time. Only the public address
 //! service does not support such keys, so the step that binds the addresses is marked `once`.
 
@@ -39,20 +39,20 @@ use self::reasons::kept;
 
 configurator_sdk::module! {
     handlers: [
-        Handler::new("initialize", |input| kept(input, initialize::initialize)).description("Notes what is to be moved."),
-        Handler::new("prechkSecretAppId", |input| kept(input, account::secret_app_id)).description("The access key belongs to the account."),
-        Handler::new("prechkInsStateRunning", |input| kept(input, instance::state_running)).description("All instances exist and run."),
-        Handler::new("prechkInsInSrcVpc", |input| kept(input, instance::in_src_vpc)).description("All instances are in the source network."),
-        Handler::new("prechkVpcAppId", |input| kept(input, network::vpc_app_id)).description("Both networks belong to the account."),
-        Handler::new("prechkCIDR", |input| kept(input, network::cidr)).description("The networks have matching subnets."),
-        Handler::new("prechkIPsNotOccupied", |input| kept(input, network::ips_not_occupied)).description("No address is taken in the target network."),
+        Handler::new("initialize", |input| kept(input, initialize::initialize)).description("Records the instances and subnets to move."),
+        Handler::new("prechkSecretAppId", |input| kept(input, account::secret_app_id)).description("Checks that the access key belongs to the account."),
+        Handler::new("prechkInsStateRunning", |input| kept(input, instance::state_running)).description("Checks that all instances exist and are running."),
+        Handler::new("prechkInsInSrcVpc", |input| kept(input, instance::in_src_vpc)).description("Checks that all instances are in the source network."),
+        Handler::new("prechkVpcAppId", |input| kept(input, network::vpc_app_id)).description("Checks that both networks belong to the account."),
+        Handler::new("prechkCIDR", |input| kept(input, network::cidr)).description("Checks that the networks have matching subnets."),
+        Handler::new("prechkIPsNotOccupied", |input| kept(input, network::ips_not_occupied)).description("Checks that the addresses are free in the target network."),
         Handler::new("pause", |input| kept(input, pause::pause)).description("Waits for a person to confirm."),
-        Handler::new("cloneENIs", |input| kept(input, clone_enis::clone_enis)).description("Makes the network interfaces in the target network."),
+        Handler::new("cloneENIs", |input| kept(input, clone_enis::clone_enis)).description("Creates the network interfaces in the target network."),
         Handler::new("detachENIs", |input| kept(input, detach_enis::detach_enis)).description("Detaches the old network interfaces."),
         Handler::new("migrateInstances", |input| kept(input, migrate_instances::migrate_instances)).description("Moves the instances."),
         Handler::new("attachENIs", |input| kept(input, attach_enis::attach_enis)).description("Attaches the new network interfaces."),
-        Handler::new("unbindEIPs", |input| kept(input, unbind_eips::unbind_eips)).description("Takes public addresses off the old network interfaces."),
-        Handler::new("bindEIPs", |input| kept(input, bind_eips::bind_eips)).description("Has public addresses lead to the new network interfaces."),
-        Handler::new("raiseQuota", raise_quota::raise_quota).description("Asks for more network interfaces."),
+        Handler::new("unbindEIPs", |input| kept(input, unbind_eips::unbind_eips)).description("Unbinds the public addresses from the old network interfaces."),
+        Handler::new("bindEIPs", |input| kept(input, bind_eips::bind_eips)).description("Binds the public addresses to the new network interfaces."),
+        Handler::new("raiseQuota", raise_quota::raise_quota).description("Requests a higher quota of network interfaces."),
     ],
 }

@@ -259,8 +259,8 @@ impl Stage {
 
     fn words(&self) -> String {
         match self {
-            Stage::Asked(0) => "asked for".to_owned(),
-            Stage::Asked(failures) => format!("asked for again, after {failures} failures"),
+            Stage::Asked(0) => "requested".to_owned(),
+            Stage::Asked(failures) => format!("requested again after {failures} failures"),
             Stage::Running(running) => format!("{} %", running.percent),
             Stage::Done(_) => "done".to_owned(),
         }

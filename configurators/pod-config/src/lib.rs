@@ -5,10 +5,10 @@
 //!
 //! | phase | handler | does |
 //! |---|---|---|
-//! | root | [`root`](root::root) | asks for Node, Namespace, workload, and what is stored of the Pod |
+//! | root | [`root`](root::root) | requests the Node, Namespace, workload and stored configuration |
 //! | write | [`write-config`](write::write_config) | writes entry, app-conf and index; secret; ConfigMap |
-//! | (deletion) | [`cleanup`](cleanup::cleanup) | asks what is stored under the Pod's name |
-//! | (deletion) | [`delete-config`](cleanup::delete_config) | deletes it, unless a newer Pod of the name has it |
+//! | (deletion) | [`cleanup`](cleanup::cleanup) | requests the entry under the Pod's name |
+//! | (deletion) | [`delete-config`](cleanup::delete_config) | deletes it, unless a newer Pod with the same name owns it |
 //!
 //! Every handler is idempotent: the same input yields the same requests. If the layers of a Pod have not changed, a second run writes
 //! nothing to the config store and applies an identical ConfigMap.
@@ -28,9 +28,9 @@ use configurator_sdk::Handler;
 
 configurator_sdk::module! {
     handlers: [
-        Handler::new("root", root::root).description("Asks for the Pod's Node, Namespace, workload and stored configuration."),
+        Handler::new("root", root::root).description("Requests the Pod's Node, Namespace, workload and stored configuration."),
         Handler::new("write-config", write::write_config).description("Writes the Pod's effective configuration, its secret and its ConfigMap."),
-        Handler::new("cleanup", cleanup::cleanup).description("Asks for what is stored of a Pod that is gone."),
-        Handler::new("delete-config", cleanup::delete_config).description("Deletes what is stored of a Pod that is gone."),
+        Handler::new("cleanup", cleanup::cleanup).description("Requests the stored configuration of a deleted Pod."),
+        Handler::new("delete-config", cleanup::delete_config).description("Deletes the stored configuration of a deleted Pod."),
     ],
 }

@@ -84,7 +84,7 @@ impl Store {
                     ConfigAppConfVerb::Delete => {
                         assert!(
                             self.app_conf.remove(&request.key).is_some(),
-                            "{} was not there",
+                            "{} did not exist",
                             request.key
                         );
                     }
@@ -184,7 +184,7 @@ proptest! {
 
             let writes = store.writes;
             version.run(&mut store);
-            prop_assert_eq!(store.writes, writes, "a second run wrote");
+            prop_assert_eq!(store.writes, writes, "a second run must not write");
         }
     }
 

@@ -12,7 +12,7 @@ pub fn check_version(input: &Input) -> Result<Output, HandlerError> {
     let Cluster { spec, status, .. } = Cluster::of(input)?;
     let has = status.version.unwrap_or_default();
     let no_version = |text: &str| {
-        HandlerError::fatal(format!("{text:?} is no version, as 2.1.0")).code("DOWNGRADE")
+        HandlerError::fatal(format!("{text:?} is not a valid version; use a form such as 2.1.0")).code("DOWNGRADE")
     };
     let wanted = parts(&spec.version).ok_or_else(|| no_version(&spec.version))?;
     let known = parts(&has).ok_or_else(|| no_version(&has))?;

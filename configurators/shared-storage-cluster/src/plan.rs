@@ -79,7 +79,7 @@ pub fn plan(input: &Input) -> Result<Output, HandlerError> {
     } = Plan::whole(&cluster);
     let is_about = |field: &str| parameters.changes.iter().any(|change| change == field);
     let status = cluster.status;
-    let never = || HandlerError::fatal("the status does not say what the cluster is");
+    let never = || HandlerError::fatal("the status does not describe the cluster; create the cluster first");
     let class_info = status.class_info.ok_or_else(never)?;
     let plan = Plan {
         class_name: if is_about("classInfo") {

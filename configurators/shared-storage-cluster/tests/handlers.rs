@@ -85,7 +85,7 @@ fn a_plan_is_about_what_its_flow_changes() {
 #[test]
 fn what_was_never_made_cannot_be_changed() {
     let error = plan::plan(&input(json!({}), &["classInfo"]).build()).unwrap_err();
-    expect!["the status does not say what the cluster is"].assert_eq(&error.message);
+    expect!["the status does not describe the cluster; create the cluster first"].assert_eq(&error.message);
 }
 
 #[test]

@@ -13,15 +13,15 @@ func init() {
 	configurator.Register(
 		configurator.Handler{
 			Name: "root", Run: root, Accepts: configurator.AcceptsBatch,
-			Description: "Asks for the Namespaces and stored configuration of Deployments.",
+			Description: "Requests the Namespaces and stored configuration of Deployments.",
 		},
 		configurator.Handler{
 			Name: "write", Run: write, Accepts: configurator.AcceptsBatch,
-			Description: "Writes the configuration of Deployments that has changed.",
+			Description: "Writes the changed configuration of Deployments.",
 		},
 		configurator.Handler{
 			Name: "cleanup", Run: cleanup, Accepts: configurator.AcceptsBatch,
-			Description: "Deletes the configuration of Deployments that are gone.",
+			Description: "Deletes the configuration of deleted Deployments.",
 		},
 	)
 }

@@ -6,7 +6,7 @@
 //!
 //! | phase | handler | does, for a whole batch |
 //! |---|---|---|
-//! | root | [`root`](root::root) | asks for each Namespace once, and for the entry of each Deployment |
+//! | root | [`root`](root::root) | requests each Namespace once, and the entry of each Deployment |
 //! | write | [`write`](write::write) | writes the entries that have changed |
 //! | (deletion) | [`cleanup`](cleanup::cleanup) | deletes the entries |
 //!
@@ -24,8 +24,8 @@ use configurator_sdk::{Accepts, Handler};
 
 configurator_sdk::module! {
     handlers: [
-        Handler::new("root", root::root).accepts(Accepts::Batch).description("Asks for the Namespaces and stored configuration of Deployments."),
-        Handler::new("write", write::write).accepts(Accepts::Batch).description("Writes the configuration of Deployments that has changed."),
-        Handler::new("cleanup", cleanup::cleanup).accepts(Accepts::Batch).description("Deletes the configuration of Deployments that are gone."),
+        Handler::new("root", root::root).accepts(Accepts::Batch).description("Requests the Namespaces and stored configuration of Deployments."),
+        Handler::new("write", write::write).accepts(Accepts::Batch).description("Writes the changed configuration of Deployments."),
+        Handler::new("cleanup", cleanup::cleanup).accepts(Accepts::Batch).description("Deletes the configuration of deleted Deployments."),
     ],
 }

@@ -18,7 +18,7 @@ const HASH_LABEL: &str = "pod-template-hash";
 const REVISION: &str = "deployment.kubernetes.io/revision";
 /// The `replicas` of the Deployment when it last scaled a ReplicaSet.
 const DESIRED_REPLICAS: &str = "deployment.kubernetes.io/desired-replicas";
-/// The same, with the surge.
+/// The value of [`DESIRED_REPLICAS`] plus the surge.
 const MAX_REPLICAS: &str = "deployment.kubernetes.io/max-replicas";
 
 type Deployment = Object<Spec, Status>;

@@ -35,7 +35,7 @@ pub fn list_where(resource: Resource, namespace: &str, field: &str, value: &str)
     )
 }
 
-/// Returns an output that requests the reads, or `None` once the host has answered them.
+/// Returns an output that requests the reads, or `None` once their results have arrived.
 pub fn read(input: &Input, reads: impl IntoIterator<Item = Request>) -> Option<Output> {
     input
         .last

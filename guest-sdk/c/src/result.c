@@ -14,7 +14,7 @@ const char *cfgr_response_header(const cfgr_http_response *response, const char 
 
 const cfgr_error *cfgr_response_json(const cfgr_http_response *response, cfgr_json *json) {
     *json = cfgr_parse_bytes(response->body, response->body_size);
-    return cfgr_is_absent(*json) ? cfgr_fatal("the body of the answer is no JSON") : NULL;
+    return cfgr_is_absent(*json) ? cfgr_fatal("the response body is not valid JSON") : NULL;
 }
 
 const cfgr_error *cfgr_result_succeeded(const cfgr_result *result) {
@@ -62,7 +62,7 @@ const cfgr_error *cfgr_result_response(const cfgr_result *result, const cfgr_htt
     *response = NULL;
     CFGR_TRY(cfgr_result_succeeded(result));
     if (result->response == NULL) {
-        return cfgr_fatal(cfgr_concat("the result `", result->request_name, "` is none of an HTTP request"));
+        return cfgr_fatal(cfgr_concat("the result `", result->request_name, "` is not the result of an HTTP request"));
     }
     *response = result->response;
     return NULL;

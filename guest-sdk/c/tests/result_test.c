@@ -50,9 +50,9 @@ static void an_endpoint_answers(void) {
     CFGR_EXPECT(cfgr_response_header(&with_header, "content") == NULL && cfgr_response_header(&with_header, "content-type-x") == NULL);
     const cfgr_error *error = cfgr_response_json(&with_header, &body);
     CFGR_EXPECT(error->fatal && cfgr_is_absent(body));
-    CFGR_EXPECT_TEXT(error->message, "the body of the answer is no JSON");
+    CFGR_EXPECT_TEXT(error->message, "the response body is not valid JSON");
     result = cfgr_test_answered("pods", CFGR_SINK_KUBERNETES, CFGR_ARRAY());
-    CFGR_EXPECT_TEXT(cfgr_result_response(&result, &response)->message, "the result `pods` is none of an HTTP request");
+    CFGR_EXPECT_TEXT(cfgr_result_response(&result, &response)->message, "the result `pods` is not the result of an HTTP request");
 }
 
 void test_results(void) {

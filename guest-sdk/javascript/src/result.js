@@ -22,7 +22,7 @@ export class HttpResponse {
     try {
       return JSON.parse(new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(this.body));
     } catch {
-      throw new HandlerError('the body of the answer is no JSON', { fatal: true });
+      throw new HandlerError('the response body is not valid JSON', { fatal: true });
     }
   }
 }
@@ -117,7 +117,7 @@ export class Result {
     this.succeeded();
     const { httpResponse } = this.#result;
     if (!httpResponse) {
-      throw new HandlerError(`the result \`${this.name}\` is none of an HTTP request`, { fatal: true });
+      throw new HandlerError(`the result \`${this.name}\` is not the result of an HTTP request`, { fatal: true });
     }
     return new HttpResponse(httpResponse);
   }

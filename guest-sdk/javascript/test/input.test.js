@@ -173,5 +173,5 @@ test('an HTTP answer has status, headers and body', () => {
   const cookies = [['set-cookie', 'a=1'], ['set-cookie', 'b=2']];
   assert.deepEqual(Result.responded('hook', 200, '', new Headers(cookies)).response.headers, cookies);
   assert.throws(() => Result.responded('hook', 200, new Uint8Array([255])).response.json(), { fatal: true });
-  assert.throws(() => Result.answered('node').response, isFatal('the result `node` is none of an HTTP request'));
+  assert.throws(() => Result.answered('node').response, isFatal('the result `node` is not the result of an HTTP request'));
 });

@@ -32,7 +32,7 @@ class HttpResponse:
         try:
             return document.value(self.body.decode())
         except ValueError as error:
-            raise HandlerError("the body of the answer is no JSON", fatal=True) from error
+            raise HandlerError("the response body is not valid JSON", fatal=True) from error
 
 
 class Result:
@@ -117,7 +117,7 @@ class Result:
         """Returns the HTTP response. Raises like `succeeded`, or with a fatal error if this was not an HTTP request."""
         response = self.succeeded()._result.http_response
         if response is None:
-            raise HandlerError(f"the result `{self.name}` is none of an HTTP request", fatal=True)
+            raise HandlerError(f"the result `{self.name}` is not the result of an HTTP request", fatal=True)
         return HttpResponse(response)
 
     @classmethod

@@ -214,5 +214,5 @@ class TestResult(unittest.TestCase):
         check(
             self,
             lambda: Result.answered("node").response,
-            "the result `node` is none of an HTTP request",
+            "the result `node` is not the result of an HTTP request",
         )

@@ -80,8 +80,8 @@ impl HttpResponse {
         let text = std::str::from_utf8(&self.body).ok();
         let document = text.filter(|text| serde_json::from_str::<&RawValue>(text).is_ok());
         let document =
-            document.ok_or_else(|| HandlerError::fatal("the body of the answer is no JSON"))?;
-        json::read(document, "the body of the answer")
+            document.ok_or_else(|| HandlerError::fatal("the response body is not valid JSON"))?;
+        json::read(document, "the response body")
     }
 }
 
@@ -120,9 +120,9 @@ mod tests {
         ] {
             let error = read::<Value>(body).unwrap_err();
             assert!(error.fatal);
-            expect!["the body of the answer is no JSON"].assert_eq(&error.message);
+            expect!["the response body is not valid JSON"].assert_eq(&error.message);
         }
-        expect!["cannot read the body of the answer as u8: invalid type: map, expected u8 at line 1 column 0"]
+        expect!["cannot read the response body as u8: invalid type: map, expected u8 at line 1 column 0"]
             .assert_eq(&read::<u8>(b"{}").unwrap_err().message);
     }
 }

@@ -396,7 +396,7 @@ mod tests {
     #[test]
     fn what_is_not_said_is_left_to_the_host() {
         let Operation::Kubernetes(request) = POD.create("p", "{}").into() else {
-            panic!("another sink")
+            panic!("expected a Kubernetes request")
         };
         assert_eq!(
             (request.precheck_exist, request.force, request.cached),

@@ -55,16 +55,16 @@
 //! use serde_json::Value;
 //! use std::time::Duration;
 //!
-//! /// Is done when the Pod runs.
+//! /// Completes when the Pod is running.
 //! fn await_pod(input: &Input) -> Result<Output, HandlerError> {
-//!     let ask = Request::new("pod", POD.get(("shop", "web")));
-//!     let Some(answer) = input.answer("pod") else {
-//!         return Ok(Output::new().request(ask).again());
+//!     let get = Request::new("pod", POD.get(("shop", "web")));
+//!     let Some(result) = input.answer("pod") else {
+//!         return Ok(Output::new().request(get).again());
 //!     };
-//!     let pod: Value = answer.object()?;
+//!     let pod: Value = result.object()?;
 //!     match pod["status"]["phase"].as_str() {
 //!         Some("Running") => Ok(Output::new()),
-//!         _ => Ok(Output::new().request(ask).again_after(Duration::from_secs(5))),
+//!         _ => Ok(Output::new().request(get).again_after(Duration::from_secs(5))),
 //!     }
 //! }
 //! # let output = await_pod(&Input::builder().build()).unwrap();

@@ -68,7 +68,7 @@ impl RequestResult {
         self.succeeded()?;
         self.http_response.as_ref().ok_or_else(|| {
             HandlerError::fatal(format!(
-                "the result `{}` is none of an HTTP request",
+                "the result `{}` is not the result of an HTTP request",
                 self.request_name
             ))
         })

@@ -66,7 +66,7 @@ impl Body for ApiBody {
 impl std::fmt::Debug for ApiBody {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str(match &self.0 {
-            Content::Whole(_) => "ApiBody(whole)",
+            Content::Whole(_) => "ApiBody(full)",
             Content::Stream(_) => "ApiBody(stream)",
         })
     }

@@ -53,7 +53,7 @@ pub(crate) fn parse(
             Status::bad_request(format!("the body of the request cannot be read: {why}"))
         })?,
         other => {
-            tracing::debug!("a body of type {other} is refused");
+            tracing::debug!("refused a body of type {other}");
             return Err(Status::unsupported_media_type(
                 "the body of the request was in an unknown format - accepted media types include: application/json, application/yaml, \
                  application/vnd.kubernetes.protobuf",

@@ -103,8 +103,8 @@ impl EventLimit {
     /// Removes and returns the oldest events that exceed the limit.
     pub(crate) fn excess(&self) -> Vec<(String, String)> {
         let mut names = self.names.lock().unwrap_or_else(PoisonError::into_inner);
-        let excess = names.len().saturating_sub(self.limit);
-        names.drain(..excess).collect()
+        let count = names.len().saturating_sub(self.limit);
+        names.drain(..count).collect()
     }
 }
 

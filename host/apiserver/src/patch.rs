@@ -146,7 +146,7 @@ fn merged(call: &Call, live: &Live, kind: Kind, patch: &Value) -> Result<Value> 
                 "error decoding patch: json: cannot unmarshal object into Go value of type []handlers.jsonPatchOp",
             );
         }
-        tracing::debug!("a JSON patch is refused: {error}");
+        tracing::debug!("refused a JSON patch: {error}");
         let mut status = Status::new(
             StatusCode::UNPROCESSABLE_ENTITY,
             "Invalid",

@@ -453,7 +453,7 @@ pub(crate) fn neighbors(
         &path,
         &Selector::parse("", "", &resource)?,
     )?;
-    let neighbors = items.iter().map(|item| {
+    let objects = items.iter().map(|item| {
         let value = object::parse_stored(item)?;
         let target = Target {
             resource: resource.clone(),
@@ -461,5 +461,5 @@ pub(crate) fn neighbors(
         };
         Ok((target, value))
     });
-    neighbors.collect()
+    objects.collect()
 }

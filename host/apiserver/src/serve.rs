@@ -216,7 +216,7 @@ impl<A: Servable> TlsServer<A> {
                 }
                 // The process has most likely run out of file descriptors. Wait for other connections to close.
                 Err(error) => {
-                    tracing::warn!("a connection could not be taken: {error}");
+                    tracing::warn!("cannot accept a connection: {error}");
                     tokio::time::sleep(Duration::from_millis(100)).await;
                 }
             }
@@ -285,9 +285,9 @@ fn answer<A: Servable>(
         return future::ok(refusal.map(|body| body.map_err(io::Error::other).boxed_unsync()))
             .boxed();
     };
-    let answer = api.call(request).map_err(io::Error::other);
-    answer
-        .map_ok(|answer| answer.map(|body| body.map_err(io::Error::other).boxed_unsync()))
+    let response = api.call(request).map_err(io::Error::other);
+    response
+        .map_ok(|response| response.map(|body| body.map_err(io::Error::other).boxed_unsync()))
         .boxed()
 }
 

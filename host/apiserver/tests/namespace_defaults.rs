@@ -25,7 +25,7 @@ async fn until(api: &Api, path: &str, holds: impl Fn(&Answer) -> bool) -> Value 
         }
         tokio::task::yield_now().await;
     }
-    panic!("{path} does not change")
+    panic!("timed out waiting for {path} to change")
 }
 
 /// Waits for an object.

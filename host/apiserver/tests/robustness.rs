@@ -88,14 +88,14 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(500))]
 
     #[test]
-    fn any_request_is_answered(requests in prop::collection::vec((0usize..8, path(), document()), 1..12)) {
+    fn every_request_gets_a_response(requests in prop::collection::vec((0usize..8, path(), document()), 1..12)) {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
         runtime.block_on(async {
             let api = Api::new().await;
             for (verb, path, document) in requests {
                 let body = document.to_string();
                 let json = [("content-type", "application/json")];
-                let answer = match verb {
+                let response = match verb {
                     0 => api.get(&path).await,
                     1 | 2 => api.post(&path, document.clone()).await,
                     3 => api.put(&path, document.clone()).await,
@@ -105,8 +105,8 @@ proptest! {
                     _ => api.request("DELETE", &path, &json, body.clone()).await,
                 };
                 // As on a Kubernetes server, some rejections have code 500 and no reason. An internal failure has a reason.
-                let refused = answer.code < 500 || answer.code == 500 && answer.body.get("reason").is_none();
-                assert!(refused, "{verb} {path} {body}: {} {}", answer.code, answer.body);
+                let is_acceptable = response.code < 500 || response.code == 500 && response.body.get("reason").is_none();
+                assert!(is_acceptable, "{verb} {path} {body}: {} {}", response.code, response.body);
             }
         });
     }

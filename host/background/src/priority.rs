@@ -9,14 +9,14 @@ use rustix::process::nice;
 /// A smaller share delays other threads less. On Linux, a thread that has exceeded its share does not preempt another thread when it wakes.
 /// It waits until the other thread has caught up.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Part {
+pub enum CpuShare {
     /// About a quarter, for work with a deadline.
     Quarter,
     /// About a tenth, for work that must only make progress. At the lowest priority it would get a sixtieth.
     Tenth,
 }
 
-impl Part {
+impl CpuShare {
     const fn niceness(self) -> i32 {
         match self {
             Self::Quarter => 5,
@@ -29,10 +29,10 @@ impl Part {
 ///
 /// On Linux 6.12 and later, this also lengthens the scheduler slice, so that a waking thread with a shorter slice preempts this thread.
 /// Otherwise the waking thread may wait for the next scheduler tick, about 4 ms.
-pub fn lower_priority(part: Part) {
+pub fn lower_priority(share: CpuShare) {
     const SLICE: Duration = Duration::from_millis(50);
     // On Linux this affects the calling thread only.
-    if let Ok(niceness) = nice(part.niceness()) {
+    if let Ok(niceness) = nice(share.niceness()) {
         #[cfg(target_os = "linux")]
         linux::set_policy(linux::Policy::Normal, niceness, SLICE);
     }
@@ -45,7 +45,7 @@ pub fn run_when_idle() {
     #[cfg(target_os = "linux")]
     linux::set_policy(linux::Policy::Idle, 0, Duration::ZERO);
     #[cfg(not(target_os = "linux"))]
-    give_way(Part::Tenth);
+    lower_priority(CpuShare::Tenth);
 }
 
 #[cfg(target_os = "linux")]
@@ -100,7 +100,7 @@ mod tests {
     fn a_thread_that_gives_way_has_a_lower_priority_and_others_do_not() {
         let before = getpriority_process(None).unwrap();
         let given = std::thread::spawn(|| {
-            lower_priority(Part::Quarter);
+            lower_priority(CpuShare::Quarter);
             getpriority_process(None).unwrap()
         });
         assert!(given.join().unwrap() > before);

@@ -14,18 +14,18 @@ const WORK: Duration = Duration::from_millis(1);
 
 thread_local! {
     /// The time at which this thread's job started or last paused.
-    static RESTED: Cell<Option<Instant>> = const { Cell::new(None) };
+    static LAST_PAUSE: Cell<Option<Instant>> = const { Cell::new(None) };
 }
 
 /// Records that a job starts on this thread.
 pub(crate) fn begin() {
-    RESTED.set(Some(Instant::now()));
+    LAST_PAUSE.set(Some(Instant::now()));
 }
 
 /// Pauses a [background](crate::work::Background) job if it has worked for 1 ms. Does nothing on other threads. Jobs call this between steps
 /// that each take less than 1 ms.
 pub fn pause_if_due() {
-    let is_due = RESTED.get().is_some_and(|rested| rested.elapsed() >= WORK);
+    let is_due = LAST_PAUSE.get().is_some_and(|rested| rested.elapsed() >= WORK);
     if is_due {
         thread::sleep(REST);
         begin();
@@ -40,14 +40,14 @@ mod tests {
     fn a_job_rests_after_each_millisecond() {
         // Other threads do not pause.
         pause_if_due();
-        assert!(RESTED.get().is_none());
+        assert!(LAST_PAUSE.get().is_none());
         let job = thread::spawn(|| {
             begin();
-            let began = RESTED.get();
-            while RESTED.get() == began {
+            let began = LAST_PAUSE.get();
+            while LAST_PAUSE.get() == began {
                 pause_if_due();
             }
-            RESTED
+            LAST_PAUSE
                 .get()
                 .zip(began)
                 .map(|(rested, began)| rested - began)

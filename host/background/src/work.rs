@@ -9,7 +9,7 @@ use tokio::sync::oneshot;
 
 use crate::fair_queue::FairQueue;
 use crate::owners::Owner;
-use crate::priority::{Part, lower_priority};
+use crate::priority::{CpuShare, lower_priority};
 use crate::rest;
 
 /// Size in bytes from which a document is processed in the background. Parsing such a document takes several times as long as handing it to
@@ -41,7 +41,7 @@ impl Threads {
         let pool = ThreadPoolBuilder::new()
             .num_threads(usize::try_from(self.count).unwrap_or(1))
             .thread_name(|_| "background".to_owned())
-            .start_handler(|_| lower_priority(Part::Tenth))
+            .start_handler(|_| lower_priority(CpuShare::Tenth))
             // The job's caller receives an error. Without a handler, a panic would abort the process.
             .panic_handler(|_| {})
             .build()?;

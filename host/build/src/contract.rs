@@ -21,7 +21,7 @@ pub(crate) const WORLD: &str = "configurator";
 
 /// Creates a folder and writes the files to it.
 pub(crate) fn write(folder: &Path) -> Result<(), BuildError> {
-    fs::create_dir_all(folder).map_err(BuildError::file("make", folder))?;
+    fs::create_dir_all(folder).map_err(BuildError::file("create", folder))?;
     for (name, text) in FILES {
         let path = folder.join(name);
         fs::write(&path, text).map_err(BuildError::file("write", &path))?;

@@ -116,7 +116,7 @@ fn sdk_version(
     sdk::of_packages(packages.map(|package| package.join("package.json")))
 }
 
-/// Returns the `node_modules` folder that has the packages: the module's own, that of an enclosing workspace, or the given one.
+/// Returns the `node_modules` folder that has the packages: the module's own, that of an enclosing workspace, or the fallback.
 fn node_modules(folder: &Path, given: Option<&Path>) -> Result<PathBuf, BuildError> {
     let own = folder.ancestors().map(|folder| folder.join("node_modules"));
     let mut missing = PACKAGES[0];
@@ -141,7 +141,7 @@ fn node_modules(folder: &Path, given: Option<&Path>) -> Result<PathBuf, BuildErr
 /// Writes the script into `node_modules`, because Node.js resolves imports relative to the script's location.
 fn write_script(modules: &Path) -> Result<PathBuf, BuildError> {
     let folder = modules.join(".cache/configurator");
-    fs::create_dir_all(&folder).map_err(BuildError::file("make", &folder))?;
+    fs::create_dir_all(&folder).map_err(BuildError::file("create", &folder))?;
     let path = folder.join("componentize.mjs");
     if !fs::read(&path).is_ok_and(|old| old == SCRIPT.as_bytes()) {
         fs::write(&path, SCRIPT).map_err(BuildError::file("write", &path))?;

@@ -106,7 +106,7 @@ impl Build {
             .map_err(BuildError::file("find", &self.folder))?;
         let language = self.language.map_or_else(|| Language::of(&folder), Ok)?;
         let work = self.cache.join(work_name(&folder));
-        fs::create_dir_all(&work).map_err(BuildError::file("make", &work))?;
+        fs::create_dir_all(&work).map_err(BuildError::file("create", &work))?;
         let _turn = turn(&work, progress)?;
         let mut workshop = Workshop {
             folder: &folder,
@@ -189,7 +189,7 @@ impl Workshop<'_> {
     pub(crate) fn write(&self, name: &str, content: &[u8]) -> Result<PathBuf, BuildError> {
         let path = self.work.join(name);
         if let Some(parent) = path.parent() {
-            fs::create_dir_all(parent).map_err(BuildError::file("make", parent))?;
+            fs::create_dir_all(parent).map_err(BuildError::file("create", parent))?;
         }
         if !fs::read(&path).is_ok_and(|old| old == content) {
             fs::write(&path, content).map_err(BuildError::file("write", &path))?;
@@ -206,7 +206,7 @@ impl Workshop<'_> {
 /// Locks the work folder. Builds of the same source folder share it, so they must run one at a time.
 fn turn(work: &Path, progress: &mut dyn FnMut(Progress<'_>)) -> Result<File, BuildError> {
     let path = work.join(".lock");
-    let lock = File::create(&path).map_err(BuildError::file("make", &path))?;
+    let lock = File::create(&path).map_err(BuildError::file("create", &path))?;
     if lock.try_lock().is_err() {
         progress(Progress::Step(
             "waiting for another build of this folder to finish",

@@ -79,7 +79,7 @@ pub(crate) fn preinitialise(core: &[u8], asked: &str) -> Result<(Option<Vec<u8>>
             let module = segments::merge(&module.map_err(text)?)?;
             Ok((Some(module), output))
         }
-        Poll::Pending => Err("reading memory does not wait".to_owned()),
+        Poll::Pending => Err("the memory snapshot unexpectedly did not complete immediately".to_owned()),
     }
 }
 
@@ -227,7 +227,7 @@ struct Started {
 
 #[allow(
     clippy::panic,
-    reason = "names and types are those that the instrumentation has given the module"
+    reason = "the instrumentation guarantees these names and types"
 )]
 impl InstanceState for Started {
     async fn global_get(&mut self, name: &str, _: wasmtime_wizer::ValType) -> SnapshotVal {

@@ -104,7 +104,7 @@ impl Scaffold {
         for (name, content) in files {
             let path = self.folder.join(name);
             if let Some(parent) = path.parent() {
-                fs::create_dir_all(parent).map_err(BuildError::file("make", parent))?;
+                fs::create_dir_all(parent).map_err(BuildError::file("create", parent))?;
             }
             fs::write(&path, content).map_err(BuildError::file("write", &path))?;
         }

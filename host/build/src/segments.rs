@@ -122,7 +122,7 @@ mod tests {
             for data in section {
                 let data = data.unwrap();
                 let DataKind::Active { offset_expr, .. } = data.kind else {
-                    panic!("a segment that is not for the start")
+                    panic!("unexpected passive segment")
                 };
                 let start = place(&offset_expr).unwrap();
                 let text = String::from_utf8_lossy(data.data);

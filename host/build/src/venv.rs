@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 /// A description of where [`of`] searches, for error messages.
 pub(crate) const PLACE: &str = "the `.venv` of the module's folder or a parent folder";
 
-/// Returns the environments to search: those in the folder and its ancestors, then the given one.
+/// Returns the environments to search: those in the folder and its ancestors, then the fallback.
 pub(crate) fn of(folder: &Path, given: Option<&Path>) -> Vec<PathBuf> {
     let own = folder.ancestors().map(|folder| folder.join(".venv"));
     own.filter(|venv| venv.is_dir())

@@ -230,7 +230,7 @@ async fn apply_crd(client: &Client, object: Value) -> anyhow::Result<()> {
     }
 }
 
-/// Returns whether the live document contains every wanted value. Additional fields are allowed.
+/// Returns whether the live document contains every desired value. Additional fields are allowed.
 fn holds(live: &Value, wanted: &Value) -> bool {
     match (live, wanted) {
         (Value::Object(live), Value::Object(wanted)) => wanted.iter().all(|(name, wanted)| {

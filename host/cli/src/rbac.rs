@@ -97,7 +97,7 @@ async fn rights(args: &RbacArgs) -> anyhow::Result<AllRights> {
         let watched = watched(&client, &configurator.watch)
             .await
             .with_context(|| named.clone())?;
-        all.host.configurator(&configurator, &watched);
+        all.host.grant_configurator(&configurator, &watched);
         all.host.modules(&read.spec);
         let rights = match &configurator.service_account {
             Some(account) => all.accounts.entry(account.clone()).or_default(),
@@ -105,7 +105,7 @@ async fn rights(args: &RbacArgs) -> anyhow::Result<AllRights> {
         };
         rights.modules(&read.spec);
         rights.parameters(&read.spec.parameters_from);
-        rights.watch(&configurator, &watched, !args.no_statuses);
+        rights.grant_watch(&configurator, &watched, !args.no_statuses);
         for (index, rule) in configurator.capabilities.kubernetes.iter().enumerate() {
             let path = format!("spec.capabilities.kubernetes[{index}]");
             rights::without_wildcards(&path, rule).with_context(|| named.clone())?;

@@ -1,4 +1,4 @@
-//! Decides whether an operation may be sent, and which parts of its answer the handler may see.
+//! Decides whether an operation may be sent, and which parts of its response the handler may see.
 //!
 //! [`authorize`] converts a handler's request into the operation to send, checks it against the rules, and returns an
 //! [`AuthorizedOperation`]. Sinks execute only this type, and only this module can create it.
@@ -40,10 +40,10 @@ pub struct AuthorizedOperation {
     readable: Readable,
 }
 
-/// The parts of an answer that the `get` rules let a handler see.
+/// The parts of a response that the `get` rules let a handler see.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Readable {
-    /// The whole answer, including the result of a verb that is itself a read.
+    /// The whole response, including the result of a verb that is itself a read.
     All,
     /// Only the identity and the version.
     Identity,
@@ -237,7 +237,7 @@ impl AuthorizedOperation {
         self.operation.is_mutating()
     }
 
-    /// Checks that a ceiling still allows the operation and the visible parts of its answer. The ceiling may have been lowered since the
+    /// Checks that a ceiling still allows the operation and the visible parts of its response. The ceiling may have been lowered since the
     /// authorization.
     ///
     /// # Errors

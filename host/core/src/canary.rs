@@ -235,7 +235,7 @@ mod tests {
             decided_with(3, 0, 60, Some((3, 0))),
             CanaryDecision::Promote
         );
-        // A faulty canary is not promoted because it has few objects.
+        // Having few objects does not get a faulty canary promoted.
         assert_eq!(decided_with(1, 1, 59, Some((1, 0))), CanaryDecision::Wait);
         assert_eq!(
             decided_with(1, 1, 60, Some((1, 0))),
@@ -304,7 +304,7 @@ mod tests {
             FaultKind::ApiServerUnavailable,
         ] {
             runs.record(&failed(failure(kind)), &[]);
-            // Nor after the last attempt.
+            // The failure does not count after the last attempt either.
             runs.record(&failed(exhausted(failure(kind), 5)), &[]);
         }
         for kind in [

@@ -490,7 +490,7 @@ fn any(patterns: &[String], text: &str) -> bool {
     patterns.iter().any(|pattern| glob::matches(pattern, text))
 }
 
-/// Matches like [`any`], except that an empty pattern does not match empty text. Only `*` does.
+/// Matches like [`matches_any`], except that an empty pattern does not match empty text. Only `*` does.
 fn any_named(patterns: &[String], text: &str) -> bool {
     let mut patterns = patterns.iter().filter(|pattern| !pattern.is_empty());
     patterns.any(|pattern| glob::matches(pattern, text))

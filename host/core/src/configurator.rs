@@ -43,7 +43,7 @@ pub struct Configurator {
     pub batch: Option<BatchOptions>,
     /// The parameters that every call receives.
     pub parameters: Document,
-    /// The secret parameters, in the format of secret store answers.
+    /// The secret parameters, in the format of secret store responses.
     pub secrets: Vec<Document>,
     /// The chain of phases, starting with the root phase. Empty if and only if the Configurator has a machine.
     pub phases: Vec<Phase>,

@@ -34,7 +34,7 @@ pub enum FaultKind {
     HttpUnavailable,
     /// The server behind an extension cannot be reached.
     ExtensionUnavailable,
-    /// A `once` request was sent and its answer was lost.
+    /// A `once` request was sent and its response was lost.
     OutcomeUnknown,
     /// Not sent, because an earlier request or a dependency failed.
     NotSent,

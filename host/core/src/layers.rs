@@ -7,7 +7,7 @@
 //! |---|---|
 //! | `basic/{key}` | the value |
 //! | `resources/{type}/[{namespace}/][{workloadKind}/]{name}` | `{"uid"?, "value"?}`; without a value the entry only carries app-conf |
-//! | `appconf/{namespace}/{pod}/{key}` | the value; goes with the pod's entry |
+//! | `appconf/{namespace}/{pod}/{key}` | the value; deleted with the pod's entry |
 //! | `two/{second}` | `{}`, while there is a leaf |
 //! | `two/{second}/{third}` | the value |
 
@@ -77,9 +77,9 @@ pub fn key_of(operation: &ConfigOperation, default_namespace: &str) -> Result<St
             join(
                 "appconf",
                 &[
-                    need("app-conf", "namespace", namespace)?,
-                    need("app-conf", "pod-name", &app_conf.pod_name)?,
-                    need("app-conf", "key", &app_conf.key)?,
+                    need("pod app-conf", "namespace", namespace)?,
+                    need("pod app-conf", "pod-name", &app_conf.pod_name)?,
+                    need("pod app-conf", "key", &app_conf.key)?,
                 ],
             )
         }
@@ -234,7 +234,7 @@ impl Write {
     }
 }
 
-/// The answers and writes that result from a list of operations.
+/// The responses and writes that result from a list of operations.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ConfigPlan {
     /// One document for each operation, in order: `{"key", "uid"?, "value"?}`; a `delete` has the key alone.
@@ -290,9 +290,9 @@ pub fn reads(operations: &[ConfigOperation], default_namespace: &str) -> Result<
     Ok(reads.into_iter().collect())
 }
 
-/// Computes the answers and writes of the operations from the values stored under their [`reads`].
+/// Computes the responses and writes of the operations from the values stored under their [`reads`].
 ///
-/// Later operations see what earlier ones wrote. A value that is already there is not written again.
+/// Later operations see what earlier ones wrote. An unchanged value is not written again.
 ///
 /// # Errors
 /// Fails with [`FaultKind::ResourceNotFound`] if a `get` finds nothing, and with [`FaultKind::ResourceGeneric`] if an operation is
@@ -372,7 +372,7 @@ fn generic(message: String) -> Fault {
 
 #[expect(
     clippy::needless_pass_by_value,
-    reason = "the shape that map_err wants"
+    reason = "`map_err` passes the error by value"
 )]
 fn invalid(error: KeyError) -> Fault {
     generic(error.to_string())

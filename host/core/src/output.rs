@@ -463,7 +463,7 @@ pub(crate) fn invalid_request(InvalidRequest { name, why }: InvalidRequest) -> F
 
 #[expect(
     clippy::needless_pass_by_value,
-    reason = "the shape that map_err wants"
+    reason = "`map_err` passes the error by value"
 )]
 pub(crate) fn invalid(message: String) -> Fault {
     Fault::new(
@@ -472,7 +472,7 @@ pub(crate) fn invalid(message: String) -> Fault {
     )
 }
 
-#[expect(clippy::needless_pass_by_value, reason = "the same shape as `invalid`")]
+#[expect(clippy::needless_pass_by_value, reason = "the signature matches `invalid`")]
 pub(crate) fn unsupported(message: String) -> Fault {
     Fault::new(
         FaultKind::UnsupportedResourceOperation,

@@ -183,7 +183,7 @@ impl Parking {
     /// delay.
     pub fn observe_failure(&mut self, server: &Server, refusal: Refusal, now: Timestamp) -> bool {
         if server.has_probe() && refusal.status.is_none() {
-            // The probe decides.
+            // Without a response, only the probe can show whether the server is unavailable.
             self.suspect(server.sink, now);
             return false;
         }
@@ -243,7 +243,7 @@ impl Parking {
             .min()
     }
 
-    /// Returns the servers to probe now. The caller must report each result to [`probed`](Self::probed).
+    /// Returns the servers to probe now. The caller must report each result to [`record_probe`](Self::record_probe).
     #[must_use]
     pub fn due(&mut self, now: Timestamp) -> Vec<Server> {
         let due = self

@@ -96,8 +96,8 @@ impl Projection {
             return;
         };
         for (name, value) in std::mem::take(fields) {
-            if let Some(Ok(kept)) = self.field(&name).map(|kept| kept.deserialize(value)) {
-                fields.insert(name, kept);
+            if let Some(Ok(projected)) = self.field(&name).map(|kept| kept.deserialize(value)) {
+                fields.insert(name, projected);
             }
         }
     }
@@ -202,7 +202,7 @@ impl<'p> Kept<'p> {
         self.0
             .iter()
             .filter_map(|path| match path.split_first() {
-                Some((Segment::Index(at), rest)) if *at == index => Some(rest),
+                Some((Segment::Index(selected), rest)) if *selected == index => Some(rest),
                 Some((Segment::Every, rest)) => Some(rest),
                 _ => None,
             })
@@ -226,7 +226,7 @@ impl<'de> Visitor<'de> for Kept<'_> {
     type Value = Value;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a value of JSON")
+        f.write_str("a JSON value")
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Value, A::Error> {
@@ -247,11 +247,11 @@ impl<'de> Visitor<'de> for Kept<'_> {
     fn visit_seq<A: SeqAccess<'de>>(self, mut seq: A) -> Result<Value, A::Error> {
         let mut items = Vec::new();
         loop {
-            let below = self.at(items.len());
-            let item = if below.is_empty() {
+            let paths = self.at(items.len());
+            let item = if paths.is_empty() {
                 seq.next_element::<IgnoredAny>()?.map(|_| Value::Null)
             } else {
-                seq.next_element_seed(Kept(below))?
+                seq.next_element_seed(Kept(paths))?
             };
             match item {
                 Some(item) => items.push(item),

@@ -1,7 +1,7 @@
 //! Schedules the runs of objects. Each Configurator has one queue.
 //!
 //! An object is never in two runs at once, and its newest version wins. The queue returns its decisions as [`Action`]s, and takes the time
-//! as an argument. An executing run holds one of the Configurator's `concurrency` *places*.
+//! as an argument. An executing run holds one of the Configurator's `concurrency` *slots*.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -49,9 +49,9 @@ pub const MEMBERS_PAUSE: Duration = Duration::from_secs(1);
 /// The period over which waiting runs are spread when their sink recovers.
 pub const RELEASE_SPREAD: Duration = Duration::from_secs(1);
 /// The threshold for suspects, which are objects that may delay others. An object is a suspect if it had two runs within this time, or one
-/// run that held its place for this long.
+/// run that held its slot for this long.
 pub const BUSY: Duration = Duration::from_secs(3);
-/// The time for which half of the places stay reserved for non-suspects after a run of a non-suspect starts.
+/// The time for which half of the slots stay reserved for non-suspects after a run of a non-suspect starts.
 pub const RESERVED: Duration = Duration::from_secs(10);
 
 /// The identifier of a run in progress.
@@ -85,7 +85,7 @@ pub enum Action<R> {
         /// True if one of the run's objects may delay others. Calls for other objects then take priority.
         is_suspect: bool,
     },
-    /// Continue a run that has lent its place.
+    /// Continue a run that has lent its slot.
     Continue {
         /// The identifier of the run.
         ticket: Ticket,
@@ -273,14 +273,14 @@ impl<R> Queue<R> {
         self.is_draining = true;
     }
 
-    /// Lends the place of a run to another run, until [`reclaim`](Self::reclaim) or [`take_back`](Self::take_back).
+    /// Lends the slot of a run to another run, until [`reclaim`](Self::reclaim) or [`take_back`](Self::take_back).
     pub fn lend(&mut self, ticket: Ticket, now: Timestamp) -> Vec<Action<R>> {
         let places = self.configurator.concurrency;
         self.running.lend(ticket, places, now);
         self.finish_call(now)
     }
 
-    /// Requests a place again for a run whose handler has returned. The run continues with [`Action::Continue`] as soon as a place is free.
+    /// Requests a slot again for a run whose handler has returned. The run continues with [`Action::Continue`] as soon as a slot is free.
     pub fn reclaim(&mut self, ticket: Ticket, now: Timestamp) -> Vec<Action<R>> {
         match self.running.lent(ticket) {
             Some(is_suspect) => self.lines.push_ready(ticket, is_suspect),
@@ -289,7 +289,7 @@ impl<R> Queue<R> {
         self.finish_call(now)
     }
 
-    /// Returns a place to a run immediately, even if all places are taken. The queue then starts fewer runs until the total is back within
+    /// Returns a slot to a run immediately, even if all slots are taken. The queue then starts fewer runs until the total is back within
     /// `concurrency`.
     pub fn take_back(&mut self, ticket: Ticket, now: Timestamp) -> Vec<Action<R>> {
         self.lines.remove_ready(ticket);

@@ -48,7 +48,7 @@ pub struct Verdict {
     pub tries: Tries,
 }
 
-/// Decides what to do after a failure, given the earlier `tries`. `jitter` varies the delay, so that objects that fail together do not retry
+/// Decides what to do after a failure, given the earlier `attempts`. `jitter` varies the delay, so that objects that fail together do not retry
 /// together.
 ///
 /// A failure that parks is a refusal. It consumes no attempt and has its own growing backoff. A delay that the server or the handler

@@ -126,9 +126,9 @@ pub enum RingAction {
         /// The number of holder changes of the shard's Lease. A later owner has a higher number.
         transitions: u32,
     },
-    /// Start no new runs in the shard. Call [`Ring::quiet`] when the runs in progress have ended.
+    /// Start no new runs in the shard. Call [`Ring::mark_idle`] when the runs in progress have ended.
     Drain(u16),
-    /// Another host holds or may hold the shard. Abort all work in progress, and call [`Ring::quiet`] when it has stopped.
+    /// Another host holds or may hold the shard. Abort all work in progress, and call [`Ring::mark_idle`] when it has stopped.
     Lose(u16),
 }
 

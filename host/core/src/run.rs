@@ -109,7 +109,7 @@ pub enum Step {
     Reconcile(Arc<SetRequest>),
     /// Delete the members of the object's set as far as currently possible, then call [`Run::on_set`].
     Dismantle,
-    /// Keep the run without a place until the pause ends, then call [`Run::resume`].
+    /// Keep the run without a slot until the pause ends, then call [`Run::resume`].
     Pause(Pause),
     /// The run has finished.
     Finish(Finish),

@@ -5,7 +5,7 @@ use std::time::Duration;
 use configurator_core::fault::{Fault, FaultKind};
 use etcd_client::Error;
 
-/// Why a request failed.
+/// The reason why a request failed.
 pub enum RequestError {
     /// The client's or the server's error.
     Etcd(Error),

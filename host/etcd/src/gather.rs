@@ -48,7 +48,7 @@ enum Entered<Q: Batchable, A> {
     Waits(oneshot::Receiver<Turn<Q, A>>),
 }
 
-/// The duty to send a batch. Dropping it lets the next batch be sent.
+/// A guard whose holder must send a batch. Dropping it lets the next batch be sent.
 struct Sending<Q: Batchable, A> {
     state: Arc<Mutex<State<Q, A>>>,
     batch: Batch<Q, A>,
@@ -205,7 +205,7 @@ mod tests {
         }
     }
 
-    /// A server that responds with all queries of the request, once the gate opens.
+    /// A server that responds with all queries of the request, once a permit is available.
     struct Server {
         gate: Semaphore,
         gather: Batcher<u32, Vec<u32>>,

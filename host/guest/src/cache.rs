@@ -319,7 +319,7 @@ impl CacheFolder {
     /// Lists the cached modules, least recently used first.
     ///
     /// # Errors
-    /// When the folder cannot be read.
+    /// Fails if the folder cannot be read.
     pub fn list(&self) -> std::io::Result<Vec<CachedModule>> {
         let mut files = self.cache.files()?;
         files.sort_by(|a, b| (a.used, &a.name).cmp(&(b.used, &b.name)));
@@ -461,7 +461,7 @@ fn checksum(parts: impl IntoIterator<Item = u128>) -> [u8; 16] {
 
 #[allow(
     unsafe_code,
-    reason = "machine code can only be trusted, not checked; this module is about that trust"
+    reason = "machine code cannot be validated; this module checks its origin instead"
 )]
 fn deserialize(engine: &Engine, file: &File) -> Result<Component, EntryError> {
     // Use the descriptor instead of the name, so that the mapped file is the one that was checked.
@@ -475,7 +475,7 @@ fn deserialize(engine: &Engine, file: &File) -> Result<Component, EntryError> {
 
 #[allow(
     clippy::disallowed_methods,
-    reason = "the time of use of a file, for other processes that share the folder; nothing that a guest sees"
+    reason = "records a file's last use for other processes that share the folder; guests never see it"
 )]
 fn now() -> std::time::SystemTime {
     std::time::SystemTime::now()

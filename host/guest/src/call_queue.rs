@@ -1,6 +1,6 @@
 //! The order in which calls run.
 //!
-//! A call starts with a short turn and keeps it until it has used a tick of CPU time. Then it returns that turn and continues with a *long*
+//! A call starts with a short turn and keeps it until it has used a tick of CPU time. Then it releases that turn and continues with a *long*
 //! turn. If no long turn is free, the call is aborted, releases its memory, waits for a long turn, and runs again. That is safe because a
 //! handler is a pure function. Long calls therefore wait for each other, and short calls never wait for them. If the last call for the same
 //! objects was long, the next one waits for a long turn before it starts. A call that yields to others already counts as long after a tenth
@@ -28,7 +28,7 @@ pub struct CallQueue {
     tick: Duration,
 }
 
-/// A call that waits for a turn or has one. Dropping it returns the turn.
+/// A call that waits for a turn or has one. Dropping it releases the turn.
 pub struct QueuedCall<'q> {
     queue: &'q CallQueue,
     limits: CallLimits,
@@ -111,7 +111,7 @@ impl QueuedCall<'_> {
         self.long.is_some()
     }
 
-    /// Returns the short turn, if the call has one. A long turn is kept.
+    /// Releases the short turn, if the call has one. A long turn is kept.
     pub fn return_short_turn(&mut self) {
         self.short = None;
     }
@@ -126,7 +126,7 @@ impl QueuedCall<'_> {
         turn
     }
 
-    /// Returns the turn, and remembers whether the call was long.
+    /// Releases the turn, and records whether the call was long.
     pub fn end(self, cpu_time: Duration) {
         let tick = self.queue.tick;
         let is_long_from = if self.limits.yields {

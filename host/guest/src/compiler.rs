@@ -61,7 +61,7 @@ pub struct CompilerLimits {
     pub time: Duration,
 }
 
-/// Why a module was not compiled.
+/// The reason why a module was not compiled.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum CompileError {
     /// The compiler rejects the module.
@@ -91,7 +91,7 @@ impl Compiler {
     }
 }
 
-#[allow(unsafe_code, reason = "machine code can only be trusted, not checked")]
+#[allow(unsafe_code, reason = "machine code cannot be validated, so its origin must be trusted")]
 fn trusted(engine: &Engine, code: &[u8]) -> Result<Component, CompileError> {
     // SAFETY: the code arrives through a pipe from a child process, which runs the program that the operator configured for this purpose.
     // Anyone who can modify that program could also modify this process.
@@ -179,7 +179,7 @@ const REFUSED: i32 = 3;
 /// are those that come after [`CompilerProcess::arguments`]. Returns the exit code.
 ///
 /// # Errors
-/// When the arguments are wrong, a limit cannot be set, or standard input or output fails.
+/// Fails if the arguments are wrong, a limit cannot be set, or standard input or output fails.
 pub fn compile(arguments: &[u64]) -> std::io::Result<u8> {
     let [memory, seconds, guest_memory, stack] = arguments else {
         return Err(std::io::Error::other("expected four numbers"));

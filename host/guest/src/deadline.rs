@@ -69,7 +69,7 @@ impl Stopwatch {
         Ok(cpu_time)
     }
 
-    /// Stops the CPU clock, [steps aside](step_aside), and resumes with the clock of the thread that polls the call next.
+    /// Stops the CPU clock, [yields](yield_once), and resumes with the clock of the thread that polls the call next.
     pub(crate) async fn step_aside(self) {
         let used = self.cpu_nanos();
         step_aside().await;

@@ -139,11 +139,11 @@ mod tests {
     #[test]
     fn a_call_runs_on_its_caller_s_thread_until_the_first_tick() {
         let Ok(Begun::Ended(threads)) = begin(call(0)) else {
-            panic!("it is short");
+            panic!("a short call must finish");
         };
         assert_eq!(threads, [current().id()]);
         let Ok(Begun::Lasts(call)) = begin(call(3)) else {
-            panic!("it lasts");
+            panic!("a long call must yield");
         };
         let other = std::thread::spawn(move || drive_blocking(call).unwrap());
         let threads = other.join().unwrap();
@@ -164,10 +164,10 @@ mod tests {
             begun.unwrap()
         });
         let Begun::Lasts(rest) = on_thread.join().unwrap() else {
-            panic!("it lasts");
+            panic!("a long call must yield");
         };
         let Begun::Ended(threads) = drive_while(rest, || true).unwrap() else {
-            panic!("it ends");
+            panic!("the call must finish");
         };
         assert_eq!(threads.last(), Some(&current().id()));
         assert_eq!(threads.len(), 2);

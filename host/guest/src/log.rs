@@ -9,7 +9,7 @@ use crate::options::LogLimits;
 
 /// The destination for the log lines of a call. It runs on the guest's thread, so it must be fast.
 ///
-/// The host creates a sink for each call. The sink knows whom the call belongs to, but the guest does not.
+/// The host creates a sink for each call. The sink knows the call's owner, but the guest does not.
 pub type LogSink = Arc<dyn Fn(LogLine) + Send + Sync>;
 
 /// Returns a sink that drops every line.

@@ -6,7 +6,7 @@ use std::thread::Builder;
 use std::time::{Duration, Instant};
 
 use configurator_background::fair_queue::{FairQueue, Turn};
-use configurator_background::priority::{Part, lower_priority, run_when_idle};
+use configurator_background::priority::{CpuShare, lower_priority, run_when_idle};
 use configurator_background::rest::REST;
 use configurator_core::handler::CallLimits;
 use tokio::sync::oneshot;
@@ -106,7 +106,7 @@ impl LongCalls {
 }
 
 /// Runs a call to completion on an idle-priority thread, which runs only while a processor is idle. If that thread starves, the call
-/// continues on a low-priority thread. Other calls also use low-priority threads while the processors count as [busy](BUSY).
+/// continues on a low-priority thread. Other calls also use low-priority threads while the processors count as [busy](BUSY_PERIODS).
 ///
 /// The idle-priority thread sleeps briefly at each tick, so it uses short ticks.
 pub(crate) async fn run<T: Send + 'static>(
@@ -133,7 +133,7 @@ pub(crate) async fn run<T: Send + 'static>(
         *starved = Some(Starved::after(*starved, Instant::now()));
     }
     let drive = move || {
-        lower_priority(Part::Quarter);
+        lower_priority(CpuShare::Quarter);
         drive_blocking(call)
     };
     let (_turn, ended) = on_thread(turn, drive).await?;

@@ -93,7 +93,7 @@ fn causes(error: &wasmtime::Error) -> String {
 
 fn message(mut text: String, backtrace: Option<&WasmBacktrace>, state: &CallState) -> String {
     if let Some(backtrace) = backtrace {
-        // Its text has a heading, then one frame a line: `0: module!function`.
+        // The text has a heading, then one frame per line: `0: module!function`.
         let frames = backtrace.to_string();
         for frame in frames.lines().skip(1).take(FRAMES) {
             let function = frame

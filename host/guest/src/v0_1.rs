@@ -1,4 +1,4 @@
-//! The bindings of `configurator:handler@0.1`. Their types stay in here; the rest of the crate sees those of the core.
+//! The bindings of `configurator:handler@0.1`. Their types stay in this module, and the rest of the crate uses the core's types.
 
 mod from_guest;
 
@@ -23,7 +23,7 @@ use crate::wasi;
 #[allow(
     missing_docs,
     clippy::pedantic,
-    reason = "generated; nothing of it is public"
+    reason = "generated code that is not public"
 )]
 mod bindings {
     wasmtime::component::bindgen!({
@@ -58,8 +58,7 @@ pub(crate) struct Pre {
 
 /// A function of a component, whose type was checked.
 ///
-/// The bindings would check the types of all exports with every instance, which costs as much as the call of a small
-/// handler.
+/// The bindings would check the types of all exports for every instance, which costs as much as calling a small handler.
 struct Export<Params, Return> {
     index: ComponentExportIndex,
     types: PhantomData<fn(Params) -> Return>,

@@ -1,4 +1,4 @@
-//! The cache of precompiled modules: what is kept, and what is not trusted.
+//! Tests how the cache of precompiled modules stores files, and which files it rejects.
 
 use std::fs::{self, Permissions};
 use std::os::unix::fs::{MetadataExt, PermissionsExt, symlink};
@@ -82,7 +82,7 @@ fn filled() -> (TempDir, PathBuf, Vec<u8>) {
     let bytes = Guest::new().build();
     load(folder.path(), &bytes);
     let [entry] = &*entries(folder.path()) else {
-        panic!("one entry");
+        panic!("expected one entry");
     };
     let entry = entry.clone();
     (folder, entry, bytes)
@@ -109,7 +109,7 @@ fn a_module_is_compiled_once() {
     assert_eq!(
         fs::metadata(&entry).unwrap().ino(),
         written,
-        "it is not written again"
+        "the file must not be rewritten"
     );
     assert_eq!(entries(folder.path()), [entry]);
 }
@@ -202,7 +202,7 @@ fn a_file_of_another_module_is_not_taken() {
         .build();
     load(other.path(), &module);
     let [swapped] = &*entries(other.path()) else {
-        panic!("one entry");
+        panic!("expected one entry");
     };
     let good = fs::read(&entry).unwrap();
     fs::copy(swapped, &entry).unwrap();
@@ -287,7 +287,7 @@ fn what_was_not_used_for_longest_goes_first() {
     };
     load(folder.path(), &module("a"));
     let [a] = &*entries(folder.path()) else {
-        panic!("one entry");
+        panic!("expected one entry");
     };
     let size = fs::metadata(a).unwrap().len();
     load(folder.path(), &module("b"));

@@ -1,4 +1,4 @@
-//! Limits of compiling, and fairness between owners of modules.
+//! Tests the compilation limits, and fairness between owners of modules.
 
 use std::path::Path;
 use std::time::Duration;

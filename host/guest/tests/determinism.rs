@@ -30,7 +30,7 @@ fn call(
 
 #[test]
 fn a_nan_has_one_pattern() {
-    // 0/0 has another sign on x86 than on ARM, unless it is made canonical.
+    // Without canonicalization, the sign of 0/0 differs between x86 and ARM.
     let guest = Guest::new()
         .items("(global $zero (mut f64) (f64.const 0))")
         .body(
@@ -128,7 +128,7 @@ fn an_instance_serves_calls_of_one_owner() {
 
 #[test]
 fn the_same_input_gives_the_same_output_and_log() {
-    // Logs the start of the input's bytes as they lie in memory, and returns one of everything.
+    // The guest logs a line, and returns an output with every field set.
     let guest = Guest::new().returns(everything()).body(
         "(call $log (i32.const 3) (i32.const 16) (i32.const 20) (i32.const 0) (i32.const 0))",
     );

@@ -37,7 +37,7 @@ fn call_with(guest: &Guest, limits: &CallLimits, log: LogSink) -> CallReport {
         &CallLimits::default(),
         no_log(),
     );
-    next.result.expect("another module is not harmed");
+    next.result.expect("another module must still work");
     report
 }
 
@@ -81,7 +81,7 @@ fn an_endless_loop_ends_at_the_deadline() {
     );
     assert!(report.cost.cpu_time >= limits().deadline);
     let CallFault::Deadline { deadline, message } = report.result.unwrap_err() else {
-        panic!("no deadline");
+        panic!("expected a deadline fault");
     };
     assert_eq!(deadline, limits().deadline);
     assert!(message.starts_with("it used "), "{message}");
@@ -95,7 +95,7 @@ fn endless_recursion_overflows_the_guests_stack_only() {
         .items("(func $dive (param i64) (result i64) (i64.add (call $dive (local.get 0)) (call $dive (i64.add (local.get 0) (i64.const 1)))))")
         .body("(drop (call $dive (i64.const 0)))");
     let CallFault::Stack { message } = call(&guest) else {
-        panic!("no stack overflow");
+        panic!("expected a stack overflow");
     };
     assert!(message.starts_with("too many nested calls"), "{message}");
     assert!(message.contains("dive"), "{message}");
@@ -110,7 +110,7 @@ fn endless_allocation_stops_at_the_limit() {
     );
     assert_eq!(report.cost.memory_peak, 4 << 20);
     let CallFault::Memory { limit, message } = report.result.unwrap_err() else {
-        panic!("no memory fault");
+        panic!("expected a memory fault");
     };
     assert_eq!(limit, 4 << 20);
     assert!(
@@ -122,7 +122,7 @@ fn endless_allocation_stops_at_the_limit() {
 #[test]
 fn a_module_that_begins_too_large_is_a_memory_fault() {
     let CallFault::Memory { .. } = call(&Guest::new().memory(100)) else {
-        panic!("no memory fault");
+        panic!("expected a memory fault");
     };
 }
 
@@ -195,7 +195,7 @@ fn a_flood_of_log_lines_is_cut() {
 fn a_log_line_out_of_bounds_is_a_trap() {
     let guest = Guest::new().body("(call $log (i32.const 3) (i32.const 16) (i32.const 200000000) (i32.const 0) (i32.const 0))");
     let CallFault::Trap { message } = call(&guest) else {
-        panic!("no trap");
+        panic!("expected a trap");
     };
     assert!(message.contains("out of bounds"), "{message}");
 }
@@ -204,7 +204,7 @@ fn a_log_line_out_of_bounds_is_a_trap() {
 fn pointers_out_of_bounds_are_a_trap() {
     let guest = Guest::new().body("(local.set $result (i32.const 131064))");
     let CallFault::Trap { message } = call(&guest) else {
-        panic!("no trap");
+        panic!("expected a trap");
     };
     assert!(message.contains("bounds"), "{message}");
 }
@@ -413,7 +413,7 @@ async fn loops_leave_the_thread_of_their_callers() {
                 .await
         })
     });
-    // This runtime has one thread: that of the test.
+    // The test's thread is the only thread of this runtime.
     tokio::task::yield_now().await;
     assert!(!endless.iter().any(tokio::task::JoinHandle::is_finished));
     for call in endless {

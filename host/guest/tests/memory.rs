@@ -46,7 +46,7 @@ fn limits(memory: u64) -> CallLimits {
     }
 }
 
-/// Waits until this holds. The test's time limit is that of the harness.
+/// Waits until the condition holds. Only the test harness limits the wait.
 async fn until(condition: impl Fn() -> bool) {
     while !condition() {
         tokio::task::yield_now().await;

@@ -9,7 +9,7 @@ use expect_test::{Expect, expect};
 
 use crate::fixture::{Guest, input, runtime};
 
-/// Logs a number as 16 hexadecimal digits, in the order of its digits.
+/// Logs a number as 16 hexadecimal digits, most significant first.
 const HEX: &str = r#"
 (func $digit (param $value i64) (result i32)
   (local $n i32)
@@ -114,7 +114,7 @@ fn poll_returns_the_earliest_at_once() {
 fn polling_nothing_is_a_trap() {
     let guest = clocks("(call $poll (i32.const 96) (i32.const 0) (i32.const 112))");
     let CallFault::Trap { message } = run(&guest, &input("{}")).1.unwrap_err() else {
-        panic!("no trap");
+        panic!("expected a trap");
     };
     assert!(
         message.starts_with("the guest waits for 0 things at once; it must be 1 to 1000"),
@@ -159,7 +159,7 @@ fn too_much_chance_at_once_is_a_trap() {
         .items(r#"(import "wasi:random/random@0.2.0" "get-random-bytes" (func $bytes (param i64 i32)))"#)
         .body("(call $bytes (i64.const 0xffffffffffff) (i32.const 96))");
     let CallFault::Trap { message } = run(&guest, &input("{}")).1.unwrap_err() else {
-        panic!("no trap");
+        panic!("expected a trap");
     };
     assert!(
         message.starts_with("the guest asked for 281474976710655 random bytes at once"),
@@ -272,7 +272,7 @@ fn a_socket_is_denied_and_a_network_is_a_trap() {
         .1
         .unwrap_err()
     else {
-        panic!("no trap");
+        panic!("expected a trap");
     };
     assert!(
         message.contains("wasi:sockets/instance-network@0.2.9 instance-network: a module has no files and no network"),
@@ -303,7 +303,7 @@ fn later_versions_of_the_same_interfaces_link() {
 fn handles_are_limited() {
     let guest = clocks("(loop $more (drop (call $after (i64.const 1))) (br $more))");
     let CallFault::Trap { message } = run(&guest, &input("{}")).1.unwrap_err() else {
-        panic!("no trap");
+        panic!("expected a trap");
     };
     assert!(
         message.starts_with("the guest holds more than 1000 WASI handles"),

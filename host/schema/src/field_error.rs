@@ -192,9 +192,9 @@ impl std::error::Error for FieldError {}
 
 /// Joins `prefix` and `path` into one path. Either may be empty.
 pub(crate) fn joined(prefix: &str, path: &str) -> String {
-    let mut joined = prefix.to_owned();
-    append(&mut joined, path);
-    joined
+    let mut full_path = prefix.to_owned();
+    append(&mut full_path, path);
+    full_path
 }
 
 /// Appends the path of a field to that of its parent.

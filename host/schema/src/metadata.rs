@@ -125,8 +125,8 @@ pub fn canonicalize_metadata(metadata: &mut Value) {
 }
 
 /// Checks a map of labels.
-pub(crate) fn labels(labels: Option<&Value>, path: &str, errors: &mut Vec<FieldError>) {
-    for (key, value) in labels.and_then(Value::as_object).into_iter().flatten() {
+pub(crate) fn labels(map: Option<&Value>, path: &str, errors: &mut Vec<FieldError>) {
+    for (key, value) in map.and_then(Value::as_object).into_iter().flatten() {
         errors.extend(
             qualified_name(key).map(|why| FieldError::invalid(path, &key.as_str().into(), why)),
         );

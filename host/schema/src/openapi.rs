@@ -11,8 +11,8 @@ use serde_json::{Map, Value, json};
 use self::reduce::reduce;
 use crate::builtin::{annotate, kinds};
 
-const V3: &str = "#/components/schemas/";
-const V2: &str = "#/definitions/";
+const V3_REFERENCE_PREFIX: &str = "#/components/schemas/";
+const V2_REFERENCE_PREFIX: &str = "#/definitions/";
 const META: &str = "io.k8s.apimachinery.pkg.apis.meta.v1.";
 
 /// One resource to describe.
@@ -170,7 +170,7 @@ fn custom(schema: &Value) -> Value {
             }
             properties.insert(
                 "metadata".to_owned(),
-                json!({"$ref": format!("{V3}{META}ObjectMeta"), "description": "Standard object's metadata."}),
+                json!({"$ref": format!("{V3_REFERENCE_PREFIX}{META}ObjectMeta"), "description": "Standard object's metadata."}),
             );
         }
     }
@@ -200,8 +200,8 @@ fn list(resource: &Resource<'_>, definition: &str) -> Value {
         "properties": {
             "apiVersion": {"type": "string"},
             "kind": {"type": "string"},
-            "metadata": {"$ref": format!("{V3}{META}ListMeta")},
-            "items": {"type": "array", "items": {"$ref": format!("{V3}{definition}")}},
+            "metadata": {"$ref": format!("{V3_REFERENCE_PREFIX}{META}ListMeta")},
+            "items": {"type": "array", "items": {"$ref": format!("{V3_REFERENCE_PREFIX}{definition}")}},
         },
         "x-kubernetes-group-version-kind": [gvk],
     })
@@ -271,7 +271,7 @@ fn operations(
             .iter()
             .map(|name| parameter(name, dialect))
             .collect();
-        let reference = json!({"$ref": format!("{V3}{definition}")});
+        let reference = json!({"$ref": format!("{V3_REFERENCE_PREFIX}{definition}")});
         let id = format!(
             "{action}{}{}",
             resource.kind,
@@ -282,7 +282,7 @@ fn operations(
             "x-kubernetes-action": action,
             "x-kubernetes-group-version-kind": resource.gvk(),
         });
-        let schema = json!({"$ref": format!("{V3}{answer}")});
+        let schema = json!({"$ref": format!("{V3_REFERENCE_PREFIX}{answer}")});
         let types: &[&str] = if *verb == "patch" {
             // Custom kinds do not support strategic merge patches, and clients choose from the listed types.
             let is_custom = resource.crd_schema.is_some();
@@ -417,8 +417,8 @@ fn rename_references(value: &mut Value) {
             for (name, inner) in map {
                 match inner {
                     Value::String(text) if name == "$ref" => {
-                        if let Some(definition) = text.strip_prefix(V3) {
-                            *text = format!("{V2}{definition}");
+                        if let Some(definition) = text.strip_prefix(V3_REFERENCE_PREFIX) {
+                            *text = format!("{V2_REFERENCE_PREFIX}{definition}");
                         }
                     }
                     other => rename_references(other),
@@ -526,7 +526,7 @@ mod tests {
     fn the_second_version_has_no_references_of_the_third() {
         let document = v2(&[pods()]);
         check_references(&document, &document);
-        assert!(!document.to_string().contains(V3));
+        assert!(!document.to_string().contains(V3_REFERENCE_PREFIX));
         assert!(document["definitions"]["io.k8s.api.core.v1.Pod"].is_object());
     }
 }

@@ -127,7 +127,7 @@ impl Quantity {
     }
 
     /// The nearest floating-point number.
-    #[expect(clippy::cast_precision_loss, reason = "asked for")]
+    #[expect(clippy::cast_precision_loss, reason = "the caller asks for an approximation")]
     pub fn approximate(self) -> f64 {
         self.nanos as f64 / NANO as f64
     }

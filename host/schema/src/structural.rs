@@ -182,11 +182,11 @@ impl Reader {
                 ("kind", text()),
                 ("metadata", builtin::object_meta()),
             ] {
-                if let Err(at) = node
+                if let Err(index) = node
                     .properties
                     .binary_search_by(|(n, _)| n.as_ref().cmp(name))
                 {
-                    node.properties.insert(at, (name.into(), header));
+                    node.properties.insert(index, (name.into(), header));
                 }
             }
         }

@@ -17,7 +17,7 @@ pub(crate) fn fault(root: &Node, object: &Value) -> Option<String> {
 /// The location of a value: a field of the innermost enclosing struct.
 struct Place<'a> {
     owner: &'a Node,
-    /// The place of the struct, and the name of the field. `None`: the root.
+    /// The location of the struct, and the name of the field. `None`: the root.
     field: Option<(&'a Place<'a>, &'a str)>,
 }
 
@@ -34,8 +34,8 @@ impl Place<'_> {
     fn fault(&self, node: &Node, value: &Value) -> Option<String> {
         let found = match (node.kind, value) {
             (Kind::Quantity, value) => {
-                let fault = crate::quantity::Quantity::from_json(value).err()?;
-                return Some(fault.to_string());
+                let error = crate::quantity::Quantity::from_json(value).err()?;
+                return Some(error.to_string());
             }
             (_, Value::Null) | (Kind::Any | Kind::IntOrString, _) => return None,
             (Kind::Object, Value::Object(map)) => {

@@ -248,7 +248,7 @@ fn items_keep_their_place_and_the_fields_of_others() {
     assert_eq!(
         live["spec"]["ports"],
         json!([{"port": 81}, {"port": 80, "protocol": "TCP", "name": "web"}, {"port": 80, "protocol": "UDP"}]),
-        "a new item stands where the configuration puts it"
+        "a new item takes its position from the configuration"
     );
     let live = run(
         &service,

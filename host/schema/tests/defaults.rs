@@ -9,7 +9,7 @@ fn check(group: &str, version: &str, kind: &str, mut object: Value, want: &Expec
     want.assert_eq(&object.to_string());
     let once = object.clone();
     builtin_defaults(group, version, kind, &mut object);
-    assert_eq!(object, once, "defaults are set once");
+    assert_eq!(object, once, "setting defaults is idempotent");
 }
 
 #[test]

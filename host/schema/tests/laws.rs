@@ -23,7 +23,7 @@ fn writer(manager: &str, second: i64) -> Writer<'_> {
     }
 }
 
-/// A kind with every way to merge.
+/// Returns a schema that uses every merge strategy.
 fn widgets() -> Schema {
     let text = json!({"type": "string"});
     Schema::from_crd(&json!({"type": "object", "properties": {"spec": {"type": "object", "properties": {
@@ -137,7 +137,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(200))]
 
     #[test]
-    fn an_apply_holds_and_is_idempotent(first in spec(), second in spec()) {
+    fn an_apply_takes_effect_and_is_idempotent(first in spec(), second in spec()) {
         let schema = widgets();
         let live = run(&schema, None, &first, "one", 0);
         prop_assert!(contains(&live["spec"], &first));
@@ -147,7 +147,7 @@ proptest! {
     }
 
     #[test]
-    fn what_only_one_manager_owned_goes_with_it(first in spec(), second in spec()) {
+    fn a_manager_that_releases_its_fields_leaves_those_of_others(first in spec(), second in spec()) {
         let schema = widgets();
         let alone = run(&schema, None, &first, "one", 0);
         let both = run(&schema, Some(&alone), &second, "two", 1);
@@ -159,7 +159,7 @@ proptest! {
     }
 
     #[test]
-    fn an_update_leaves_each_change_with_its_writer(first in spec(), second in spec()) {
+    fn an_update_assigns_each_change_to_its_writer(first in spec(), second in spec()) {
         let schema = widgets();
         let mut before = widget(first);
         record_update(&schema, None, &mut before, writer("one", 0));
@@ -173,17 +173,17 @@ proptest! {
     }
 
     #[test]
-    fn what_all_managers_own_is_all_there_is(first in spec(), second in spec()) {
+    fn every_applied_field_has_a_manager(first in spec(), second in spec()) {
         let schema = widgets();
         let live = run(&schema, None, &first, "one", 0);
         let live = run(&schema, Some(&live), &second, "two", 1);
         let all = live["metadata"].get("managedFields").map(|m| fields_of(m, |_| true)).unwrap_or_default();
-        let left = all.remove_from(&live);
-        prop_assert!(left.get("spec").is_none_or(|s| s.as_object().is_some_and(|m| m.values().all(|v| v.as_array().is_some_and(Vec::is_empty)))), "{}", left);
+        let remaining = all.remove_from(&live);
+        prop_assert!(remaining.get("spec").is_none_or(|s| s.as_object().is_some_and(|m| m.values().all(|v| v.as_array().is_some_and(Vec::is_empty)))), "{}", remaining);
     }
 
     #[test]
-    fn pruning_and_defaulting_are_done_once(spec in spec(), extra in word()) {
+    fn pruning_and_defaulting_are_idempotent(spec in spec(), extra in word()) {
         let schema = widgets();
         let mut object = widget(spec);
         object["spec"][format!("x{extra}")] = json!({"y": 1});
@@ -329,7 +329,7 @@ fn a_real_application_is_valid_and_applies_once() {
         builtin_defaults(group, version, kind, &mut patched);
         assert_eq!(
             patched, live,
-            "{named}: a patch with what is there changes nothing"
+            "{named}: a patch with the stored values changes nothing"
         );
     }
     assert!(count > 30, "{count} objects");

@@ -39,7 +39,7 @@ impl Sink for ScriptedExtensions {
                 && glob::matches(&answer.target, &request.target)
         };
         let answer = (self.answers.next(fits))
-            .ok_or_else(|| generic(format!("the scenario has no answer for {operation}")))?;
+            .ok_or_else(|| generic(format!("the scenario has no response for {operation}")))?;
         let objects = answer.objects.iter().map(Document::of);
         Ok(Answer {
             query_objects: objects

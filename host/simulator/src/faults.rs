@@ -312,7 +312,7 @@ impl Sink for ScriptedHttp {
         };
         let Some(answer) = self.answers.next(fits) else {
             let message = format!(
-                "the scenario has no answer for {} {}",
+                "the scenario has no response for {} {}",
                 request.method, request.url
             );
             return Err(Fault::new(FaultKind::ResourceGeneric, message));

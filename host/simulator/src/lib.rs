@@ -11,7 +11,7 @@
 //! let simulator = Simulator::new()?;
 //! let scenario = Scenario::read("scenarios/a-pod-appears.yaml".as_ref())?;
 //! let outcome = simulator.play(&scenario)?;
-//! assert_eq!(outcome.mistakes(&scenario)?, Vec::<String>::new());
+//! assert_eq!(outcome.problems(&scenario)?, Vec::<String>::new());
 //! # Ok(())
 //! # }
 //! ```
@@ -78,7 +78,7 @@ impl Simulator {
     /// Creates a simulator with its own engine, which compiles modules without a cache.
     ///
     /// # Errors
-    /// When the engine cannot be started.
+    /// Fails if the engine cannot be started.
     pub fn new() -> Result<Self, SimulatorError> {
         Self::with_options(GuestOptions {
             parallel_calls: 1,
@@ -91,7 +91,7 @@ impl Simulator {
     /// Creates a simulator with these engine options.
     ///
     /// # Errors
-    /// When the engine cannot be started.
+    /// Fails if the engine cannot be started.
     pub fn with_options(options: GuestOptions) -> Result<Self, SimulatorError> {
         Ok(Self {
             guest: GuestRuntime::new(options)?,

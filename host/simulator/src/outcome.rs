@@ -67,7 +67,7 @@ impl Outcome {
     /// Returns all unmet expectations and differences from the golden file. An empty list means that the scenario passed.
     ///
     /// # Errors
-    /// When the golden file cannot be read.
+    /// Fails if the golden file cannot be read.
     pub fn mistakes(&self, scenario: &Scenario) -> Result<Vec<String>, SimulatorError> {
         let mut mistakes = self.unmet(scenario);
         let file = scenario.golden_file();

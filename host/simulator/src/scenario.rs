@@ -326,7 +326,7 @@ impl Scenario {
     /// `scenarios`, or else in the folder itself.
     ///
     /// # Errors
-    /// When a folder cannot be read.
+    /// Fails if a folder cannot be read.
     pub fn files(folder: &Path) -> Result<Vec<PathBuf>, SimulatorError> {
         let mut files = Vec::new();
         collect(folder, folder.ends_with("scenarios"), 0, &mut files)?;
@@ -394,7 +394,7 @@ fn fault_kind_schema(_: &mut SchemaGenerator) -> Schema {
 #[expect(
     clippy::trivially_copy_pass_by_ref,
     clippy::ref_option,
-    reason = "serde passes it so"
+    reason = "serde requires this signature"
 )]
 fn fault_name<S: serde::Serializer>(
     kind: &Option<FaultKind>,
@@ -403,7 +403,7 @@ fn fault_name<S: serde::Serializer>(
     kind.map(FaultKind::name).serialize(serializer)
 }
 
-#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes it so")]
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde requires this signature")]
 const fn is_zero(number: &u32) -> bool {
     *number == 0
 }

@@ -51,7 +51,7 @@ pub fn policy(resource: &Configurator) -> Option<CanaryPolicy> {
 }
 
 impl Canary {
-    /// Returns its progress on this host.
+    /// Returns the canary's progress on this host.
     #[must_use]
     pub fn host_status(
         &self,
@@ -69,7 +69,7 @@ impl Canary {
         }
     }
 
-    /// Returns its entry in the status of the Configurator.
+    /// Returns the canary's entry in the status of the Configurator.
     #[must_use]
     pub fn status(&self, progress: CanaryProgress, now: Timestamp) -> CanaryStatus {
         CanaryStatus {
@@ -82,7 +82,7 @@ impl Canary {
         }
     }
 
-    /// Describes what its promotion waits for.
+    /// Describes what the promotion waits for.
     fn awaits(&self, progress: CanaryProgress, now: Timestamp) -> String {
         let ends = self.since.after(self.policy.duration);
         let until = (now < ends).then(|| format!("until {ends}"));
@@ -100,7 +100,7 @@ impl Canary {
         awaited.collect::<Vec<String>>().join(", and ")
     }
 
-    /// Describes why it was rolled back after these runs.
+    /// Describes why the canary was rolled back after these runs.
     #[must_use]
     pub fn rolled_back(&self, counts: RunCounts) -> RolledBackStatus {
         let digest = self.candidate.digest().to_string();

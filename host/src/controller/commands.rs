@@ -28,9 +28,9 @@ use crate::resource::command::{
 };
 use crate::resource::machine::RecoverFromSpec;
 
-/// The maximum number of concurrent errands of one worker.
+/// The maximum number of concurrent Command tasks of one worker.
 const ERRANDS_AT_ONCE: usize = 8;
-/// The number of queued errands at which the worker stops accepting Commands.
+/// The number of queued tasks at which the worker stops accepting Commands.
 const MAX_ERRANDS: usize = 1024;
 /// The delay before the host retries checking whether an object exists.
 const ASK_AGAIN: Duration = Duration::from_secs(5);
@@ -200,10 +200,10 @@ pub(crate) enum Answer<'a> {
 pub(crate) async fn answer(
     client: &Client,
     command: &CommandRef,
-    answer: Answer<'_>,
+    outcome: Answer<'_>,
     now: Timestamp,
 ) {
-    let (phase, message) = match answer {
+    let (phase, message) = match outcome {
         Answer::Done => (CommandPhase::Done, ""),
         Answer::Refused(why) => (CommandPhase::Refused, why),
         Answer::Pending(why) => (CommandPhase::Pending, why),
@@ -253,7 +253,7 @@ pub(crate) enum CommandTask {
     Delete(ObjectRef, String),
 }
 
-/// Runs errands concurrently with a worker's loop, a limited number at a time.
+/// Runs Command tasks concurrently with a worker's loop, a limited number at a time.
 pub(crate) struct CommandTasks {
     client: Client,
     machine: Option<Arc<MachineContext>>,

@@ -94,7 +94,7 @@ pub(crate) async fn drive(
     redactor.learn(run.secrets());
     let recorder = context.recorder.as_ref();
     let taking = recorder.map(|recorder| recorder.begin(&run, run.secrets(), context.clock.now()));
-    let drive = Drive {
+    let driver = Drive {
         answers: context.answers.resume(kept_by(&mut run)),
         context,
         taking,
@@ -108,7 +108,7 @@ pub(crate) async fn drive(
         machine,
         place,
     };
-    drive.go(step).instrument(span).await
+    driver.go(step).instrument(span).await
 }
 
 /// Takes back the memory reservation for the responses that the run kept while paused.

@@ -42,7 +42,7 @@ struct Known {
 /// The outcome of a change.
 #[derive(Default)]
 struct Changed {
-    /// The resource version at which the object has the wanted finalizers. `None` if the object does not exist or the server's versions are
+    /// The resource version at which the object has the desired finalizers. `None` if the object does not exist or the server's versions are
     /// not numeric.
     version: Option<u64>,
     /// True if this call changed the object.
@@ -200,7 +200,7 @@ impl Finalizer {
     pub async fn held(&self) -> Result<Vec<(ObjectRef, String)>, Fault> {
         let all = objects::of(self.client.clone(), &self.resource, &self.namespace);
         let mut params = ListParams::default().limit(500);
-        let mut held = Vec::new();
+        let mut holders = Vec::new();
         loop {
             let page = all
                 .list_metadata(&params)
@@ -209,12 +209,12 @@ impl Finalizer {
             for object in page.items {
                 if object.finalizers().contains(&self.name) {
                     let uid = object.uid().unwrap_or_default();
-                    held.push((objects::key_of(&object), uid));
+                    holders.push((objects::key_of(&object), uid));
                 }
             }
             match objects::next_page(params, &page.metadata) {
                 Some(next) => params = next,
-                None => return Ok(held),
+                None => return Ok(holders),
             }
         }
     }

@@ -249,7 +249,7 @@ impl MachineRun {
             Err(fault) => return Err((TurnEnd::Ended(end_by(&start, fault)), memory)),
         };
         let mut events = VecDeque::new();
-        let mut begin = |held: Box<StateHandle>, state: Box<State>| {
+        let mut recover = |held: Box<StateHandle>, state: Box<State>| {
             events.push_back(Event::Recovered);
             MachineMemory::new(*held, *state)
         };
@@ -260,7 +260,7 @@ impl MachineRun {
                     memory.held = *held;
                     memory
                 }
-                _ => begin(held, state),
+                _ => recover(held, state),
             },
             Found::Untrusted(held, why) => {
                 let is_restart = |wake: &Wake| matches!(wake, Wake::Command(_, command) if command.verb == Verb::Restart);

@@ -106,10 +106,10 @@ impl Cleaner<'_> {
         let shared = self.shared;
         let now = shared.clock.now();
         let exists = |(name, uid): &Named| after.get(name).is_some_and(|known| known.uid == *uid);
-        let named = before
+        let ids = before
             .iter()
             .map(|(name, known)| (name.clone(), known.uid.clone()));
-        let gone: Vec<Named> = named.filter(|named| !exists(named)).collect();
+        let gone: Vec<Named> = ids.filter(|named| !exists(named)).collect();
         // Deletions in other shards are kept in case this host takes over. A standby host rarely scans, so they must also expire.
         self.deleted.retain(|(_, uid), at| {
             now < at.after(shared.partition_grace)

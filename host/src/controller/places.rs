@@ -1,4 +1,4 @@
-//! Concurrency slots (places) of runs. A run lends its place to other runs during a long call or while it reads a large response.
+//! Concurrency slots of runs. A run lends its slot to other runs during a long call or while it reads a large response.
 
 use std::future::Future;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -15,8 +15,8 @@ use crate::clock::SharedClock;
 /// The time after which a call counts as long.
 const LONG: Duration = Duration::from_millis(20);
 
-/// The concurrency slot of a run, or of a turn of a machine. A Configurator has `concurrency` places. The entries of a machine share one
-/// place, which is lent only while none of the running entries needs it.
+/// The concurrency slot of a run, or of a turn of a machine. A Configurator has `concurrency` slots. The entries of a machine share one
+/// slot, which is lent only while none of the running entries needs it.
 pub(crate) struct Place {
     is_suspect: bool,
     ticket: Ticket,
@@ -26,9 +26,9 @@ pub(crate) struct Place {
 
 #[derive(Default)]
 struct State {
-    /// Users that need the place now.
+    /// Users that need the slot now.
     active: usize,
-    /// Users that do not need the place now, because their handler is computing or they are reading a large response.
+    /// Users that do not need the slot now, because their handler is computing or they are reading a large response.
     lenders: usize,
     held: PlaceState,
 }
@@ -37,7 +37,7 @@ struct State {
 enum PlaceState {
     #[default]
     Yes,
-    /// Other runs may use the place.
+    /// Other runs may use the slot.
     Lent,
     /// Users wait until this is granted.
     Reclaimed(Grant),
@@ -45,24 +45,24 @@ enum PlaceState {
 
 type Grant = Shared<oneshot::Receiver<()>>;
 
-/// A run, or the entry of a machine, that uses a place. Dropping it ends the use.
+/// A run, or the entry of a machine, that uses a slot. Dropping it ends the use.
 pub(crate) struct PlaceUser(Arc<Place>);
 
-/// The worker's mailbox for place events.
+/// The worker's mailbox for slot events.
 pub(crate) type Lending = Mailbox<PlaceEvent>;
 
-/// A change to the place of a run.
+/// A change to the slot of a run.
 pub(crate) enum PlaceEvent {
-    /// Other runs may use the place.
+    /// Other runs may use the slot.
     Lent(Ticket),
-    /// The run needs a place again. It continues when the sender is used or dropped.
+    /// The run needs a slot again. It continues when the sender is used or dropped.
     Reclaimed(Ticket, oneshot::Sender<()>),
-    /// The run has continued, whether or not a place was free.
+    /// The run has continued, whether or not a slot was free.
     TakenBack(Ticket),
 }
 
 impl Place {
-    /// Creates the place of the run with this ticket. If `is_suspect` is true, the calls and requests of the Configurator's other runs take
+    /// Creates the slot of the run with this ticket. If `is_suspect` is true, the calls and requests of the Configurator's other runs take
     /// priority.
     pub(crate) fn new(ticket: Ticket, is_suspect: bool, lending: Arc<Lending>) -> Arc<Self> {
         Arc::new(Self {
@@ -73,7 +73,7 @@ impl Place {
         })
     }
 
-    /// Starts to use the place, and takes it back if it is lent.
+    /// Starts to use the slot, and takes it back if it is lent.
     pub(crate) fn enter(self: &Arc<Self>) -> PlaceUser {
         let mut state = self.state();
         state.active = state.active.saturating_add(1);
@@ -81,7 +81,7 @@ impl Place {
         PlaceUser(Arc::clone(self))
     }
 
-    /// Records that a user temporarily does not need the place.
+    /// Records that a user temporarily does not need the slot.
     fn lend(&self) -> LentPlace<'_> {
         let mut state = self.state();
         state.active = state.active.saturating_sub(1);
@@ -102,7 +102,7 @@ impl Place {
         }
     }
 
-    /// Takes the place back immediately. Users that wait for the place also continue.
+    /// Takes the slot back immediately. Users that wait for the slot also continue.
     fn take_back(&self, state: &mut State) {
         if !matches!(state.held, PlaceState::Yes) {
             state.held = PlaceState::Yes;
@@ -110,7 +110,7 @@ impl Place {
         }
     }
 
-    /// Requests the place back. Returns the grant to wait for, or `None` if the place is already held.
+    /// Requests the slot back. Returns the grant to wait for, or `None` if the slot is already held.
     fn reclaim(&self, state: &mut State) -> Option<Grant> {
         match &state.held {
             PlaceState::Yes => None,
@@ -130,18 +130,18 @@ impl Place {
     }
 }
 
-/// A guard that exists while a user does not need its place.
+/// A guard that exists while a user does not need its slot.
 struct LentPlace<'a>(&'a Place);
 
 impl LentPlace<'_> {
-    /// Takes the place back at once.
+    /// Takes the slot back at once.
     fn take_back(self) {
         let place = self.0;
         drop(self);
         place.take_back(&mut place.state());
     }
 
-    /// Waits until the place is free.
+    /// Waits until the slot is free.
     async fn reclaim(self) {
         let place = self.0;
         drop(self);
@@ -155,7 +155,7 @@ impl LentPlace<'_> {
 }
 
 impl Drop for LentPlace<'_> {
-    /// The user needs the place again, or ends.
+    /// The user needs the slot again, or ends.
     fn drop(&mut self) {
         let mut state = self.0.state();
         state.active = state.active.saturating_add(1);
@@ -169,8 +169,8 @@ impl PlaceUser {
         self.0.is_suspect
     }
 
-    /// Makes a call. If it takes longer than 20 ms, the place is lent until it returns. The run then waits for a free place, unless
-    /// `has_reserve` returns true. A run that holds the memory reserve of [answers](crate::answers) must not wait for runs that wait for
+    /// Makes a call. If it takes longer than 20 ms, the slot is lent until it returns. The run then waits for a free slot, unless
+    /// `has_reserve` returns true. A run that holds the memory reserve for [responses](crate::answers) must not wait for runs that wait for
     /// that reserve.
     pub(crate) async fn call<T>(
         &self,
@@ -188,7 +188,7 @@ impl PlaceUser {
         returned
     }
 
-    /// Sends requests. If `slow` completes first, the place is lent until the responses arrive. The run then takes the place back without
+    /// Sends requests. If `slow` completes first, the slot is lent until the responses arrive. The run then takes the slot back without
     /// waiting, because other runs may be waiting for the memory that its responses hold.
     pub(crate) async fn send<T>(
         &self,
@@ -202,7 +202,7 @@ impl PlaceUser {
         answered
     }
 
-    /// Awaits `work`. If `slow` completes first, lends the place.
+    /// Awaits `work`. If `slow` completes first, lends the slot.
     async fn lend_if<T>(
         &self,
         slow: impl Future<Output = ()>,
@@ -225,7 +225,7 @@ impl Drop for PlaceUser {
         let mut state = place.state();
         state.active = state.active.saturating_sub(1);
         place.lend_if_unused(&mut state);
-        // The last user was stopped while it did not need the place. The machine's turn continues and needs the place.
+        // The last user was stopped while it did not need the slot. The machine's turn continues and needs the slot.
         if state.active == 0 && state.lenders == 0 {
             place.take_back(&mut state);
         }
@@ -299,7 +299,7 @@ mod tests {
             let mut call = Box::pin(user.call(returns.notified(), &clock, || has_reserve));
             let lent = tokio::select! {
                 lent = lending.next() => lent,
-                () = &mut call => panic!("it has not returned"),
+                () = &mut call => panic!("the call returned too early"),
             };
             assert!(matches!(lent[..], [PlaceEvent::Lent(_)]));
             returns.notify_one();
@@ -322,14 +322,14 @@ mod tests {
     enum Do {
         Enter,
         Lend,
-        /// Waits for the place.
+        /// Waits for the slot.
         Reclaim,
         TakeBack,
         /// Ends the entry, in any state.
         End,
     }
 
-    /// Executes these actions in order for entries that share a place. Checks the posted events, and which entries wait for the place at the
+    /// Executes these actions in order for entries that share a slot. Checks the posted events, and which entries wait for the slot at the
     /// end.
     #[track_caller]
     fn check(acts: &[(usize, Do)], expected: &[&str], expected_waits: &[usize]) {
@@ -382,16 +382,16 @@ mod tests {
         let with = |acts: &[(usize, Do)]| [&both, acts].concat();
         check(&with(&[(0, Lend)]), &[], &[]);
         check(&with(&[(0, Lend), (1, Lend)]), &["lent"], &[]);
-        // The place is requested once, and granted to all waiting entries.
+        // The slot is requested once, and granted to all waiting entries.
         let reclaimed = with(&[(0, Lend), (1, Lend), (0, Reclaim), (1, Reclaim)]);
         check(&reclaimed, &["lent", "reclaimed"], &[0, 1]);
         // An entry that must not wait lets the others continue.
         let taken = with(&[(0, Lend), (1, Lend), (0, Reclaim), (1, TakeBack)]);
         check(&taken, &["lent", "reclaimed", "taken back"], &[]);
-        // A new entry needs the place.
+        // A new entry needs the slot.
         let entered = with(&[(0, Lend), (1, Lend), (2, Enter)]);
         check(&entered, &["lent", "taken back"], &[]);
-        // The last entry that needed the place has ended.
+        // The last entry that needed the slot has ended.
         check(&with(&[(0, Lend), (1, End)]), &["lent"], &[]);
         // All entries have ended, and the turn continues.
         let ended = with(&[(0, Lend), (1, Lend), (0, End), (1, End)]);

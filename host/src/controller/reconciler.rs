@@ -91,7 +91,7 @@ pub(crate) struct Reconciler {
     promoted: Option<(String, Arc<Module>)>,
     /// The fetch and check of a module, if one is in progress. The current worker keeps running meanwhile.
     loading: Option<BoxFuture<'static, LoadResult>>,
-    /// The version that the module's source reported at the last fetch. `ask_source` is the time of the next poll.
+    /// The version that the module's source reported at the last fetch. `poll_source_at` is the time of the next poll.
     source: Option<String>,
     ask_source: Option<Timestamp>,
     asking: Option<BoxFuture<'static, Result<Option<String>, SourceError>>>,
@@ -392,7 +392,7 @@ fn known_before(resource: &resource::Configurator) -> ObservedState {
     }
 }
 
-/// Starts a reconciler once the one `before` it has ended. When `leaving` is canceled, the reconciler ends its runs and releases the claim.
+/// Starts a reconciler once its predecessor has ended. When `leaving` is canceled, the reconciler ends its runs and releases the claim.
 pub(crate) fn start(
     shared: &Arc<Shared>,
     tasks: &Tasks,

@@ -171,7 +171,7 @@ pub struct RightsReview {
 }
 
 impl RightsReview {
-    /// Creates an idle reviewer. No review runs until `begin` is called.
+    /// Creates an idle reviewer. No review runs until `start` is called.
     #[must_use]
     pub fn new(client: Client, turns: Arc<Semaphore>, clock: SharedClock, seed: u64) -> Self {
         Self {
@@ -322,14 +322,14 @@ fn needed(subject: &Subject) -> Vec<NeededRight> {
         writes_statuses,
     } = subject;
     let mut host = Rights::default();
-    host.configurator(configurator, watched);
+    host.grant_configurator(configurator, watched);
     let account = &configurator.service_account;
     // Without a ServiceAccount, all of them are rights of the host.
     let mut rights = match account {
         Some(_) => Rights::default(),
         None => host.clone(),
     };
-    rights.watch(configurator, watched, *writes_statuses);
+    rights.grant_watch(configurator, watched, *writes_statuses);
     let own = rights.each();
     for (index, rule) in configurator.capabilities.kubernetes.iter().enumerate() {
         let path = format!("spec.capabilities.kubernetes[{index}]");

@@ -289,7 +289,7 @@ impl StateRecords {
         }
     }
 
-    /// Returns the phase and the memento, as JSON, of a state whose place is the config store.
+    /// Returns the phase and the memento, as JSON, of a state whose location is the config store.
     ///
     /// # Errors
     /// Fails if the config store cannot be read.

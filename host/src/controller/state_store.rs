@@ -332,7 +332,7 @@ impl StateStore {
         Ok(saved)
     }
 
-    /// Stores a state whose place is the config store, and records it, all in one transaction.
+    /// Stores a state whose location is the config store, and records it, all in one transaction.
     async fn save_here(
         &self,
         held: &mut StateHandle,

@@ -86,7 +86,7 @@ pub struct WorkerParts {
     pub client: Client,
     /// The watches of this host.
     pub(crate) object_watches: ObjectWatches,
-    /// Reads and answers Commands, as the host.
+    /// Reads Commands and writes their statuses, as the host.
     pub host_client: Client,
     /// Sends declarative requests.
     pub declarative: DeclarativeRequests,
@@ -214,7 +214,7 @@ struct Worker {
     turns: RoundRobin,
     members: HashMap<Ticket, Vec<Member>>,
     lending: Arc<Lending>,
-    /// Runs that wait for a place after they have lent theirs.
+    /// Runs that wait for a slot after they have lent theirs.
     reclaiming: HashMap<Ticket, oneshot::Sender<()>>,
     failures: VecDeque<FailureStatus>,
     looping: BTreeSet<ObjectRef>,
@@ -298,7 +298,7 @@ impl Worker {
             let is_draining = self.stop.is_cancelled();
             if is_draining {
                 self.queue.drain();
-                // Let the runs in progress finish without waiting for a place.
+                // Let the runs in progress finish without waiting for a slot.
                 self.reclaiming.clear();
                 if self.queue.is_quiet() {
                     break;

@@ -228,7 +228,7 @@ fn checks(path: &str, spec: &PhaseSpec, names: &[&str]) -> Result<Vec<Check>, De
 
 /// Checks that each phase is reachable from the initial phase.
 fn reached(spec: &MachineSpec, initial: &str) -> Result<(), DeclarationError> {
-    let mut reached = BTreeSet::from([initial]);
+    let mut reachable = BTreeSet::from([initial]);
     let mut ahead = vec![initial];
     while let Some(name) = ahead.pop() {
         let phase = spec.phases.iter().find(|phase| phase.name == name);
@@ -238,13 +238,13 @@ fn reached(spec: &MachineSpec, initial: &str) -> Result<(), DeclarationError> {
             transitions.chain(&phase.next).chain(events)
         });
         for to in follow {
-            if reached.insert(to) {
+            if reachable.insert(to) {
                 ahead.push(to);
             }
         }
     }
     for (index, phase) in spec.phases.iter().enumerate() {
-        if !reached.contains(phase.name.as_str()) {
+        if !reachable.contains(phase.name.as_str()) {
             let message = format!(
                 "nothing leads to the phase {:?}; if a handler selects it, list it in `next` of that handler's phase",
                 phase.name

@@ -156,10 +156,10 @@ pub(super) fn check_parameters(
 
 fn check<'a>(
     path: &str,
-    named: impl IntoIterator<Item = &'a String>,
+    declared: impl IntoIterator<Item = &'a String>,
     namespace: &str,
 ) -> Result<(), DeclarationError> {
-    match named.into_iter().find(|named| *named != namespace) {
+    match declared.into_iter().find(|name| *name != namespace) {
         None => Ok(()),
         Some(other) => Err(invalid_field(
             path,

@@ -215,7 +215,7 @@ impl Policy {
 /// Checks the selector of a policy.
 ///
 /// # Errors
-/// When an expression has an unknown operator, lacks values, or contains something that is not a label.
+/// Fails if an expression has an unknown operator, lacks values, or contains something that is not a label.
 pub fn selector(spec: &LabelSelector) -> Result<Selector, DeclarationError> {
     watch::selector("spec.namespaceSelector", spec)
 }

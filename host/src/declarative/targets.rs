@@ -93,7 +93,7 @@ mod tests {
         let refused = Err(MAX_TARGETS_OF_NAMESPACE);
         assert_eq!(insert("team-a", MAX_TARGETS_OF_NAMESPACE), refused);
         assert_eq!(insert("team-b", 0), Ok(()));
-        // The others are left for Configurators of other namespaces, and for ClusterConfigurators.
+        // The remaining targets are left for Configurators of other namespaces, and for ClusterConfigurators.
         for number in 0..MAX_TARGETS - MAX_TARGETS_OF_NAMESPACE - 1 {
             assert_eq!(insert("", number), Ok(()));
         }

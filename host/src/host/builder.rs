@@ -56,7 +56,7 @@ use crate::sinks::secretstore::{
 use crate::sinks::{Sink, Sinks};
 use crate::tasks::Tasks;
 
-/// Why a host could not be built.
+/// The reason why a host could not be built.
 #[derive(Debug, thiserror::Error)]
 pub enum BuildError {
     /// No client was given.
@@ -253,7 +253,7 @@ impl HostBuilder {
     }
 
     /// Sets the memory budget for responses to runs in progress, in bytes. The minimum is
-    /// [`LEAST_ANSWER_MEMORY`](crate::answers::LEAST_ANSWER_MEMORY). A request waits until memory is available for its response. Default: an
+    /// [`MIN_RESPONSE_MEMORY`](crate::response_budget::MIN_RESPONSE_MEMORY). A request waits until memory is available for its response. Default: an
     /// eighth of the process's memory limit.
     #[must_use]
     pub fn answer_memory(mut self, bytes: u64) -> Self {
@@ -404,7 +404,7 @@ impl HostBuilder {
             Some(guest) => guest,
             None => GuestRuntime::new(self.guest_options.unwrap_or_default())?,
         };
-        // Virtual time must not advance while an answer is read.
+        // Virtual time must not advance while a response is read.
         let background = match &self.call_mode {
             CallMode::Parallel => self.background,
             CallMode::Inline | CallMode::Charged(_) => Background::inline(),

@@ -233,7 +233,7 @@ fn used(path: &Path) {
 
 #[allow(
     clippy::disallowed_methods,
-    reason = "the time of use of a file, for other processes that share the folder; nothing that a run sees"
+    reason = "records a file's last use for other processes that share the folder; runs never see it"
 )]
 fn now() -> SystemTime {
     SystemTime::now()

@@ -88,7 +88,7 @@ pub trait ModuleSource: Send + Sync + 'static {
     }
 }
 
-/// Why a module could not be fetched.
+/// The reason why a module could not be fetched.
 #[derive(Debug, thiserror::Error)]
 pub enum SourceError {
     /// The resource names no source that this host supports.

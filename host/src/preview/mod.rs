@@ -54,7 +54,7 @@ impl Previewer {
     /// Returns the changes that the host would make. Changes nothing.
     ///
     /// # Errors
-    /// When the Configurator or a named owner cannot be loaded, or the deadline passes.
+    /// Fails if the Configurator or a named owner cannot be loaded, or the deadline passes.
     pub async fn plan(&self, request: PreviewRequest) -> Result<Preview, PreviewError> {
         self.answer(request, false).await
     }
@@ -195,7 +195,7 @@ async fn declaration(
         )),
         (stored, changed) => stored
             .or(changed)
-            .map(|only| (only.clone(), only.spec))
+            .map(|found| (found.clone(), found.spec))
             .ok_or_else(|| {
                 PreviewError::Invalid(format!("the {} {key} does not exist", kind.kind))
             }),

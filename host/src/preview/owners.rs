@@ -59,7 +59,7 @@ pub(super) struct Owners<'a> {
 }
 
 impl Owners<'_> {
-    /// Returns the owners. Stops listing after `enough` owners.
+    /// Returns the owners. Stops listing after `limit` owners.
     pub(super) async fn find(
         &self,
         subject: &Subject,

@@ -330,7 +330,7 @@ impl<'a> Runner<'a> {
     async fn call(&self, run: &Run, call: &Call) -> Result<Result<HandlerOutput, CallFault>, Halt> {
         if self.journal.has_unsent() {
             self.journal.note(format!(
-                "the plan ends before {}, which needs the answer to a request that was not sent",
+                "the plan ends before {}, which needs the response to a request that was not sent",
                 call.input.context.node
             ));
             return Err(Halt::Stopped);

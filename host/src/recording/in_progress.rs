@@ -54,7 +54,7 @@ impl<M: Clone + Send + 'static> RecordingInProgress<M> {
         self.stand_ins.learn_answers(answers);
     }
 
-    /// Returns whether the recording has no room for another call.
+    /// Returns whether the recording cannot hold another call.
     pub(crate) fn is_full(&self) -> bool {
         self.calls.len() >= MAX_CALLS
     }

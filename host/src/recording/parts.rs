@@ -47,11 +47,11 @@ pub fn of_input(input: &mut HandlerInput) -> Vec<Part<'_>> {
     let mut parts = Vec::new();
     let watched: &mut [WatchedObject] = match resource_object {
         ResourceObject::One(one) => slice::from_mut(one),
-        ResourceObject::Batch(all) => all,
+        ResourceObject::Batch(batch) => batch,
     };
     let objects = watched.iter_mut().map(|watched| &mut watched.object);
     parts.extend(objects.map(Part::Document));
-    entries(request_results, &mut parts);
+    of_result_entries(request_results, &mut parts);
     for (name, arg) in pass_through_args {
         parts.extend([Part::Name(name), Part::Document(arg)]);
     }
@@ -69,7 +69,7 @@ pub fn of_input(input: &mut HandlerInput) -> Vec<Part<'_>> {
     {
         parts.extend(error.as_mut().map(|error| Part::Text(&mut error.message)));
         parts.extend(data.as_mut().map(Part::Document));
-        entries(request_results, &mut parts);
+        of_result_entries(request_results, &mut parts);
     }
     if let Some(PipelinePlan { requests, desired }) = plan {
         of_requests(&mut requests.resource_requests, &mut parts);
@@ -96,7 +96,7 @@ pub fn of_results(results: &mut [RequestResult]) -> Vec<Part<'_>> {
     parts
 }
 
-fn entries<'p>(entries: &'p mut [(String, ResultEntry)], parts: &mut Vec<Part<'p>>) {
+fn of_result_entries<'p>(entries: &'p mut [(String, ResultEntry)], parts: &mut Vec<Part<'p>>) {
     for (name, entry) in entries {
         parts.push(Part::Name(name));
         let results = match entry {

@@ -28,7 +28,7 @@ pub const DEFAULT_RECORDING_AGE: Duration = Duration::from_hours(7 * 24);
 /// The interval between checks for recordings that exceed the age limit.
 const EXPIRY_INTERVAL: Duration = Duration::from_mins(10);
 
-/// Why runs cannot be recorded.
+/// The reason why runs cannot be recorded.
 #[derive(Debug, thiserror::Error)]
 #[error("runs cannot be recorded in {}: {reason}", folder.display())]
 pub struct RecordError {

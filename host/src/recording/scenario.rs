@@ -403,7 +403,7 @@ mod tests {
             error: fault,
             http_response: None,
         };
-        let unavailable = Fault::new(FaultKind::HttpUnavailable, "away")
+        let unavailable = Fault::new(FaultKind::HttpUnavailable, "unavailable")
             .with_status(503)
             .with_retry_after(Some(std::time::Duration::from_secs(90)));
         let mut world = World::default();
@@ -419,7 +419,7 @@ mod tests {
         assert_eq!(
             Value::from(world.faults),
             json!([
-                {"request": "ask", "object": "shop/web", "after": 1, "times": 1, "kind": "HttpUnavailable", "message": "away", "status": 503, "retryAfter": "90s"},
+                {"request": "ask", "object": "shop/web", "after": 1, "times": 1, "kind": "HttpUnavailable", "message": "unavailable", "status": 503, "retryAfter": "90s"},
                 {"request": "ask", "object": "shop/web", "after": 2, "times": 1, "kind": "ResourceGeneric", "message": "strange"},
             ])
         );

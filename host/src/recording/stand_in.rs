@@ -178,7 +178,7 @@ impl StandIns {
     /// Returns a pseudorandom number that cannot be reproduced without the key.
     fn drawn(&self, secret: &[u8], place: u32) -> u64 {
         let mut mac = Hmac::<Sha256>::new_from_slice(&self.key)
-            .unwrap_or_else(|_| unreachable!("a key of HMAC has any length"));
+            .unwrap_or_else(|_| unreachable!("HMAC accepts keys of any length"));
         mac.update(secret);
         mac.update(&place.to_be_bytes());
         let drawn = mac.finalize().into_bytes();

@@ -163,7 +163,7 @@ pub struct PhaseSpec {
 /// A node of a tree: a handler, a pipeline, a flow, or nodes in series or in parallel. Nested nodes have the same fields.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Default)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-#[schemars(transform = open)]
+#[schemars(transform = allow_unknown_fields)]
 pub struct NodeSpec {
     /// The name of the node, unique among its siblings. Defaults to the name of the handler or flow.
     #[serde(default, alias = "stepName", skip_serializing_if = "Option::is_none")]
@@ -238,7 +238,7 @@ pub enum ViewSpec {
 /// How non-fatal failures are retried.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Default)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-#[schemars(transform = open)]
+#[schemars(transform = allow_unknown_fields)]
 pub struct NodeRetrySpec {
     /// After this number of consecutive failures, the failure is fatal. Defaults to the value of the parent node. If no node sets a
     /// threshold, retries are unlimited.
@@ -358,7 +358,7 @@ pub(super) fn any_object(_: &mut SchemaGenerator) -> Schema {
 }
 
 /// Removes `additionalProperties` from a schema, because the API server prunes unknown fields itself.
-pub(super) fn open(schema: &mut Schema) {
+pub(super) fn allow_unknown_fields(schema: &mut Schema) {
     schema.remove("additionalProperties");
 }
 

@@ -6,12 +6,12 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::machine::{any_object, open};
+use super::machine::{allow_unknown_fields, any_object};
 
 /// A step of a pipeline.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-#[schemars(transform = open)]
+#[schemars(transform = allow_unknown_fields)]
 pub struct PipelineStepSpec {
     /// The name of the step, unique in its pipeline.
     #[schemars(length(min = 1, max = 253))]

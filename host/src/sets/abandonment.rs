@@ -29,7 +29,7 @@ impl SetRun<'_> {
         let owner = self.owner_of(member);
         let Taken { live, inbox, .. } = self.sets.take(&member.key, &member.uid);
         let loaded = match live {
-            Some(known) => Ok(known),
+            Some(cached) => Ok(cached),
             None => self.load(&owner).await,
         };
         let has_history = loaded

@@ -143,7 +143,7 @@ impl Prepared {
                         entry: prepared,
                         uid: uid.clone(),
                         is_marked,
-                        is_adopted: present.is_some_and(|one| one.owner == MemberOwner::Unowned),
+                        is_adopted: present.is_some_and(|present| present.owner == MemberOwner::Unowned),
                         is_drift: live.is_applied(key, entry),
                     },
                 }
@@ -165,8 +165,8 @@ impl Prepared {
             version: seen.and_then(|seen| seen.version),
             generation: seen.and_then(|seen| seen.generation),
             unconfirmed: member
-                .filter(|one| one.uid.is_none())
-                .map(|one| one.nonce.clone()),
+                .filter(|member| member.uid.is_none())
+                .map(|member| member.nonce.clone()),
             key: key.clone(),
             step,
         })
@@ -432,8 +432,8 @@ impl MemberActions<'_> {
         name: &(impl Display + ?Sized),
         operation: &AuthorizedOperation,
     ) -> Result<Option<Document>, Fault> {
-        let answer = self.answer(name, operation, Companion::default()).await?;
-        Ok(answer.query_objects.into_iter().next())
+        let response = self.answer(name, operation, Companion::default()).await?;
+        Ok(response.query_objects.into_iter().next())
     }
 
     /// Sends a request. `name` identifies it in traces.
@@ -462,13 +462,13 @@ impl MemberActions<'_> {
             }
             self.sinks.get(sink).execute(operation, &scope).await
         };
-        let answer = answered.instrument(span.clone()).await;
-        if let Err(fault) = &answer {
+        let response = answered.instrument(span.clone()).await;
+        if let Err(fault) = &response {
             span.record("fault", fault.kind.name());
         }
         self.metrics
-            .request(sink, answer.as_ref().err().map(|fault| fault.kind));
-        answer
+            .request(sink, response.as_ref().err().map(|fault| fault.kind));
+        response
     }
 }
 

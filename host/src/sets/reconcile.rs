@@ -337,9 +337,9 @@ impl<'a> SetRun<'a> {
             is_namespaced: &is_namespaced,
         })?;
         let Digests { all, entries } = digests;
-        let wanted = Wanted::new(Arc::new(checked), all, entries, kinds).map_err(invalid)?;
-        rights::check(self.run, &wanted)?;
-        Ok(wanted)
+        let compiled = Wanted::new(Arc::new(checked), all, entries, kinds).map_err(invalid)?;
+        rights::check(self.run, &compiled)?;
+        Ok(compiled)
     }
 
     /// Waits until the shard permit allows writes.

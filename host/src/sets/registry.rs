@@ -135,7 +135,7 @@ impl Inbox {
         self.take_in_new(set, now)
     }
 
-    /// Works like [`take_in`](Self::take_in), but leaves the deferred events for the next plan.
+    /// Works like [`apply_events`](Self::apply_events), but leaves the deferred events for the next plan.
     pub(super) fn take_in_new(&self, set: &mut LiveSet, now: Timestamp) -> bool {
         let mut pending = self.pending();
         let PendingEvents {

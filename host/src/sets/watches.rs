@@ -101,7 +101,7 @@ impl MemberWatches {
         self.arrange();
     }
 
-    /// Starts and stops watches to match the wanted kinds.
+    /// Starts and stops watches to match the desired kinds.
     fn arrange(&mut self) {
         let needed = self.needed();
         self.watches.retain(|watched, _| needed.contains(watched));
@@ -123,7 +123,7 @@ impl MemberWatches {
         }
     }
 
-    /// Returns the watches that the wanted kinds need.
+    /// Returns the watches that the desired kinds need.
     fn needed(&self) -> BTreeSet<WatchedKind> {
         let mut needed: BTreeSet<WatchedKind> = self.wanted.iter().cloned().collect();
         if !self.options.is_wide {

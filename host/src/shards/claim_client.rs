@@ -266,7 +266,7 @@ impl ClaimClient {
         let now = Instant::now();
         let mut seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
         seen.retain(|_, (_, since)| now.duration_since(*since) < FORGET);
-        let mut have_run_out = true;
+        let mut all_expired = true;
         for lease in leases {
             let version = lease.resource_version().unwrap_or_default();
             let name = format!("{group}/{}", lease.name_any());
@@ -278,9 +278,9 @@ impl ClaimClient {
             let seconds = seconds.and_then(|spec| spec.lease_duration_seconds);
             let seconds = seconds.and_then(|seconds| u64::try_from(seconds).ok());
             let lease = seconds.map_or(self.shards.sharding.lease, Duration::from_secs);
-            have_run_out &= now.duration_since(*since) >= lease * 3 / 2;
+            all_expired &= now.duration_since(*since) >= lease * 3 / 2;
         }
-        have_run_out
+        all_expired
     }
 
     /// Revokes these expired Leases, and raises the fences of the shard Leases among them.

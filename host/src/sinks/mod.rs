@@ -27,12 +27,12 @@ use crate::answers::AnswerReservation;
 /// Executes the operations of one server.
 ///
 /// # Guarantees
-/// - One call sends an operation once; what is retried, and when, is not decided here.
-/// - Every failure comes classified, with what happened and where.
-/// - Dropping the future may leave the outcome unknown, but nothing half-written.
+/// - One call sends an operation once. The caller decides whether and when to retry.
+/// - Every failure is classified, and says what happened and where.
+/// - Dropping the future may leave the outcome unknown, but never causes a partial write.
 #[async_trait]
 pub trait Sink: Send + Sync + 'static {
-    /// Executes one operation: sends what was authorized, and nothing else.
+    /// Executes one operation. Sends exactly the operation that was authorized.
     async fn execute(
         &self,
         operation: &AuthorizedOperation,

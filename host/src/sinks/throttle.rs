@@ -62,8 +62,8 @@ mod tests {
     async fn the_longest_retry_after_applies_up_to_its_cap_and_expires() {
         let throttle = Throttle::new(Duration::from_secs(5));
         let seconds = |seconds| Some(Duration::from_secs(seconds));
-        throttle.note(429, None, || "no wish".into());
-        throttle.note(500, seconds(9), || "of the request".into());
+        throttle.note(429, None, || "no Retry-After".into());
+        throttle.note(500, seconds(9), || "only for the request".into());
         assert_eq!(throttle.left(), None);
         throttle.note(429, seconds(u64::MAX), || "long".into());
         throttle.note(503, seconds(2), || "short".into());

@@ -35,7 +35,7 @@ pub struct TestKind {
     configurator: &'static str,
 }
 
-/// Why a kind of test could not be installed.
+/// The reason why a kind of test could not be installed.
 #[derive(Debug, thiserror::Error)]
 pub enum InstallError {
     /// A built-in manifest is malformed.
@@ -58,7 +58,7 @@ impl TestKind {
     /// Returns the CustomResourceDefinition.
     ///
     /// # Errors
-    /// When the built-in manifest is malformed.
+    /// Fails if the built-in manifest is malformed.
     pub fn definition(self) -> Result<Value, InstallError> {
         parse(self.definition)
     }
@@ -66,7 +66,7 @@ impl TestKind {
     /// Returns a ClusterConfigurator that may do anything in Kubernetes and over HTTP, read both stores, inject faults and measure.
     ///
     /// # Errors
-    /// When the built-in manifest is malformed.
+    /// Fails if the built-in manifest is malformed.
     pub fn configurator(self) -> Result<Value, InstallError> {
         let mut configurator = parse(self.configurator)?;
         if let Value::Object(fields) = &mut configurator {
@@ -85,7 +85,7 @@ impl TestKind {
     /// Configurator instead.
     ///
     /// # Errors
-    /// When the API is unavailable or refuses an object. It is safe to call this again.
+    /// Fails if the API is unavailable or refuses an object. It is safe to call this again.
     pub async fn install(self, client: &Client) -> Result<String, InstallError> {
         let configurator = self.configurator()?;
         let name = text(&configurator, "/metadata/name").to_owned();

@@ -86,7 +86,7 @@ impl Disk {
         let path = Path::new("disk");
         let disk = self.clone();
         let process = self.state().process;
-        self.forget_cached().map_err(|source| OpenError::Io {
+        self.drop_cached_pages().map_err(|source| OpenError::Io {
             path: path.to_owned(),
             source,
         })?;
@@ -100,7 +100,7 @@ impl Disk {
     }
 
     /// Syncs and drops the cache, as the operating system does when a process opens a store file.
-    fn forget_cached(&self) -> io::Result<()> {
+    fn drop_cached_pages(&self) -> io::Result<()> {
         let mut state = self.state();
         state.sync()?;
         let State { cache, durable, .. } = &mut *state;
@@ -288,7 +288,7 @@ impl State {
     fn next_fault(&mut self) -> Option<Fault> {
         let number = self.operations;
         self.operations += 1;
-        let at = self.faults.iter().position(|(at, _)| *at == number)?;
+        let at = self.faults.iter().position(|(scheduled, _)| *scheduled == number)?;
         let (_, fault) = self.faults.swap_remove(at);
         self.powered_off = fault == Fault::PowerOff;
         self.broken = fault == Fault::Permanent;

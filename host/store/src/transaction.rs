@@ -131,7 +131,7 @@ mod tests {
     proptest! {
         /// A transaction reads exactly what the store would hold after it.
         #[test]
-        fn a_transaction_reads_what_it_would_write(
+        fn a_transaction_reads_its_own_writes(
             base in prop::collection::btree_map("[ab]{0,3}", "[xy]", 0..8),
             changes in prop::collection::btree_map("[ab]{0,3}", prop::option::of("[z]"), 0..8),
             prefix in "[ab]{0,2}",

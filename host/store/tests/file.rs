@@ -206,7 +206,7 @@ fn a_killed_process_loses_nothing_that_it_reported() {
         let mut lines = BufReader::new(child.stdout.take().unwrap()).lines();
         let mut seen = 0;
         while seen < 20 * round {
-            let line = lines.next().expect("the child goes on").unwrap();
+            let line = lines.next().expect("the child keeps printing").unwrap();
             // The first line may also contain output of the test harness.
             if let Some((_, count)) = line.rsplit_once("count ") {
                 reported = count.parse().unwrap();

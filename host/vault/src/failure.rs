@@ -37,9 +37,9 @@ pub enum ErrorHint {
     /// The node is a standby and knows no active node.
     NoActiveNode,
     /// The token has reached its maximum lifetime.
-    LifeIsOver,
+    MaxTtlReached,
     /// The text adds nothing to the status.
-    Nothing,
+    Unspecific,
 }
 
 /// The purpose of a request.
@@ -104,9 +104,9 @@ impl ErrorHint {
         } else if errors.contains("active cluster node not found") {
             Self::NoActiveNode
         } else if errors.contains("past the max TTL") {
-            Self::LifeIsOver
+            Self::MaxTtlReached
         } else {
-            Self::Nothing
+            Self::Unspecific
         }
     }
 }
@@ -136,16 +136,16 @@ fn kind_of(step: Step, cause: Cause) -> FaultKind {
                 ErrorHint::Upgrading
                 | ErrorHint::NoHandler
                 | ErrorHint::NoActiveNode
-                | ErrorHint::LifeIsOver,
+                | ErrorHint::MaxTtlReached,
             ) => FaultKind::SecretstoreUnavailable,
             (_, ErrorHint::CheckAndSet) => FaultKind::ResourceConflict,
-            (401 | 403, ErrorHint::Nothing) => FaultKind::ResourcePermission,
-            (404, ErrorHint::Nothing) => FaultKind::ResourceNotFound,
-            (405 | 406 | 415, ErrorHint::Nothing) => FaultKind::UnsupportedResourceOperation,
-            (409, ErrorHint::Nothing) => FaultKind::ResourceConflict,
+            (401 | 403, ErrorHint::Unspecific) => FaultKind::ResourcePermission,
+            (404, ErrorHint::Unspecific) => FaultKind::ResourceNotFound,
+            (405 | 406 | 415, ErrorHint::Unspecific) => FaultKind::UnsupportedResourceOperation,
+            (409, ErrorHint::Unspecific) => FaultKind::ResourceConflict,
             // 412: this node has not yet seen another node's write. 429: a quota. 472, 473: a replica that does not serve this request. 501:
             // not initialized. 503: sealed. Success and redirect statuses get here only if they are unexpected.
-            (0..=399 | 408 | 412 | 425 | 429 | 472 | 473 | 500.., ErrorHint::Nothing) => {
+            (0..=399 | 408 | 412 | 425 | 429 | 472 | 473 | 500.., ErrorHint::Unspecific) => {
                 FaultKind::SecretstoreUnavailable
             }
             (
@@ -160,7 +160,7 @@ fn kind_of(step: Step, cause: Cause) -> FaultKind {
                 | 426..=428
                 | 430..=471
                 | 474..=499,
-                ErrorHint::Nothing,
+                ErrorHint::Unspecific,
             ) => FaultKind::ResourceGeneric,
         },
     }
@@ -191,11 +191,11 @@ mod tests {
             Cause::Status(400, ErrorHint::Upgrading),
             Cause::Status(404, ErrorHint::NoHandler),
             Cause::Status(500, ErrorHint::NoActiveNode),
-            Cause::Status(500, ErrorHint::LifeIsOver),
+            Cause::Status(500, ErrorHint::MaxTtlReached),
         ];
         for cause in plain
             .into_iter()
-            .map(|status| Cause::Status(status, ErrorHint::Nothing))
+            .map(|status| Cause::Status(status, ErrorHint::Unspecific))
             .chain(causes)
         {
             let kind = kind_of(Step::Request, cause);
@@ -206,27 +206,27 @@ mod tests {
             );
         }
         expect![[r#"
-            Status(200, Nothing): SecretstoreUnavailable
-            Status(301, Nothing): SecretstoreUnavailable
-            Status(307, Nothing): SecretstoreUnavailable
-            Status(400, Nothing): ResourceGeneric
-            Status(401, Nothing): ResourcePermission
-            Status(403, Nothing): ResourcePermission
-            Status(404, Nothing): ResourceNotFound
-            Status(405, Nothing): UnsupportedResourceOperation
-            Status(408, Nothing): SecretstoreUnavailable
-            Status(409, Nothing): ResourceConflict
-            Status(412, Nothing): SecretstoreUnavailable
-            Status(413, Nothing): ResourceGeneric
-            Status(422, Nothing): ResourceGeneric
-            Status(429, Nothing): SecretstoreUnavailable
-            Status(472, Nothing): SecretstoreUnavailable
-            Status(473, Nothing): SecretstoreUnavailable
-            Status(500, Nothing): SecretstoreUnavailable
-            Status(501, Nothing): SecretstoreUnavailable
-            Status(502, Nothing): SecretstoreUnavailable
-            Status(503, Nothing): SecretstoreUnavailable
-            Status(504, Nothing): SecretstoreUnavailable
+            Status(200, Unspecific): SecretstoreUnavailable
+            Status(301, Unspecific): SecretstoreUnavailable
+            Status(307, Unspecific): SecretstoreUnavailable
+            Status(400, Unspecific): ResourceGeneric
+            Status(401, Unspecific): ResourcePermission
+            Status(403, Unspecific): ResourcePermission
+            Status(404, Unspecific): ResourceNotFound
+            Status(405, Unspecific): UnsupportedResourceOperation
+            Status(408, Unspecific): SecretstoreUnavailable
+            Status(409, Unspecific): ResourceConflict
+            Status(412, Unspecific): SecretstoreUnavailable
+            Status(413, Unspecific): ResourceGeneric
+            Status(422, Unspecific): ResourceGeneric
+            Status(429, Unspecific): SecretstoreUnavailable
+            Status(472, Unspecific): SecretstoreUnavailable
+            Status(473, Unspecific): SecretstoreUnavailable
+            Status(500, Unspecific): SecretstoreUnavailable
+            Status(501, Unspecific): SecretstoreUnavailable
+            Status(502, Unspecific): SecretstoreUnavailable
+            Status(503, Unspecific): SecretstoreUnavailable
+            Status(504, Unspecific): SecretstoreUnavailable
             Connect: SecretstoreUnavailable
             Throttled: SecretstoreUnavailable
             Timeout: SecretstoreUnavailable
@@ -238,7 +238,7 @@ mod tests {
             Status(400, Upgrading): SecretstoreUnavailable
             Status(404, NoHandler): SecretstoreUnavailable
             Status(500, NoActiveNode): SecretstoreUnavailable
-            Status(500, LifeIsOver): SecretstoreUnavailable
+            Status(500, MaxTtlReached): SecretstoreUnavailable
         "#]]
         .assert_eq(&table);
     }

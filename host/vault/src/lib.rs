@@ -303,8 +303,8 @@ impl VaultSecretStore {
             ErrorHint::NoHandler => Err(self.no_mount(what)),
             ErrorHint::Upgrading
             | ErrorHint::NoActiveNode
-            | ErrorHint::LifeIsOver
-            | ErrorHint::Nothing => Err(refusal(what, &reply)),
+            | ErrorHint::MaxTtlReached
+            | ErrorHint::Unspecific => Err(refusal(what, &reply)),
         }
     }
 

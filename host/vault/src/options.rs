@@ -211,7 +211,7 @@ mod tests {
 
     use super::*;
 
-    #[expect(clippy::needless_pass_by_value, reason = "as expectations are given")]
+    #[expect(clippy::needless_pass_by_value, reason = "callers pass expectations by value")]
     fn check(text: &str, expected: Expect) {
         let shown = match serde_json::from_str::<VaultOptions>(text) {
             Ok(options) => format!("{options:#?}"),

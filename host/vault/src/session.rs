@@ -343,7 +343,7 @@ impl Sessions {
             Ok(reply) if reply.is_success() => reply.read::<LoggedIn>(),
             Ok(reply)
                 if matches!(reply.status, 400..=404)
-                    || reply.error_hint() == ErrorHint::LifeIsOver =>
+                    || reply.error_hint() == ErrorHint::MaxTtlReached =>
             {
                 return self.on_refused_renewal(session, &reply).await;
             }

@@ -77,7 +77,7 @@ async fn run(kind: Poison, poisoned: usize) -> Result<[Vec<f64>; 2]> {
 struct Latencies(Vec<f64>);
 
 impl Latencies {
-    /// Returns this percentile of the [quieter](QUIETER) series.
+    /// Returns this percentile of the [quieter](SERIES_PERCENTILE) series.
     fn percentile(&self, percent: usize) -> f64 {
         let series = self.0.chunks(HEALTHY);
         let of_series: Vec<f64> = series.map(|one| percentile(one, percent)).collect();

@@ -16,10 +16,10 @@ use serde_json::{Value, json};
 use crate::measure::{cpu_time, median};
 use crate::row;
 
-/// The number of flows per side and turn.
+/// The number of flows per side and round.
 const FLOWS: usize = 400;
 const STEPS: usize = 10;
-/// The number of turns per side.
+/// The number of rounds per side.
 const TURNS: usize = 5;
 
 /// The wall time and CPU time of a number of steps.
@@ -77,7 +77,7 @@ pub async fn measure(temporal: Option<&Path>, figures: &mut Vec<(String, f64)>) 
     row(
         "flows of ten steps, durable",
         &format!(
-            "{rate:.0} steps/s, {per_cpu:.0} steps per CPU-second, {writes:.2} writes of the state a step"
+            "{rate:.0} steps/s, {per_cpu:.0} steps per CPU-second, {writes:.2} state writes per step"
         ),
     );
     figures.push(("steps per second".to_owned(), rate));
@@ -109,7 +109,7 @@ async fn walk(world: &World, api: &Api<DynamicObject>, name: &str, flows: usize)
         .await?;
     // Polling the objects would cost as much as running some of the flows.
     while done(world) < before + flows {
-        ensure!(wall.elapsed() < Duration::from_secs(120), "not done");
+        ensure!(wall.elapsed() < Duration::from_secs(120), "the flows did not complete in time");
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
     let cost = Cost {

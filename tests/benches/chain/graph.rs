@@ -19,7 +19,7 @@ use crate::row;
 
 const FEW: usize = 1_000;
 const MANY: usize = 10_000;
-/// Entries that depend on entries of the layer before. The first layer has no dependencies, so it is small: both sizes then have
+/// The entries per layer. Each depends on the previous layer. The first layer has no dependencies, so it is small: both sizes then have
 /// about three dependencies per entry.
 const LAYER: usize = 10;
 const DEPENDENCIES: usize = 3;
@@ -40,7 +40,7 @@ pub fn measure(figures: &mut Vec<(String, f64)>) {
         &format!("check and plan of a set of {MANY} objects that are ready"),
         &format!("{many:.1} ms at the median"),
     );
-    row(&format!("the same of {FEW}"), &format!("{few:.2} ms"));
+    row(&format!("the same for {FEW} objects"), &format!("{few:.2} ms"));
     figures.push((format!("plan of {MANY} objects, ms"), many));
     figures.push((format!("plan of {MANY} objects to {FEW}"), many / few));
 }

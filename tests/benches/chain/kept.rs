@@ -52,7 +52,7 @@ pub fn compare(figures: &[(String, f64)]) -> Result<()> {
         let worse = kept.worse_by(*figure);
         if worse > TOLERANCE {
             println!(
-                "WORSE: {name} is {figure:.2}, {:.0} % worse than the kept {:.2}",
+                "WORSE: {name} is {figure:.2}, {:.0} % worse than the baseline {:.2}",
                 worse * 100.0,
                 kept.figure
             );

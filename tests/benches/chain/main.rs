@@ -88,25 +88,25 @@ fn main() -> Result<()> {
         modules::measure(others)?;
         return runtime.block_on(swap::measure());
     }
-    println!("| what | figure |\n|---|---|");
+    println!("| measurement | figure |\n|---|---|");
     // Runs first, because memory left over from other parts would count as resident.
     if is_wanted("chain") {
         let chain = runtime.block_on(chain(false))?;
         row(
             "Pods through both phases, durable",
             &format!(
-                "{:.0} runs/s, {:.0} CPU-µs a run in all",
+                "{:.0} runs/s, {:.0} CPU-µs per run in total",
                 chain.rate, chain.cpu_us
             ),
         );
         row(
-            "resident with all of them",
+            "resident memory with all Pods",
             &format!("{:.0} MiB", chain.resident_mib),
         );
         row(
             "each further idle Configurator",
             &format!(
-                "{:.1} KiB of heap; {:.0} KiB resident, with what the allocator keeps for later",
+                "{:.1} KiB of heap; {:.0} KiB resident, including memory that the allocator retains",
                 chain.idle_heap_kib, chain.idle_kib
             ),
         );
@@ -130,9 +130,9 @@ fn main() -> Result<()> {
     if is_wanted("host") {
         let host = runtime.block_on(chain(true))?;
         row(
-            "the same in memory, with sinks that answer at once",
+            "the same in memory, with sinks that respond immediately",
             &format!(
-                "{:.0} runs/s, {:.0} CPU-µs a run, of which {:.0} in the handlers",
+                "{:.0} runs/s, {:.0} CPU-µs per run, of which {:.0} in the handlers",
                 host.rate, host.cpu_us, host.guest_us
             ),
         );
@@ -477,6 +477,6 @@ impl Sink for Stub {
 /// Returns the CPU time of all calls so far, including instantiation, in seconds.
 fn guest_time(world: &World) -> Result<f64> {
     let line = world.metric("configurator_call_cpu_seconds_sum");
-    let (_, seconds) = line.rsplit_once(' ').context("the metric of calls")?;
+    let (_, seconds) = line.rsplit_once(' ').context("the call CPU metric is missing")?;
     Ok(seconds.parse()?)
 }

@@ -2,7 +2,7 @@
 
 #![allow(
     unsafe_code,
-    reason = "an allocator is unsafe by its trait; this one passes everything on"
+    reason = "`GlobalAlloc` is an unsafe trait; this allocator forwards every call"
 )]
 
 use std::alloc::{GlobalAlloc, Layout};

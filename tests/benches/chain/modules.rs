@@ -57,7 +57,7 @@ pub fn measure<'a>(others: impl Iterator<Item = &'a str>) -> Result<()> {
         .map(|file| other(&guest, file))
         .collect::<Result<Vec<Other>>>()?;
     for turn in 0..TURNS {
-        eprintln!("modules: turn {} of {TURNS}", turn + 1);
+        eprintln!("modules: round {} of {TURNS}", turn + 1);
         for other in &mut others {
             other.start.push(start(&cache, &other.bytes)?);
         }

@@ -35,7 +35,7 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
     let since = Instant::now();
     fill(&client).await?;
     eprintln!(
-        "bench: {OBJECTS} ConfigMaps made in {:.0?}",
+        "bench: {OBJECTS} ConfigMaps created in {:.0?}",
         since.elapsed()
     );
 
@@ -65,11 +65,11 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
         &format!("{bare:.2} s"),
     );
     row(
-        "the host, from its Configurator to ready, when objects that appear start no run",
+        "the host, from its Configurator to ready, when added objects trigger no run",
         &format!("{host:.2} s"),
     );
     row(
-        "the same, when each has its run of a handler that does nothing",
+        "the same, when each object triggers a run of a handler that does nothing",
         &format!("{with_runs:.2} s"),
     );
     figures.push(("start to ready, ratio to bare watcher".into(), host / bare));

@@ -30,7 +30,7 @@ use tokio::sync::{Notify, Semaphore};
 use crate::measure::{cpu_time, median};
 use crate::row;
 
-/// The number of Pods per side and turn.
+/// The number of Pods per side and round.
 const PODS: usize = 200;
 const TURNS: usize = 25;
 const NODES: usize = 10;
@@ -62,13 +62,13 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
         for turn in 0..=TURNS {
             fill(&client, side, turn).await?;
         }
-        eprintln!("bench: {side}: {} Pods are there", (TURNS + 1) * PODS);
+        eprintln!("bench: {side}: created {} Pods", (TURNS + 1) * PODS);
     }
     let bare = Bare::connect(about).await?;
     let host = Host::start(about).await?;
     let mut record = Record::new(about, bare.etcd.clone());
     let mut turns = [Vec::new(), Vec::new()];
-    // The first turn opens connections and fills caches.
+    // The first round opens connections and fills caches.
     for turn in 0..=TURNS {
         let mut asked = [Asked::new(), Asked::new()];
         // Alternate the order, because the side that runs first sees emptier servers.
@@ -86,13 +86,13 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
             }
         }
         let [by_host, by_bare] = &asked;
-        eprintln!("bench: turn {turn}: host {by_host:?}");
-        eprintln!("bench: turn {turn}: bare {by_bare:?}");
+        eprintln!("bench: round {turn}: host {by_host:?}");
+        eprintln!("bench: round {turn}: bare {by_bare:?}");
         for (what, bare) in by_bare {
             let host = by_host.get(what).copied().unwrap_or_default();
             ensure!(
                 what.starts_with("etcd") || host == *bare,
-                "not the same requests: {what}: the host {host}, the bare loop {bare}"
+                "the request counts differ for {what}: the host sent {host}, the bare loop {bare}"
             );
         }
     }
@@ -112,7 +112,7 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
     let rate = |took: &Took| PODS as f64 / took.wall.as_secs_f64();
     for (turn, (host, bare)) in turns[0].iter().zip(&turns[1]).enumerate() {
         eprintln!(
-            "bench: turn {}: host {:.0} runs/s, {:.0} CPU-µs a run; bare {:.0} runs/s, {:.0} CPU-µs a run",
+            "bench: round {}: host {:.0} runs/s, {:.0} CPU-µs per run; bare {:.0} runs/s, {:.0} CPU-µs per run",
             turn + 1,
             rate(host),
             cost(0, host),
@@ -120,7 +120,7 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
             cost(1, bare),
         );
     }
-    // Both sides of a turn ran under roughly the same background load.
+    // Both sides of a round ran under roughly the same background load.
     let ratio = |of: &dyn Fn(usize, &Took) -> f64| {
         let pairs = turns[0].iter().zip(&turns[1]);
         median(
@@ -141,11 +141,11 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
     for (side, name) in names.into_iter().enumerate() {
         let rate = median(turns[side].iter().map(rate).collect());
         let cost = median(turns[side].iter().map(|took| cost(side, took)).collect());
-        row(name, &format!("{rate:.0} runs/s, {cost:.0} CPU-µs a run"));
+        row(name, &format!("{rate:.0} runs/s, {cost:.0} CPU-µs per run"));
     }
     row(
-        "the host at rest",
-        &format!("{:.1} CPU-ms a second", rest * 1e3),
+        "the idle host",
+        &format!("{:.1} CPU-ms per second", rest * 1e3),
     );
     Ok(())
 }
@@ -334,11 +334,11 @@ impl Stopwatch {
         tokio::time::timeout(PATIENCE, self.done.notified())
             .await
             .with_context(|| format!("only {:?} runs ended", self.ended))?;
-        self.took.lock().unwrap().take().context("the end")
+        self.took.lock().unwrap().take().context("no timing was recorded")
     }
 }
 
-/// The stopwatch of the current turn.
+/// The stopwatch of the current round.
 #[derive(Clone, Default)]
 struct Watching(Arc<Mutex<Arc<Stopwatch>>>);
 
@@ -468,7 +468,7 @@ impl Bare {
             jobs.get("web"),
             self.read(vec![TxnOp::get(keys.entry.as_str(), None)]),
         );
-        ensure!(entry?.revisions.is_empty(), "there is an entry");
+        ensure!(entry?.revisions.is_empty(), "the entry already exists");
         let mut config = BTreeMap::new();
         for layer in [
             of_namespace?.metadata.annotations,
@@ -573,7 +573,7 @@ impl Bare {
         let found = self.vault.get(&url).header(token.0, token.1).send().await?;
         ensure!(
             found.status() == 404,
-            "there is a secret: {}",
+            "the secret already exists: {}",
             found.status()
         );
         let _: Value = serde_json::from_slice(&found.bytes().await?)?;

@@ -91,7 +91,7 @@ impl Runs {
             }
         };
         let waited = tokio::time::timeout(PATIENCE, waiting).await;
-        waited.with_context(|| format!("in vain: {what}"))
+        waited.with_context(|| format!("timed out waiting for {what}"))
     }
 
     async fn until_more(&self, owner: &str, before: usize) -> Result<()> {
@@ -115,7 +115,7 @@ enum Side {
     DefaultClient,
 }
 
-/// The cost of each turn, by side.
+/// The cost of each round, by side.
 type Costs = [Vec<f64>; 5];
 
 /// Returns each side once per round, in a rotating order, with a unique name.
@@ -343,7 +343,7 @@ pub async fn embedded(figures: &mut Vec<(String, f64)>) -> Result<()> {
         &format!("{:.0} objects/s", rate(by_set)),
     );
     row(
-        "the same objects created by a client side by side",
+        "the same objects created concurrently by a client",
         &format!("{:.0} objects/s", rate(plain)),
     );
     row(
@@ -368,7 +368,7 @@ pub async fn embedded(figures: &mut Vec<(String, f64)>) -> Result<()> {
     let alone = cpu_time() - alone;
     let ms = (cpu.as_secs_f64() - alone.as_secs_f64()) * 1e3 / TOUCHES as f64;
     row(
-        &format!("a run that changes nothing of {MEMBERS} members, with the call of its handler"),
+        &format!("a run over {MEMBERS} unchanged members, including the handler call"),
         &format!("{ms:.2} CPU-ms, 0 requests"),
     );
     figures.push((
@@ -408,8 +408,8 @@ pub async fn real(figures: &mut Vec<(String, f64)>) -> Result<()> {
         .await?;
     let operator = operator_us(&host, &plane.about().kubernetes.kubeconfig).await?;
     row(
-        "a program of controller-runtime that keeps the same set",
-        &format!("{operator:.0} CPU-µs a member"),
+        "a controller-runtime program that maintains the same set",
+        &format!("{operator:.0} CPU-µs per member"),
     );
     figures.push((
         "graph cpu ratio to controller-runtime".into(),
@@ -444,7 +444,7 @@ impl<'a> CpuComparison<'a> {
         }
     }
 
-    /// Measures turns in which `owners` sets are created concurrently. Returns the host's CPU time per member, in µs.
+    /// Measures rounds in which `owners` sets are created concurrently. Returns the host's CPU time per member, in µs.
     async fn measure(
         &self,
         owners: usize,
@@ -463,10 +463,10 @@ impl<'a> CpuComparison<'a> {
         }
         let sent = (self.host.requests() - requests) as f64 / (ROUNDS * owners * members) as f64;
         let [by_host, bare, replayed, owner, default_client] = without_owner(costs);
-        let cost = |costs: &[f64]| format!("{:.0} CPU-µs a member", median(costs.to_vec()));
+        let cost = |costs: &[f64]| format!("{:.0} CPU-µs per member", median(costs.to_vec()));
         row(
             &format!("sets of {members} objects on a real API, {owners} at a time"),
-            &format!("{}, {sent:.2} requests a member", cost(&by_host)),
+            &format!("{}, {sent:.2} requests per member", cost(&by_host)),
         );
         row(
             "the creation of an owner, which is subtracted",

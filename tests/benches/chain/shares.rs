@@ -86,7 +86,7 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
     let all: f64 = NAMESPACES.iter().map(|(name, ..)| had(name)).sum();
     let weights: u32 = NAMESPACES.iter().map(|(_, weight, _)| weight).sum();
     println!(
-        "| namespace | weight | Configurators | calls | part | deviation |\n|---|---|---|---|---|---|"
+        "| namespace | weight | Configurators | calls | share | deviation |\n|---|---|---|---|---|---|"
     );
     let mut worst: f64 = 0.0;
     for (name, weight, configurators) in NAMESPACES {

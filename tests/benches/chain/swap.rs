@@ -81,7 +81,7 @@ async fn change(
         let since = Instant::now();
         tokio::time::timeout(PATIENCE, end)
             .await
-            .with_context(|| format!("{mark} has no run"))??;
+            .with_context(|| format!("timed out waiting for the run of {mark}"))??;
         took.push(since.elapsed().as_secs_f64() * 1e3);
     }
     Ok(took)

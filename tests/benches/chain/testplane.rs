@@ -95,7 +95,7 @@ pub async fn measure(chainsaw: &str, figures: &mut Vec<(String, f64)>) -> Result
     let (_, best) = timings
         .into_iter()
         .min_by(|a, b| a.0.total_cmp(&b.0))
-        .context("no trial")?;
+        .context("no sample was timed")?;
     let whole = theirs(&all, best)?;
     let real = whole.wall - start.wall;
     row(

@@ -32,7 +32,7 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
     make(&api).await?;
     world.settled_within(&["walks"], PATIENCE).await?;
     row(
-        &format!("{FLOWS} flows made, until all wait"),
+        &format!("{FLOWS} flows created, until all wait"),
         &format!("{:.1} s", since.elapsed().as_secs_f64()),
     );
     world.stop().await?;
@@ -47,7 +47,7 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
     stop_counting();
     let held = allocated();
     row(
-        "a host that begins, until all of them wait again",
+        "a restarted host, until all flows wait again",
         &format!("{:.1} s", took.as_secs_f64()),
     );
     let api = world.objects("example.org/v1", "Walk", "default").await?;
@@ -65,7 +65,7 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
     });
     world.apply(&awaited).await?;
     while !are_done(&api).await? {
-        ensure!(since.elapsed() < PATIENCE, "not all are done");
+        ensure!(since.elapsed() < PATIENCE, "the flows did not complete in time");
         world.settled_within(&["walks"], PATIENCE).await?;
     }
     row(

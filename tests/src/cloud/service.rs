@@ -63,7 +63,7 @@ async fn guard(Shared(passes): Shared<Passes>, request: Request, next: Next) -> 
 
 /// Returns a response whose connection closes in the middle of the body.
 fn broken_off() -> Response {
-    let error = std::io::Error::other("broken off");
+    let error = std::io::Error::other("connection aborted");
     let body = futures::stream::iter([Err::<Bytes, _>(error)]);
     Response::new(axum::body::Body::from_stream(body))
 }
@@ -92,7 +92,7 @@ fn answer(cloud: &Cloud, headers: &HeaderMap, act: impl FnOnce(&mut State) -> An
     }
 }
 
-/// Like [`answer`], but does not repeat a request whose idempotency key is already known.
+/// Like [`handle`], but does not repeat a request whose idempotency key is already known.
 fn once(cloud: &Cloud, headers: &HeaderMap, act: impl FnOnce(&mut State) -> Answer) -> Response {
     let key = headers.get("idempotency-key");
     let key = key.and_then(|key| key.to_str().ok()).map(str::to_owned);
@@ -217,7 +217,7 @@ async fn make_interface(Shared(cloud): Shared<Cloud>, headers: HeaderMap, body: 
         let wanted: NewInterface = read(&body)?;
         let beside = state.interfaces.values();
         if beside.filter(|interface| !interface.is_first).count() >= state.manners.quota {
-            let message = "there may be no more network interfaces";
+            let message = "the quota of network interfaces is exhausted";
             return Err(Refusal::new(409, "QuotaExceeded", message));
         }
         let vpc = vpc_of(state, &wanted.subnet_id)?;
@@ -298,7 +298,7 @@ async fn migrate(
             .values()
             .any(|interface| interface.instance.as_deref() == Some(&id) && !interface.is_first);
         if has_more {
-            let message = format!("{id} has interfaces beside its first");
+            let message = format!("{id} still has secondary interfaces");
             return Err(Refusal::new(409, "HasSecondaryInterfaces", message));
         }
         let free = free(state, &to.vpc_id, &to.subnet_id);
@@ -399,7 +399,7 @@ async fn bind(
         let address = state.addresses.get_mut(&id);
         let address = address.ok_or_else(|| not_found("address", &id))?;
         if let Some(bound) = &address.interface {
-            let message = format!("{id} leads to {bound}");
+            let message = format!("{id} is already bound to {bound}");
             return Err(Refusal::new(409, "AddressBound", message));
         }
         address.interface = Some(interface_id);

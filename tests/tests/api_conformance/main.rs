@@ -80,7 +80,7 @@ fn the_page_lists_every_case_once() {
     let topics = suite::read();
     let mut names = BTreeSet::new();
     for case in topics.iter().flat_map(|topic| &topic.cases) {
-        assert!(names.insert(&case.name), "{:?} is there twice", case.name);
+        assert!(names.insert(&case.name), "{:?} is listed twice", case.name);
     }
     assert!(names.len() >= 300, "only {} cases", names.len());
     expect_file![workspace().join("docs/conformance.md")].assert_eq(&page::page(&topics));
@@ -148,7 +148,7 @@ async fn one(servers: &Servers, topic: &Topic, at: usize, case: &Case) -> Option
     match (real == embedded, &case.left_out) {
         (true, None) | (false, Some(_)) => None,
         (true, Some(_)) => Some(format!(
-            "=== {id}: {}\nagrees, and needs no left_out any more\n",
+            "=== {id}: {}\nthe responses now agree; remove left_out\n",
             case.name
         )),
         (false, None) => {

@@ -114,7 +114,7 @@ impl<'a> Player<'a> {
                 return answer;
             }
             if begun.elapsed() > PATIENCE {
-                answer.warnings.push(format!("this never came: {until}"));
+                answer.warnings.push(format!("timed out waiting for: {until}"));
                 return answer;
             }
             tokio::time::sleep(pause).await;
@@ -205,7 +205,7 @@ impl<'a> Player<'a> {
     }
 }
 
-/// Returns whether a document contains the wanted object fields and list items. Null matches a missing field.
+/// Returns whether a document contains the expected object fields and list items. Null matches a missing field.
 fn contains(document: &Value, wanted: &Value) -> bool {
     match (document, wanted) {
         (Value::Object(document), Value::Object(wanted)) => wanted

@@ -44,7 +44,7 @@ async fn send(client: &Client, asked: &Asked) -> Response<Body> {
     let request = request.body(Body::from(asked.body.clone())).unwrap();
     tokio::time::timeout(PATIENCE, client.send(request))
         .await
-        .unwrap_or_else(|_| panic!("{} {}: no answer", asked.verb, asked.path))
+        .unwrap_or_else(|_| panic!("{} {}: no response", asked.verb, asked.path))
         .unwrap_or_else(|error| panic!("{} {}: {error}", asked.verb, asked.path))
 }
 
@@ -65,7 +65,7 @@ pub async fn ask(client: &Client, asked: &Asked) -> Answer {
     let (code, warnings) = (response.status().as_u16(), warnings(&response));
     let body = tokio::time::timeout(PATIENCE, response.into_body().collect())
         .await
-        .unwrap_or_else(|_| panic!("{} {}: the answer does not end", asked.verb, asked.path))
+        .unwrap_or_else(|_| panic!("{} {}: the response does not end", asked.verb, asked.path))
         .unwrap()
         .to_bytes();
     Answer {
@@ -125,7 +125,7 @@ impl Watch {
             }
         };
         if tokio::time::timeout(PATIENCE, read).await.is_err() {
-            events.push(Value::from("and no further event came"));
+            events.push(Value::from("timed out waiting for the next event"));
         }
         events
     }

@@ -21,7 +21,7 @@ impl Rng {
         usize::try_from(self.next() % end as u64).unwrap()
     }
 
-    /// Returns true with a probability of 1 in `among`.
+    /// Returns true with a probability of 1 in `odds`.
     pub fn one_in(&mut self, among: usize) -> bool {
         self.below(among) == 0
     }

@@ -38,7 +38,7 @@ async fn the_api_server_receives_only_requests_that_a_rule_allows() {
         });
         let describe_case = || {
             format!(
-                "case {number}: {:#?}\nbody {:?}\nrules {rules:#?}\nscope {scope:?}\nwanted {wanted:#?}\narrived {arrived:#?}\nanswer {answer:#?}",
+                "case {number}: {:#?}\nbody {:?}\nrules {rules:#?}\nscope {scope:?}\nexpected {wanted:#?}\nreceived {arrived:#?}\nresult {answer:#?}",
                 case.request, case.body
             )
         };
@@ -46,23 +46,23 @@ async fn the_api_server_receives_only_requests_that_a_rule_allows() {
             None => {
                 assert!(
                     arrived.is_empty(),
-                    "sent, although it should not be\n{}",
+                    "a forbidden request was sent\n{}",
                     describe_case()
                 );
-                assert!(answer.is_err(), "answered\n{}", describe_case());
+                assert!(answer.is_err(), "succeeded\n{}", describe_case());
                 refused += 1;
             }
             Some(wanted) => {
                 let checked = compare(&case, wanted, &scope, &arrived);
                 assert_eq!(checked, Ok(()), "{}", describe_case());
                 let shows = shows_content(&answer);
-                assert!(wanted.may_read || !shows, "shown\n{}", describe_case());
+                assert!(wanted.may_read || !shows, "revealed\n{}", describe_case());
                 hidden += u32::from(!wanted.may_read && wanted.is_sent);
                 sent += 1;
             }
         }
     }
-    println!("{sent} sent, of which {hidden} with hidden answers; {refused} refused");
+    println!("{sent} sent, of which {hidden} with hidden responses; {refused} refused");
     assert!(
         sent > 2_000 && refused > 2_000 && hidden > 500,
         "the cases are one-sided"
@@ -97,17 +97,17 @@ fn compare(
     let account = scope.service_account.as_ref();
     let user = account.map(ServiceAccount::user).unwrap_or_default();
     if let Some(other) = arrived.iter().find(|it| it.user != user) {
-        return Err(format!("it was sent as {:?}", other.user));
+        return Err(format!("the request was sent as {:?}", other.user));
     }
     let mut arrived = arrived.iter();
     if wanted.reads_before {
         let read = arrived.next().ok_or("the object was not read first")?;
         if read.method != "GET" || !read.query.is_empty() || read.body != Value::Null {
-            return Err("the first request does not read".into());
+            return Err("the first request is not a plain GET".into());
         }
     }
     if wanted.is_sent {
-        let mut main = arrived.next().ok_or("it was not sent")?.clone();
+        let mut main = arrived.next().ok_or("the request was not sent")?.clone();
         let mut body = wanted.body.clone();
         if wanted.is_generated {
             let name = main.body["metadata"]["name"].take();
@@ -116,7 +116,7 @@ fn compare(
                 .as_str()
                 .is_some_and(|name| name.starts_with(&prefix) && name.len() > prefix.len())
             {
-                return Err(format!("{name} is not made of {prefix}"));
+                return Err(format!("{name} is not generated from {prefix}"));
             }
             body["metadata"]["name"] = Value::Null;
         }
@@ -139,7 +139,7 @@ fn compare(
             body,
         };
         if main != want {
-            return Err(format!("it should be {want:#?}"));
+            return Err(format!("expected {want:#?}"));
         }
     }
     // If another client created the object in the meantime, the sink reads it.
@@ -147,7 +147,7 @@ fn compare(
     match arrived.next() {
         None => Ok(()),
         Some(last) if is_existing && wanted.may_read && last.method == "GET" => Ok(()),
-        Some(last) => Err(format!("nobody asked for {last:?}")),
+        Some(last) => Err(format!("unexpected request {last:?}")),
     }
 }
 

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use super::model::SERVED;
 
-/// The uid of every object that it has.
+/// The uid of every object on the server.
 pub const UID: &str = "u-1";
 /// The content of every object.
 pub const CONTENT: &str = "c0ntent";

@@ -30,7 +30,7 @@ const NAMES: [&str; 14] = [
     "a", "b", "pod-a", "a/b", "../a", "..", ".", "a%2Fb", "%", "ä", "日本", "a b", "*", "~._-",
 ];
 
-/// A config store that records the requested keys.
+/// A config store and secret store that records the requested keys.
 #[derive(Clone, Default)]
 struct Recorded(Arc<Mutex<Vec<String>>>);
 

@@ -52,7 +52,7 @@ impl Host {
         stream.write_all(request.as_bytes()).await?;
         let mut answer = String::new();
         stream.read_to_string(&mut answer).await?;
-        let (_, body) = answer.split_once("\r\n\r\n").context("no answer")?;
+        let (_, body) = answer.split_once("\r\n\r\n").context("the response has no body")?;
         Ok(body.trim().to_owned())
     }
 
@@ -64,7 +64,7 @@ impl Host {
             Ok(message.contains(part))
         })
         .await;
-        waiting.with_context(|| format!("{message}; complaints: {}", self.running.stderr()))?;
+        waiting.with_context(|| format!("{message}; stderr: {}", self.running.stderr()))?;
         // The port differs between runs.
         let message = match message.split_once("https://127.0.0.1:") {
             Some((before, after)) => {

@@ -48,7 +48,7 @@ impl Cluster {
             .await?;
         cluster
             .until(
-                "the Configurators of the test before have gone",
+                "the previous test's Configurators are deleted",
                 async || Ok(all.list(&ListParams::default()).await?.items.is_empty()),
             )
             .await?;
@@ -189,7 +189,7 @@ pub async fn until(
     };
     tokio::time::timeout(patience, waiting)
         .await
-        .with_context(|| format!("in vain: {what}"))?
+        .with_context(|| format!("timed out waiting for: {what}"))?
 }
 
 /// A clock that runs twenty times faster than real time.

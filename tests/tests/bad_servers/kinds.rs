@@ -129,12 +129,12 @@ async fn a_terminating_namespace_is_waited_for_until_it_is_recreated() -> Result
     maps.patch("held", &PatchParams::default(), &Patch::Merge(&free))
         .await?;
     cluster
-        .until("the namespace has gone", async || {
+        .until("the namespace is deleted", async || {
             Ok(namespaces.get_opt("leaving").await?.is_none())
         })
         .await?;
     cluster
-        .until("it is missed", async || {
+        .until("a run reports the missing namespace", async || {
             let faults = faults.0.lock().unwrap();
             Ok(faults
                 .iter()
@@ -143,7 +143,7 @@ async fn a_terminating_namespace_is_waited_for_until_it_is_recreated() -> Result
         .await?;
     cluster.namespace("leaving").await?;
     cluster
-        .until("what was to be made", async || {
+        .until("the ConfigMap is created", async || {
             Ok(maps.get_opt("made").await?.is_some())
         })
         .await?;

@@ -86,7 +86,7 @@ async fn missing_permissions_are_reported_and_failed_objects_are_retried_once_gr
         .await?;
     expect!["True Running: runs start when objects change"].assert_eq(&ready);
     cluster
-        .until("the Namespace is given up", async || {
+        .until("the Namespace fails permanently", async || {
             Ok(!failures(&cluster.client, "greeter").await?.is_empty())
         })
         .await?;
@@ -104,7 +104,7 @@ async fn missing_permissions_are_reported_and_failed_objects_are_retried_once_gr
         })
         .await?;
     cluster
-        .until("nothing is given up any more", async || {
+        .until("no failure remains", async || {
             Ok(failures(&cluster.client, "greeter").await?.is_empty())
         })
         .await?;
@@ -236,7 +236,7 @@ async fn a_failed_permission_review_does_not_block_runs() -> Result<()> {
         .apply(&greeter(json!([greeting_rule(), rule])))
         .await?;
     let mut actual = String::new();
-    until("the many rights", PATIENCE, async || {
+    until("the review of many permissions", PATIENCE, async || {
         actual = condition(&world.client, "greeter", "Permitted").await?;
         Ok(actual.contains("256"))
     })

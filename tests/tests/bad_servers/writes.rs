@@ -43,7 +43,7 @@ async fn fields_of_the_wrong_type_fail_permanently_and_park_no_runs() -> Result<
         let all: Api<ClusterConfigurator> = Api::all(cluster.client.clone());
         let mut actual = String::new();
         cluster
-            .until("it is given up", async || {
+            .until("the object fails permanently", async || {
                 let found = all.get("writing").await?;
                 let status = found.status.unwrap_or_default();
                 let is_new = status.observed_generation == found.metadata.generation;
@@ -98,7 +98,7 @@ async fn changes_of_another(client: &Client) -> Result<String> {
     let absent = json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "absent", "uid": uid},
         "spec": {"containers": [{"name": "c", "image": "c"}]}});
     let answer = pods.patch("absent", &apply, &Patch::Apply(&absent)).await;
-    note("apply to what is absent", answer);
+    note("apply to an absent object", answer);
     Ok(actual)
 }
 
@@ -112,7 +112,7 @@ async fn a_write_with_the_uid_of_another_object_is_recognized() -> Result<()> {
         merge at a version: 422 true
         apply: 422 true
         apply of the status: 422 true
-        apply to what is absent: 409 true
+        apply to an absent object: 409 true
     "#]]
     .assert_eq(&real);
     let world = World::start_at(&Place::default(), |builder| builder).await?;

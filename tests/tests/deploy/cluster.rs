@@ -82,7 +82,7 @@ impl Cluster {
         let apply = "apply --server-side --validate=strict -f -";
         let applied = self.kubectl(apply, manifests);
         // Controllers may be writing their fields during the comparison.
-        until("nothing would change", PATIENCE, || {
+        until("an empty diff", PATIENCE, || {
             let diff = "diff --server-side -f -";
             let result = self.kubectl_as(&self.about.kubernetes.kubeconfig, diff, manifests);
             anyhow::Ok((result.as_deref() == Ok("")).then_some(()))
@@ -102,14 +102,14 @@ impl Cluster {
     #[track_caller]
     pub fn helm_fails(&self, arguments: &str, values: &str) -> String {
         self.try_helm(arguments, values)
-            .expect_err("Helm finds nothing wrong")
+            .expect_err("Helm should fail")
     }
 
     fn try_helm(&self, arguments: &str, values: &str) -> Result<String, String> {
         let path = guests::cache().unwrap().join("controlplane/helm");
         assert!(
             path.is_file(),
-            "Helm is not built: run the tests by `cargo xtask test`"
+            "Helm is not built: run the tests with `cargo xtask test`"
         );
         let mut command = Command::new(path);
         command
@@ -124,7 +124,7 @@ impl Cluster {
     pub async fn namespace(&self, name: &str) {
         self.kubectl(&format!("create namespace {name}"), "");
         let accounts: Api<ServiceAccount> = Api::namespaced(self.client.clone(), name);
-        self.until("the account of Pods", async || {
+        self.until("the default ServiceAccount", async || {
             accounts.get_opt("default").await.unwrap().is_some()
         })
         .await;
@@ -139,7 +139,7 @@ impl Cluster {
         };
         tokio::time::timeout(PATIENCE, waiting)
             .await
-            .unwrap_or_else(|_| panic!("in vain: {what}"));
+            .unwrap_or_else(|_| panic!("timed out waiting for {what}"));
     }
 }
 

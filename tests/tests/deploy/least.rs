@@ -133,7 +133,7 @@ async fn the_program_needs_no_more_rights_than_are_printed() {
         names.filter(|name| name.ends_with("-config")).count()
     };
     cluster
-        .until("every Pod is configured", async || configured().await == 3)
+        .until("a ConfigMap per Pod", async || configured().await == 3)
         .await;
     cluster.kubectl(
         "wait --for=condition=Ready clusterconfigurator/pod-config",
@@ -144,7 +144,7 @@ async fn the_program_needs_no_more_rights_than_are_printed() {
         "",
     );
     cluster
-        .until("what belonged to the Pods goes with them", async || {
+        .until("the deletion of the Pods' ConfigMaps", async || {
             configured().await == 1
         })
         .await;
@@ -170,7 +170,7 @@ async fn the_program_needs_no_more_rights_than_are_printed() {
         "watch pods",
     ];
     cluster
-        .until("the record is complete", async || {
+        .until("a complete audit log", async || {
             let recorded = account.recorded(&cluster);
             needed
                 .iter()
@@ -248,7 +248,7 @@ spec:
     apply("one").await.unwrap();
     apply("one").await.unwrap();
     let kube::Error::Api(refused) = apply("two").await.unwrap_err() else {
-        panic!("it was not refused by the server");
+        panic!("expected a refusal from the server");
     };
     expect![[r#"configmaps "two" is forbidden: User "system:serviceaccount:named:named" cannot patch resource "configmaps" in API group "" in the namespace "named-shop""#]].assert_eq(&refused.message);
     let deleted = maps.delete("one", &DeleteParams::default()).await;

@@ -28,7 +28,7 @@ pub async fn refuse(scene: &Scene, proxies: &[&Proxy], rule: Rule) -> Result<()>
     scene.work().await?;
     scene
         .world
-        .until("enough was refused", || async {
+        .until("enough requests were refused", || async {
             Ok(proxies.iter().all(|proxy| proxy.refused() >= REFUSALS))
         })
         .await?;

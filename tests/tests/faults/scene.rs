@@ -151,12 +151,12 @@ pub async fn quiet() -> Result<&'static Quiet> {
             scene.until("every pod is configured", PODS, None).await?;
             scene.change().await?;
             scene
-                .until("the changes are there", PODS, Some(CHANGED.len()))
+                .until("the changes are applied", PODS, Some(CHANGED.len()))
                 .await?;
             scene.delete().await?;
             let left = PODS - DELETED.len();
             scene
-                .until("what is gone leaves nothing", left, None)
+                .until("the deleted Pods are cleaned up", left, None)
                 .await?;
             let outcome = scene.outcome().await?;
             assert_eq!(outcome.secrets.len(), left);
@@ -329,7 +329,7 @@ impl Scene {
     /// Waits until `number` Pods have a ConfigMap.
     pub async fn until_configured(&self, number: usize) -> Result<()> {
         self.world
-            .until("the host at work", || async {
+            .until("enough Pods are configured", || async {
                 let every = ListParams::default();
                 let found = self.config_maps().list_metadata(&every).await?;
                 // One ConfigMap belongs to the cluster itself.
@@ -347,7 +347,7 @@ impl Scene {
                 .contains(&parked)
         };
         self.world
-            .until("the sink known to be unavailable", || async {
+            .until("the sink is marked unavailable", || async {
                 Ok(is_parked())
             })
             .await?;
@@ -468,7 +468,7 @@ impl Scene {
         });
         let token = last.and_then(|event| event["request"]["client_token"].as_str());
         Ok(token
-            .context("the host has asked for no secret")?
+            .context("the host has requested no secret")?
             .to_owned())
     }
 
@@ -481,13 +481,13 @@ impl Scene {
             .members()
             .iter()
             .find(|member| member.id() == leader);
-        Ok(found.context("nobody leads")?.name().to_owned())
+        Ok(found.context("the config store has no leader")?.name().to_owned())
     }
 
     /// Waits until Vault no longer recognizes a token.
     pub async fn until_ended(&self, token: &str) -> Result<()> {
         self.world
-            .until("the end of the token", || async {
+            .until("the token expires", || async {
                 let body = json!({"token": token});
                 Ok(self
                     .operator
@@ -526,7 +526,7 @@ impl Scene {
         };
         if tokio::time::timeout(CONVERGENCE, waiting).await.is_err() {
             anyhow::bail!(
-                "{}: not as without a fault: {last:#?}; {:?}",
+                "{}: the state differs from the fault-free state: {last:#?}; {:?}",
                 self.name,
                 self.world.report()
             );
@@ -537,7 +537,7 @@ impl Scene {
             .await?;
         let record = patiently(async || self.record().await).await?;
         println!(
-            "{}: as without a fault {took:?} after it was over: {record}",
+            "{}: converged {took:?} after the fault ended: {record}",
             self.name
         );
         self.check(&record, quiet, lost);
@@ -551,15 +551,15 @@ impl Scene {
         let most = &quiet.record;
         assert!(
             record.kubernetes <= 2 * most.kubernetes,
-            "{name}: {record} and not {most}"
+            "{name}: too many requests: {record}; without a fault: {most}"
         );
         assert!(
             record.vault <= 2 * most.vault,
-            "{name}: {record} and not {most}"
+            "{name}: too many requests: {record}; without a fault: {most}"
         );
         assert!(
             record.asked <= 2 * most.asked,
-            "{name}: {record} and not {most}"
+            "{name}: too many requests: {record}; without a fault: {most}"
         );
         let surplus: Vec<_> = record
             .changes
@@ -756,7 +756,7 @@ impl std::fmt::Display for Record {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(
             f,
-            "{} requests to the API, {} to Vault, {} to etcd, {} transactions in it",
+            "{} requests to the API, {} to Vault, {} to etcd, {} etcd transactions",
             self.kubernetes, self.vault, self.asked, self.transactions
         )
     }

@@ -43,6 +43,6 @@ async fn the_history_of_a_watch_is_compacted() -> Result<()> {
     scene.until_api_answers().await?;
     let lists = scene.lists()?;
     scene.converges(4).await?;
-    assert!(scene.lists()? > lists, "the watch went on where it was");
+    assert!(scene.lists()? > lists, "the watch resumed without a new list");
     Ok(())
 }

@@ -163,7 +163,7 @@ impl Cluster {
                 meanwhile(Client::new(server.clone(), &self.namespace)).await;
                 embedded.serve(server, served.addr).await;
             }
-            Kind::Shared(about) => panic!("{} belongs to others too", about.kubernetes.url),
+            Kind::Shared(about) => panic!("cannot restart {}: other tests use it", about.kubernetes.url),
             Kind::Own(plane) => {
                 plane
                     .command(ServerAction::Kill, "kube-apiserver")
@@ -187,7 +187,7 @@ impl Cluster {
         };
         tokio::time::timeout(PATIENCE, waiting)
             .await
-            .expect("the server does not come back");
+            .expect("the server did not restart");
     }
 
     /// Returns the `Api` for a kind, scoped to the namespace if the kind is namespaced.
@@ -232,7 +232,7 @@ impl Cluster {
         let waiting = await_condition(api.clone(), name, holds);
         tokio::time::timeout(PATIENCE, waiting)
             .await
-            .unwrap_or_else(|_| panic!("in vain: {name}"))
+            .unwrap_or_else(|_| panic!("timed out waiting for {name}"))
             .unwrap()
     }
 

@@ -90,7 +90,7 @@ async fn check(cluster: Cluster) {
     let wrong = serde_json::from_value(widget("third", "purple")).unwrap();
     let refused = widgets.create(&PostParams::default(), &wrong).await;
     let kube::Error::Api(refused) = refused.unwrap_err() else {
-        panic!("the server has not refused it");
+        panic!("expected a refusal from the server");
     };
     expect![[r#"Widget.clients.configurator.dev "third" is invalid: spec.color: Unsupported value: "purple": supported values: "red", "green", "blue""#]].assert_eq(&refused.message);
 

@@ -21,7 +21,7 @@ impl Program {
         let path = guests::cache().unwrap().join("controlplane/clients");
         assert!(
             path.is_file(),
-            "the clients are not built: run the tests by `cargo xtask test`"
+            "the clients are not built: run the tests with `cargo xtask test`"
         );
         let mut command = Command::new(path);
         command
@@ -103,7 +103,7 @@ impl Program {
     }
 }
 
-/// A client that has ended.
+/// The output of a client that has exited.
 pub struct Ended {
     /// The documents that the client printed.
     pub printed: Vec<Value>,

@@ -286,7 +286,7 @@ pub async fn send_as(
     let operation = Operation::Http(request);
     tokio::time::timeout(PATIENCE, execute(sink, &operation, scope))
         .await
-        .expect("the sink does not answer")
+        .expect("the sink did not respond")
 }
 
 /// Renders the result of a request as readable text.

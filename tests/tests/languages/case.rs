@@ -239,7 +239,7 @@ fn result(answer: &Answer) -> RequestResult {
 fn fault(failure: &Failure) -> Fault {
     let named = |kind: &FaultKind| format!("{kind:?}") == failure.kind;
     let kind = FaultKind::ALL.into_iter().find(named);
-    let kind = kind.unwrap_or_else(|| panic!("{} is no kind of fault", failure.kind));
+    let kind = kind.unwrap_or_else(|| panic!("unknown fault kind {}", failure.kind));
     Fault {
         status: failure.status,
         ..Fault::new(kind, &*failure.message)

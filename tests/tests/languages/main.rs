@@ -45,7 +45,7 @@ fn check(language: &str) {
         assert_eq!(
             actual,
             transcript::called(&runtime, &module, case),
-            "{}: the same input has given two outputs",
+            "{}: the same input produced different outputs",
             case.name
         );
         text.push_str(&actual);

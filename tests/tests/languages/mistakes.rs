@@ -80,7 +80,7 @@ fn a_new_module_has_a_name_a_language_and_a_place() -> Result<()> {
         new("python greeter --folder file/greeter"),
         &folder,
         expect![[r#"
-            error: cannot make file/greeter: Not a directory (os error 20)
+            error: cannot create file/greeter: Not a directory (os error 20)
         "#]],
     )?;
     // Simulate a full disk.

@@ -23,7 +23,7 @@ pub fn check(language: &str, modules: PathBuf) {
     let mut wrong = Vec::new();
     for (folder, at_least) in [("configurators/workload-config", 3), (&*example, 1)] {
         let files = Scenario::files(&guests::workspace().join(folder)).unwrap();
-        assert!(files.len() >= at_least, "{folder} has lost scenarios");
+        assert!(files.len() >= at_least, "{folder} has too few scenarios");
         for file in files {
             let mut scenario = Scenario::read(&file).unwrap();
             scenario.modules.push(modules.clone());

@@ -1,4 +1,4 @@
-//! The tutorials that need no cluster. The tests in `walk.rs` run the pages `first-handler-*.md`.
+//! The tutorials that need no cluster. The tests in `walkthrough.rs` run the pages `first-handler-*.md`.
 
 use anyhow::Result;
 use configurator_tests::tutorial::check;

@@ -27,7 +27,7 @@ fn counting(interval: &str, last: Value) -> Value {
     ]}))
 }
 
-/// Returns when the third entry waits for the config store.
+/// Starts the machine, and returns when its third entry waits for the config store.
 async fn held(place: &Place, interval: &str) -> Result<(Things, Gate)> {
     let (world, gate) = held_at(place).await?;
     let last = json!({"requests": [{"name": "put", "put": {"key": "count", "value": "{cause}"}}]});

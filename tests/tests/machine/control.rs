@@ -272,7 +272,7 @@ async fn commands_for_an_object_that_is_not_selected_wait_up_to_a_limit() -> Res
         .await?;
     for order in orders {
         let is_answered = || async { Ok(machine.answer(&order).await?.is_some()) };
-        things.world.until("an answer", is_answered).await?;
+        things.world.until("the Command is processed", is_answered).await?;
     }
     things.world.stop().await
 }

@@ -126,7 +126,7 @@ async fn a_send_once_request_with_a_lost_response_has_an_unknown_outcome() -> Re
           Work: fatal, error "the outcome of its requests is unknown, and they may be sent only once; check the server, then skip the step or resume"
             bind: fatal, error "the outcome of its requests is unknown, and they may be sent only once; check the server, then skip the step or resume"
     "#]].assert_eq(&things.drawn("one").await?);
-    assert_eq!(gate.refused(), 1, "it is not sent again");
+    assert_eq!(gate.refused(), 1, "the request must not be resent");
     things.world.stop().await
 }
 
@@ -148,7 +148,7 @@ async fn a_step_waits_for_an_unavailable_sink() -> Result<()> {
     things.world.apply(&thing("one", json!({}))).await?;
     things
         .world
-        .until("it was refused", || async { Ok(gate.refused() > 0) })
+        .until("a request is refused", || async { Ok(gate.refused() > 0) })
         .await?;
     gate.set(Pass::Open);
     things.until_phase("Done").await?;

@@ -171,7 +171,7 @@ async fn a_flow_can_refuse_to_start_while_another_is_unfinished() -> Result<()> 
     let refused = "configurator_flows_total{configurator_namespace=\"\",configurator=\"things\",flow=\"modify\",outcome=\"refused\"}";
     things
         .world
-        .until("it is refused", || async {
+        .until("the flow is refused", || async {
             Ok(!things.world.metric(refused).is_empty())
         })
         .await?;

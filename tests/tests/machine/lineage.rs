@@ -42,7 +42,7 @@ fn go() -> Value {
 async fn refusal(things: &Things) -> Result<String> {
     let outcome = things.command("Signal", go());
     tokio::select! {
-        outcome = outcome => panic!("it goes on: {outcome:?}"),
+        outcome = outcome => panic!("the machine continued: {outcome:?}"),
         why = things.until_failed() => why,
     }
 }
@@ -56,7 +56,7 @@ async fn a_machine_continues_when_its_configurator_is_recreated() -> Result<()> 
     things.world.apply(&machine(spec())).await?;
     assert_eq!(things.command("Signal", go()).await?, "done");
     things.until_phase("Done").await?;
-    assert_eq!(things.key("before").await?, None, "no step is done twice");
+    assert_eq!(things.key("before").await?, None, "no step runs twice");
     things.world.stop().await
 }
 
@@ -105,7 +105,7 @@ async fn a_state_does_not_move_between_configurators() -> Result<()> {
     let client = &things.world.client;
     let others = Machine::of(client, "others", "example.org/v1", "Thing", "default").await?;
     others
-        .until("one", "the other waits", |thing| {
+        .until("one", "the other machine waits", |thing| {
             thing
                 .pointer("/status/other/state/Work/state/pause/startTime")
                 .is_some()
@@ -123,7 +123,7 @@ async fn a_state_does_not_move_between_configurators() -> Result<()> {
         .await?;
     let outcome = others.command("one", "Signal", go());
     let why = tokio::select! {
-        outcome = outcome => panic!("it goes on: {outcome:?}"),
+        outcome = outcome => panic!("the machine continued: {outcome:?}"),
         why = things.until_failed_in("others") => why?,
     };
     expect!["the stored state is not trusted, so the machine stops: it does not follow revision 2, the newest on record: it is a state of another Configurator, or one that was replaced. A Command with verb Restart starts again at the initial phase"].assert_eq(&why);
@@ -200,7 +200,7 @@ async fn a_state_is_refused_when_its_configurator_was_gone_for_too_long() -> Res
     things.drop_configurator().await?;
     things
         .world
-        .until("its records are removed", || async {
+        .until("the records are removed", || async {
             let mut keys = things.world.config.scan("revisions/").await?;
             keys.extend(things.world.config.scan("retired/").await?);
             Ok(keys.is_empty())
@@ -222,7 +222,7 @@ async fn records_are_kept_for_a_configurator_that_may_be_recreated() -> Result<(
     let keys = async |prefix: &str| anyhow::Ok(things.world.config.scan(prefix).await?.len());
     things
         .world
-        .until("it is noted that it is gone", async || {
+        .until("the Configurator is recorded as retired", async || {
             Ok(keys("retired/").await? == 1)
         })
         .await?;

@@ -98,11 +98,11 @@ async fn an_object_in_a_terminal_phase_is_left_alone_until_it_is_deleted() -> Re
     things.merge(json!({"spec": {"changed": true}})).await?;
     things.world.settled(&["things"]).await?;
     assert!(work.is_some());
-    assert_eq!(things.key("work").await?, None, "it is not entered again");
+    assert_eq!(things.key("work").await?, None, "the phase must not run again");
     things.delete().await?;
     things
         .world
-        .until("it is gone", || async {
+        .until("the object is deleted", || async {
             Ok(things.all().await?.get_opt("one").await?.is_none())
         })
         .await?;

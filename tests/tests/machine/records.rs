@@ -15,7 +15,7 @@ use super::things::*;
 /// Returns servers whose config store records the host's writes.
 async fn servers() -> Result<(Servers, RecordingConfigStore)> {
     let servers = Place::default().open().await?;
-    let recorder = RecordingConfigStore::before(servers.config.clone());
+    let recorder = RecordingConfigStore::wrap(servers.config.clone());
     let config = recorder.store();
     Ok((Servers { config, ..servers }, recorder))
 }
@@ -146,13 +146,13 @@ async fn keeps_its_state(place: &str) -> Result<()> {
     assert_eq!(
         things.key("sent").await?,
         None,
-        "what is sent once is not sent again"
+        "a send-once request must not be resent"
     );
     // Deleting the object deletes its records.
     things.delete().await?;
     things
         .world
-        .until("nothing is left of it", || async {
+        .until("the records are deleted", || async {
             let mut keys = servers.config.scan("states/").await?;
             keys.extend(servers.config.scan("revisions/").await?);
             Ok(keys.is_empty())

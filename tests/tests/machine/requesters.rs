@@ -43,7 +43,7 @@ async fn grant(client: &Client, user: &str, resources: &[&str]) -> Result<()> {
     }
     // The permissions take a moment to become effective.
     let reviews: Api<SubjectAccessReview> = Api::all(client.clone());
-    until("the rights count", || async {
+    until("the permissions take effect", || async {
         let mut allowed = true;
         for resource in resources {
             let (resource, subresource) = resource.split_once('/').unwrap_or((resource, ""));
@@ -163,7 +163,7 @@ async fn until_answered(commands: &Api<Command>, name: &str) -> Result<Option<Re
             .phase
             .is_some_and(|phase| phase != CommandPhase::Pending))
     };
-    until("the Command is answered", answered).await?;
+    until("the Command is processed", answered).await?;
     let status = commands.get(name).await?.status;
     Ok(status.context("no status")?.requester)
 }

@@ -51,7 +51,7 @@ async fn a_waiting_machine_survives_a_restart() -> Result<()> {
     assert_eq!(
         things.key("before").await?,
         before,
-        "what is done is not entered again"
+        "a finished step must not run again"
     );
     expect![[r#"signal go  {"data":"{\"noted\":1.0}","failed":false,"results":[]} Work/before=7"#]]
         .assert_eq(&things.key("pause").await?.unwrap());
@@ -82,7 +82,7 @@ async fn a_host_that_stops_finishes_the_step_and_begins_no_other() -> Result<()>
     assert_eq!(
         things.world.config.scan("basic/first").await?,
         keys,
-        "it is done once"
+        "the step runs once"
     );
     assert_eq!(things.key("second").await?.as_deref(), Some("recovered"));
     things.world.stop().await
@@ -190,7 +190,7 @@ async fn a_command_takes_effect_once_across_restarts() -> Result<()> {
     assert_eq!(
         things.key("entered").await?.as_deref(),
         Some("3"),
-        "each has acted once"
+        "each Command took effect once"
     );
     things.world.stop().await
 }

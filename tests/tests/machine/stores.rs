@@ -24,7 +24,7 @@ async fn a_state_can_be_stored_in_fields_with_custom_names() -> Result<()> {
     let things = Things::with(two_steps(state)).await?;
     things
         .world
-        .until("it is done", || async {
+        .until("the phase is Done", || async {
             Ok(things.get("one").await?["status"]["clusterStatus"] == "Done")
         })
         .await?;
@@ -39,7 +39,7 @@ async fn a_state_can_be_in_a_config_map_beside_the_object() -> Result<()> {
     let maps = things.world.objects("v1", "ConfigMap", "default").await?;
     things
         .world
-        .until("it is done", || async {
+        .until("the phase is Done", || async {
             let all = maps.list(&kube::api::ListParams::default()).await?;
             Ok(all
                 .items
@@ -81,7 +81,7 @@ async fn a_state_can_be_in_the_config_store_and_is_deleted_with_the_object() -> 
     };
     things
         .world
-        .until("it is done", || async {
+        .until("the phase is Done", || async {
             let keys = stored().await?;
             Ok(keys.iter().any(|(_, value)| value.contains("\"Done\"")))
         })
@@ -89,7 +89,7 @@ async fn a_state_can_be_in_the_config_store_and_is_deleted_with_the_object() -> 
     things.delete().await?;
     things
         .world
-        .until("nothing is left of it", || async {
+        .until("the records are deleted", || async {
             Ok(stored().await?.is_empty())
         })
         .await?;
@@ -109,7 +109,7 @@ async fn a_large_state_moves_out_of_the_object_and_back() -> Result<()> {
     .await?;
     things
         .world
-        .until("it has moved out", || async {
+        .until("the state is in the config store", || async {
             Ok(!things.world.config.scan("states/").await?.is_empty())
         })
         .await?;

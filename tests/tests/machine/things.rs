@@ -103,7 +103,7 @@ impl Things {
     pub async fn until_generation(&self) -> Result<()> {
         let api: Api<ClusterConfigurator> = Api::all(self.world.client.clone());
         self.world
-            .until("the Configurator is taken over", || async {
+            .until("the generation is observed", || async {
                 let configurator = api.get("things").await?;
                 let status = configurator.status.unwrap_or_default();
                 Ok(status.observed_generation == configurator.metadata.generation)
@@ -127,7 +127,7 @@ impl Things {
     /// Like `until_failed`, for the named Configurator.
     pub async fn until_failed_in(&self, configurator: &str) -> Result<String> {
         let is_failed = || async { Ok(self.failure_of(configurator).await?.is_some()) };
-        self.world.until("it is given up", is_failed).await?;
+        self.world.until("the status reports a failure", is_failed).await?;
         Ok(self.failure_of(configurator).await?.unwrap_or_default())
     }
 
@@ -183,7 +183,7 @@ impl Things {
     /// Waits until this plain key exists.
     pub async fn until_key(&self, key: &str) -> Result<()> {
         let is_there = || async { Ok(self.key(key).await?.is_some()) };
-        self.world.until(&format!("there is {key}"), is_there).await
+        self.world.until(&format!("{key} exists"), is_there).await
     }
 
     pub async fn key(&self, key: &str) -> Result<Option<String>> {

@@ -37,11 +37,11 @@ async fn check(patch: impl FnOnce(&Value) -> Value, expected: Expect) -> Result<
     let go = json!({"signal": {"name": "go"}});
     let outcome = things.command("Signal", go);
     let outcome = tokio::select! {
-        _ = outcome => "it goes on".to_owned(),
+        _ = outcome => "the machine continued".to_owned(),
         why = things.until_failed() => why?,
     };
     expected.assert_eq(&outcome);
-    assert_eq!(things.key("after").await?, None, "nothing is done");
+    assert_eq!(things.key("after").await?, None, "no further step runs");
     // A person restarts the machine.
     things.drop_key("before").await?;
     assert_eq!(things.command("Restart", json!({})).await?, "done");
@@ -137,12 +137,12 @@ async fn the_state_of_another_object_is_noticed() -> Result<()> {
     let things = waiting().await?;
     things.world.apply(&thing("two", json!({}))).await?;
     let two = || async { Ok(things.get("two").await?["status"]["memento"].is_string()) };
-    things.world.until("the other waits", two).await?;
+    things.world.until("the other machine waits", two).await?;
     let other = things.get("two").await?["status"].clone();
     things.put_status(&other).await?;
     let why = things.until_failed().await?;
     expect!["the stored state is not trusted, so the machine stops: its phase, its nodes or its memento were changed by something other than a host. A Command with verb Restart starts again at the initial phase"].assert_eq(&why);
-    assert_eq!(things.key("after").await?, None, "nothing is done");
+    assert_eq!(things.key("after").await?, None, "no further step runs");
     things.world.stop().await
 }
 
@@ -159,11 +159,11 @@ async fn an_older_state_that_is_put_back_is_noticed() -> Result<()> {
     things.put_status(&older).await?;
     let outcome = things.command("Signal", json!({"signal": {"name": "go"}}));
     let why = tokio::select! {
-        outcome = outcome => panic!("it goes on: {outcome:?}"),
+        outcome = outcome => panic!("the machine continued: {outcome:?}"),
         why = things.until_failed() => why?,
     };
     expect!["the stored state is not trusted, so the machine stops: an older state was restored: revision 2, after 5 was stored. A Command with verb Restart starts again at the initial phase"].assert_eq(&why);
-    assert_eq!(things.key("after").await?, None, "no step is done twice");
+    assert_eq!(things.key("after").await?, None, "no step runs twice");
     things.world.stop().await
 }
 

@@ -49,7 +49,7 @@ async fn a_step_is_entered_again_when_an_object_has_changed() -> Result<()> {
     things.world.apply(&config_map("1")).await?;
     things.until_key("first").await?;
     things.world.settled(&["things"]).await?;
-    assert_eq!(things.phase("one").await?, "Work", "one change wakes once");
+    assert_eq!(things.phase("one").await?, "Work", "a change wakes the step once");
     things.world.apply(&config_map("2")).await?;
     things.until_phase("Done").await?;
     expect!["changed default/awaited"].assert_eq(&things.key("second").await?.unwrap());

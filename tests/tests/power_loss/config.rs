@@ -111,8 +111,8 @@ impl Config {
             Operation::Create(key, value) => {
                 let answers =
                     transact(vec![request(ConfigVerb::Create, *key, Some(*value))]).await?;
-                let answer: serde_json::Value = serde_json::from_str(answers[0].as_str()).unwrap();
-                Answer::Created(number(answer["value"].as_str().unwrap()))
+                let created: serde_json::Value = serde_json::from_str(answers[0].as_str()).unwrap();
+                Answer::Created(number(created["value"].as_str().unwrap()))
             }
             Operation::Delete(key) => {
                 transact(vec![request(ConfigVerb::Delete, *key, None)]).await?;

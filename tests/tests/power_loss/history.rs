@@ -54,13 +54,13 @@ pub trait Subject: Sized {
 
     async fn call(&self, operation: &OperationOf<Self>) -> Outcome<AnswerOf<Self>>;
 
-    /// Lets the witness consume the pending changes.
+    /// Lets the observer consume the pending changes.
     async fn watch(&self, observer: &mut Self::Observer);
 
-    /// Notifies the witness that the process has ended.
+    /// Notifies the observer that the process has ended.
     fn disconnect(_observer: &mut Self::Observer) {}
 
-    /// Checks that the witness has seen every change.
+    /// Checks that the observer has seen every change.
     fn verify(_observer: &Self::Observer, _calls: &[CallOf<Self>]) -> Result<(), String> {
         Ok(())
     }
@@ -76,7 +76,7 @@ pub struct Count {
     pub kills: usize,
 }
 
-/// Runs the requested number of histories, and returns their event counts and witnesses.
+/// Runs the requested number of histories, and returns their event counts and observers.
 pub fn play_all<S: Subject>(histories: u64) -> (Count, Vec<S::Observer>) {
     let seed = match std::env::var("POWER_LOSS_SEED") {
         Ok(seed) => seed.parse().expect("POWER_LOSS_SEED is a number"),
@@ -177,7 +177,7 @@ impl<S: Subject> History<S> {
                 self.plan_fault();
             }
             self.round(&subject).await;
-            // A slow witness has not seen everything when the process ends.
+            // A slow observer has not seen everything when the process ends.
             if self.dice.below(3) > 0 {
                 subject.watch(&mut self.observer).await;
             }
@@ -196,7 +196,7 @@ impl<S: Subject> History<S> {
         let last = S::read_all();
         self.call_all(&subject, vec![last]).await;
         if self.calls.last().is_none_or(|call| call.answer.is_none()) {
-            return Err("a disk that works again cannot be read".to_owned());
+            return Err("the store cannot be read after the disk was repaired".to_owned());
         }
         subject.watch(&mut self.observer).await;
         if !is_linearizable::<S::Model>(&self.calls) {

@@ -9,7 +9,7 @@ pub trait Model: Clone + Default + Eq + Hash {
     type Operation: Clone + Debug;
     type Answer: Clone + Debug;
 
-    /// Returns the state after an operation, if the operation may return this answer. Without an answer, the operation executed but its
+    /// Returns the state after an operation, if the operation may return this result. `None` means that the operation executed, but its
     /// result is unknown.
     fn step(&self, operation: &Self::Operation, answer: Option<&Self::Answer>) -> Option<Self>;
 }

@@ -40,12 +40,12 @@ fn configured(place: &Place) -> Result<usize> {
         assert_eq!(
             number("resources/pod/"),
             number("appconf/"),
-            "something is half-written"
+            "a Pod's configuration is incomplete"
         );
         assert_eq!(
             number("resources/pod/"),
             number("two/") / 2,
-            "something is half-written"
+            "a Pod's configuration is incomplete"
         );
         Ok(number("resources/pod/"))
     })
@@ -115,7 +115,7 @@ impl Disk {
         let Ok(mut shell) = Running::start(shell) else {
             return Ok(None);
         };
-        let commands = shell.stdin().context("no way to the shell")?;
+        let commands = shell.stdin().context("the shell has no stdin")?;
         let mut disk = Self {
             shell,
             commands,
@@ -153,7 +153,7 @@ fn runs_wait_for_disk_space_and_resume_automatically() -> Result<()> {
     place.write("shop.yaml", &shop())?;
     let Some(mut disk) = Disk::of(&place, 400)? else {
         println!(
-            "not shown: this user may mount no disk in memory, so the config store never ran out of room"
+            "skipped: this user cannot mount a tmpfs"
         );
         return Ok(());
     };

@@ -286,7 +286,7 @@ fn a_user_can_inspect_and_control_a_machine() -> Result<()> {
         history
           ✓ move in InFlight, THEN TIME
           ✗ move in InFlight, THEN :TIME it is attached elsewhere
-          ✗ move in InFlight, THEN :TIME cancelled by kubernetes-admin (unverified)
+          ✗ move in InFlight, THEN :TIME canceled by kubernetes-admin (unverified)
           ✗ move in InFlight, THEN :TIME it is attached elsewhere
 
     "#]],

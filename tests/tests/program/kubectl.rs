@@ -17,7 +17,7 @@ use regex::Regex;
 
 use crate::place::Place;
 
-/// A host whose API is served, and kubectl with what `configurator kubeconfig` prints.
+/// A host that serves its API, and kubectl with the output of `configurator kubeconfig`.
 pub struct Cluster {
     host: Running,
     pub place: Place,
@@ -442,7 +442,7 @@ fn namespaces_have_the_default_objects_that_clients_wait_for() -> Result<()> {
     let authority = clusters
         .filter_map(|cluster| cluster.certificate_authority_data)
         .next();
-    let authority = authority.context("the kubeconfig has an authority")?;
+    let authority = authority.context("the kubeconfig has no certificate authority")?;
     assert_eq!(STANDARD.encode(certificate), authority);
     Ok(())
 }
@@ -454,10 +454,10 @@ fn the_example_for_a_shell_works() -> Result<()> {
         .split("```sh\n")
         .nth(1)
         .and_then(|rest| rest.split("```").next());
-    let example = example.context("the page has an example")?;
+    let example = example.context("the page has no example")?;
     let place = Place::new()?;
     let program = beside_tests("configurator");
-    let folder = program.parent().context("a folder")?.display();
+    let folder = program.parent().context("no parent folder")?.display();
     let path = std::env::var("PATH")?;
     // The trap ends the background job with the shell.
     place.write(
@@ -470,7 +470,7 @@ fn the_example_for_a_shell_works() -> Result<()> {
         .env("HOME", place.folder())
         .env(
             "XDG_CACHE_HOME",
-            guests::cache()?.parent().context("a folder")?,
+            guests::cache()?.parent().context("no parent folder")?,
         )
         .current_dir(place.folder())
         .output()?;
@@ -490,7 +490,7 @@ fn the_example_for_go_works() -> Result<()> {
         .find_map(|block| block.strip_prefix("go\n"));
     let words = |text: &str| String::from_iter(text.split_whitespace());
     let source = std::fs::read_to_string(folder.join("example_test.go"))?;
-    assert!(words(&source).contains(&words(example.context("the page has an example")?)));
+    assert!(words(&source).contains(&words(example.context("the page has no example")?)));
     let cluster = Cluster::start("--namespace-defaults")?;
     // These settings share the compiled packages of the other Go clients.
     let output = Command::new("go")

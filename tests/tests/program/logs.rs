@@ -132,7 +132,7 @@ fn logs_contain_no_secrets() -> Result<()> {
     Ok(())
 }
 
-/// Returns the values of all secrets of a place.
+/// Returns the values of all secrets in a sandbox.
 pub fn secret_values(place: &Place) -> Result<Vec<String>> {
     use configurator_host::sinks::secretstore::{
         EmbeddedSecretStore, SealingKey, SecretStore as _,

@@ -104,7 +104,7 @@ spec:
         let peak = status
             .lines()
             .find_map(|line| line.strip_prefix("VmHWM:")?.trim().strip_suffix("kB"))
-            .context("the peak")?;
+            .context("no VmHWM line")?;
         Ok(peak.trim().parse::<u64>()? >> 10)
     };
     // Of eight calls of 200 MiB, one runs at a time.

@@ -21,10 +21,10 @@ fn inspect_shows_what_a_module_offers() -> Result<()> {
         world   configurator:handler@0.1.0
         imports configurator:handler/log@0.1.0, configurator:handler/types@0.1.0, configurator:handler/requests@0.1.0, configurator:handler/desired@0.1.0
         handlers
-          root (one object) Asks for the Pod's Node, Namespace, workload and stored configuration.
+          root (one object) Requests the Pod's Node, Namespace, workload and stored configuration.
           write-config (one object) Writes the Pod's effective configuration, its secret and its ConfigMap.
-          cleanup (one object) Asks for what is stored of a Pod that is gone.
-          delete-config (one object) Deletes what is stored of a Pod that is gone."#]].assert_eq(&lines.join("\n"));
+          cleanup (one object) Requests the stored configuration of a deleted Pod.
+          delete-config (one object) Deletes the stored configuration of a deleted Pod."#]].assert_eq(&lines.join("\n"));
     Ok(())
 }
 

@@ -188,7 +188,7 @@ fn a_data_folder_that_cannot_be_made_or_written_is_named() -> Result<()> {
     std::fs::create_dir(&closed)?;
     std::fs::set_permissions(&closed, std::fs::Permissions::from_mode(0o500))?;
     if std::fs::write(closed.join("try"), "").is_ok() {
-        println!("not shown: whoever runs this test may write everywhere");
+        println!("skipped: this user can write to read-only folders");
         return Ok(());
     }
     refuses(run("closed"), expect![[""]]);

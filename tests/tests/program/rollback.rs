@@ -10,7 +10,7 @@ use expect_test::expect;
 use crate::kubectl::Cluster;
 use crate::place::Place;
 
-/// The digest of the module that runs.
+/// The kubectl arguments that print the digest of the running module.
 const RUNS: &str = "get ccfgr pod-config -o jsonpath={.status.moduleDigest}";
 
 #[test]
@@ -56,7 +56,7 @@ fn rollback_restores_the_previous_module_and_keeps_it() -> Result<()> {
     fs::write(&file, &three)?;
     c.kubectl("annotate pod web-1 -n shop --overwrite config.configurator.dev/level=low")?;
     let level = "get configmap web-1-config -n shop -o jsonpath={.data.level}";
-    until("the change has its run", PATIENCE, || {
+    until("the change is processed", PATIENCE, || {
         Ok::<_, anyhow::Error>((c.kubectl(level)? == "low").then_some(()))
     })?;
     runs(&one)?;

@@ -50,7 +50,7 @@ fn shop() -> Result<Cluster> {
 #[test]
 fn kubectl_does_not_prune_a_set() -> Result<()> {
     let cluster = shop()?;
-    let name = until("the set is there", PATIENCE, || {
+    let name = until("the set exists", PATIENCE, || {
         let names = cluster.kubectl("get objectsets -o name")?;
         let name = names.trim().strip_prefix("objectset.configurator.dev/");
         Ok::<_, anyhow::Error>(name.map(str::to_owned))

@@ -110,6 +110,6 @@ fn an_invalid_collector_address_is_refused() -> Result<()> {
         assert_eq!(output.status.code(), Some(1), "{output:?}");
         expected.assert_eq(&String::from_utf8(output.stderr)?);
     }
-    assert!(!place.path("data").exists(), "nothing was begun");
+    assert!(!place.path("data").exists(), "the data folder must not be created");
     Ok(())
 }

@@ -25,7 +25,7 @@ pub fn get(address: &str, path: &str) -> Result<Answer> {
     )?;
     let mut text = String::new();
     stream.read_to_string(&mut text)?;
-    let (head, body) = text.split_once("\r\n\r\n").context("half an answer")?;
+    let (head, body) = text.split_once("\r\n\r\n").context("incomplete response")?;
     let (status, head) = head.split_once("\r\n").context("no head")?;
     Ok(Answer {
         status: status.to_owned(),
@@ -68,7 +68,7 @@ impl Server {
     /// Waits for the next request.
     pub fn next(&self) -> Result<Request> {
         let request = self.requests.recv_timeout(PATIENCE);
-        request.context("nobody asked")
+        request.context("no request arrived")
     }
 
     /// Returns the next request if one arrives soon.
@@ -88,7 +88,7 @@ impl Request {
         let mut head = String::new();
         while !head.ends_with("\r\n\r\n") {
             let read = reader.read_line(&mut head)?;
-            anyhow::ensure!(read > 0, "half a request");
+            anyhow::ensure!(read > 0, "incomplete request");
         }
         let length = head
             .lines()

@@ -139,7 +139,7 @@ pub async fn until_module_condition(
 ) -> Result<()> {
     let last = std::cell::RefCell::new(String::new());
     let seen = world
-        .until("the status says so", async || {
+        .until("the ModuleLoaded condition matches", async || {
             let status = status(world).await?;
             let conditions = status["conditions"].as_array().cloned().unwrap_or_default();
             let loaded = conditions.iter().find(|one| one["type"] == "ModuleLoaded");
@@ -157,7 +157,7 @@ pub async fn until_module_condition(
     seen.map_err(|error| error.context(last.into_inner()))
 }
 
-/// Returns when this module runs.
+/// Waits until this module runs.
 pub async fn runs(world: &World, module: &[u8]) -> Result<()> {
     let wanted = digest(module);
     world

@@ -46,13 +46,13 @@ async fn server(
 ) -> (String, Arc<AtomicUsize>, Arc<Mutex<Vec<String>>>) {
     let heads: Arc<Mutex<Vec<String>>> = Arc::default();
     let keeps = heads.clone();
-    let (address, asked) = registry(Arc::new(move |asked: &Asked| {
+    let (address, request_count) = registry(Arc::new(move |asked: &Asked| {
         keeps.lock().unwrap().push(asked.head.clone());
         MockResponse::This(answer(asked))
     }))
     .await
     .unwrap();
-    (address, asked, heads)
+    (address, request_count, heads)
 }
 
 /// Pulls a module and describes the result.
@@ -82,21 +82,21 @@ fn identity(registry: &str) -> Login {
 
 #[tokio::test]
 async fn an_internal_registry_needs_the_operators_permission() {
-    let (address, asked, _) = server(open).await;
+    let (address, request_count, _) = server(open).await;
     let options = RegistryOptions {
         plain_http: vec![address.clone()],
         ..RegistryOptions::default()
     };
     let outcome = pulled(&address, Login::anonymous(), &options).await;
     expect!["the registry: not permitted by the operator (setting registries.inner_hosts); the log of the runtime has the reason"].assert_eq(&outcome);
-    assert_eq!(asked.load(Ordering::Relaxed), 0);
+    assert_eq!(request_count.load(Ordering::Relaxed), 0);
     let outcome = pulled(&address, Login::anonymous(), &plain(&[&address])).await;
     expect!["9 bytes"].assert_eq(&outcome);
 }
 
 #[tokio::test]
 async fn a_name_that_resolves_to_an_internal_address_is_refused_without_revealing_it() {
-    let (address, asked, _) = server(open).await;
+    let (address, request_count, _) = server(open).await;
     let name = address.replace("127.0.0.1", "localhost");
     let options = RegistryOptions {
         plain_http: vec![name.clone()],
@@ -104,7 +104,7 @@ async fn a_name_that_resolves_to_an_internal_address_is_refused_without_revealin
     };
     let outcome = pulled(&name, Login::anonymous(), &options).await;
     expect!["the registry: not permitted by the operator (setting registries.inner_hosts); the log of the runtime has the reason"].assert_eq(&outcome);
-    assert_eq!(asked.load(Ordering::Relaxed), 0);
+    assert_eq!(request_count.load(Ordering::Relaxed), 0);
 }
 
 /// Checks redirects from a permitted server to one that may not be permitted.
@@ -113,7 +113,7 @@ async fn check_redirect(
     options: impl Fn(&String, &String) -> RegistryOptions,
     expected: Expect,
 ) {
-    let (other, asked, _) = server(open).await;
+    let (other, request_count, _) = server(open).await;
     let place = to(&other);
     let (address, ..) = server(move |asked: &Asked| match asked.path.contains("/blobs/") {
         true => redirect(&place),
@@ -123,7 +123,7 @@ async fn check_redirect(
     let outcome = pulled(&address, Login::anonymous(), &options(&address, &other)).await;
     assert!(!outcome.contains(&other), "{outcome}");
     expected.assert_eq(&outcome);
-    assert_eq!(asked.load(Ordering::Relaxed), 0, "{outcome}");
+    assert_eq!(request_count.load(Ordering::Relaxed), 0, "{outcome}");
 }
 
 #[tokio::test]
@@ -176,14 +176,14 @@ async fn a_redirect_target_is_checked_like_the_registry() {
 
 #[tokio::test]
 async fn a_redirect_loop_ends() {
-    let (address, asked, _) = server(|asked: &Asked| match asked.path.contains("/blobs/") {
+    let (address, request_count, _) = server(|asked: &Asked| match asked.path.contains("/blobs/") {
         true => redirect("/v2/team/a/blobs/again"),
         false => open(asked),
     })
     .await;
     let outcome = pulled(&address, Login::anonymous(), &plain(&[&address])).await;
     expect!["the registry redirects more than 5 times"].assert_eq(&outcome);
-    assert!(asked.load(Ordering::Relaxed) < 12);
+    assert!(request_count.load(Ordering::Relaxed) < 12);
 }
 
 #[tokio::test]
@@ -207,7 +207,7 @@ async fn a_redirect_is_followed_without_the_login() {
 
 #[tokio::test]
 async fn a_login_is_never_sent_without_tls_unless_the_operator_permits_it() {
-    let (tokens, asked, _) = server(|_| ok(br#"{"token": "good"}"#)).await;
+    let (tokens, request_count, _) = server(|_| ok(br#"{"token": "good"}"#)).await;
     let realm = tokens.clone();
     let (address, ..) = server(move |asked: &Asked| {
         if asked.head.contains("authorization: bearer good") {
@@ -226,7 +226,7 @@ async fn a_login_is_never_sent_without_tls_unless_the_operator_permits_it() {
         };
         let outcome = pulled(&address, login.clone(), &options).await;
         expect!["the registry names a server that does not use TLS, which the operator does not permit (setting registries.plain_http); the log of the runtime names it"].assert_eq(&outcome);
-        assert_eq!(asked.load(Ordering::Relaxed), 0);
+        assert_eq!(request_count.load(Ordering::Relaxed), 0);
     }
     for login in [Login::anonymous(), me(), identity(&address)] {
         let outcome = pulled(&address, login, &reachable).await;
@@ -236,7 +236,7 @@ async fn a_login_is_never_sent_without_tls_unless_the_operator_permits_it() {
 
 #[tokio::test]
 async fn an_internal_token_server_needs_the_operators_permission() {
-    let (tokens, asked, _) = server(|_| ok(br#"{"token": "good"}"#)).await;
+    let (tokens, request_count, _) = server(|_| ok(br#"{"token": "good"}"#)).await;
     let realm = tokens.clone();
     let (address, ..) = server(move |_: &Asked| {
         wants(&format!(
@@ -251,12 +251,12 @@ async fn an_internal_token_server_needs_the_operators_permission() {
     let outcome = pulled(&address, me(), &options).await;
     expect!["a server that the registry names: not permitted by the operator (setting registries.inner_hosts); the log of the runtime has the reason"].assert_eq(&outcome);
     assert!(!outcome.contains(&tokens));
-    assert_eq!(asked.load(Ordering::Relaxed), 0);
+    assert_eq!(request_count.load(Ordering::Relaxed), 0);
 }
 
 #[tokio::test]
 async fn a_token_server_sends_a_login_to_no_other_server() {
-    let (other, asked, _) = server(|_| ok(br#"{"token": "good"}"#)).await;
+    let (other, request_count, _) = server(|_| ok(br#"{"token": "good"}"#)).await;
     let place = format!("http://{other}/token");
     let (tokens, ..) = server(move |_: &Asked| redirect(&place)).await;
     let realm = tokens.clone();
@@ -270,13 +270,13 @@ async fn a_token_server_sends_a_login_to_no_other_server() {
         let outcome = pulled(&address, login, &plain(&[&address, &tokens, &other])).await;
         expect!["the registry's token server redirects, but the host does not send credentials to another server"].assert_eq(&outcome);
     }
-    assert_eq!(asked.load(Ordering::Relaxed), 0);
+    assert_eq!(request_count.load(Ordering::Relaxed), 0);
 }
 
 /// The redirect target could name its own token server.
 #[tokio::test]
 async fn a_redirect_target_cannot_request_the_login() {
-    let (tokens, asked, _) = server(|_| ok(br#"{"token": "good"}"#)).await;
+    let (tokens, request_count, _) = server(|_| ok(br#"{"token": "good"}"#)).await;
     let realm = tokens.clone();
     let (other, ..) = server(move |_: &Asked| {
         wants(&format!(
@@ -294,7 +294,7 @@ async fn a_redirect_target_cannot_request_the_login() {
         let outcome = pulled(&address, login, &plain(&[&address, &other, &tokens])).await;
         expect!["the registry denied access (unauthenticated or unauthorized): use a login that has permission"].assert_eq(&outcome);
     }
-    assert_eq!(asked.load(Ordering::Relaxed), 0);
+    assert_eq!(request_count.load(Ordering::Relaxed), 0);
 }
 
 /// The author of a Configurator chooses the server and can read the condition.
@@ -361,7 +361,7 @@ fn proxies_of_the_environment_are_not_used() {
         assert_eq!(outcome, "9 bytes");
         return;
     }
-    let ((address, ..), (proxy, asked, _)) =
+    let ((address, ..), (proxy, request_count, _)) =
         runtime.block_on(async { (server(open).await, server(open).await) });
     let mut other = std::process::Command::new(std::env::current_exe().unwrap());
     other.args(["--exact", TEST]).env(TARGET, &address);
@@ -373,7 +373,7 @@ fn proxies_of_the_environment_are_not_used() {
     }
     let output = other.output().unwrap();
     assert!(output.status.success(), "{output:?}");
-    assert_eq!(asked.load(Ordering::Relaxed), 0);
+    assert_eq!(request_count.load(Ordering::Relaxed), 0);
 }
 
 /// The host polls tags continuously.
@@ -381,7 +381,7 @@ fn proxies_of_the_environment_are_not_used() {
 async fn all_pulls_share_connections() {
     let connections: Arc<Mutex<BTreeSet<usize>>> = Arc::default();
     let seen = connections.clone();
-    let (address, asked) = registry(Arc::new(move |asked: &Asked| {
+    let (address, request_count) = registry(Arc::new(move |asked: &Asked| {
         seen.lock().unwrap().insert(asked.connection);
         MockResponse::This(open(asked))
     }))
@@ -395,7 +395,7 @@ async fn all_pulls_share_connections() {
         let policies = ModulePolicies::default();
         registries.version(&module, &policies).await.unwrap();
     }
-    assert!(asked.load(Ordering::Relaxed) >= 6);
+    assert!(request_count.load(Ordering::Relaxed) >= 6);
     assert_eq!(connections.lock().unwrap().len(), 1);
 }
 

@@ -1,4 +1,4 @@
-//! Registries that send invalid responses.
+//! A mock registry, and tests in which it sends invalid responses.
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
@@ -37,7 +37,7 @@ pub struct Asked {
     pub path: String,
     /// The index of the request's connection, from 0.
     pub connection: usize,
-    /// Its first line and its headers, in lower case.
+    /// The request line and the headers, in lower case.
     pub head: String,
     pub body: Vec<u8>,
 }
@@ -69,8 +69,8 @@ type Answer = Arc<dyn Fn(&Asked) -> MockResponse + Send + Sync>;
 pub async fn registry(answer: Answer) -> Result<(String, Arc<AtomicUsize>)> {
     let listener = TcpListener::bind("127.0.0.1:0").await?;
     let address = listener.local_addr()?.to_string();
-    let asked = Arc::new(AtomicUsize::new(0));
-    let counted = asked.clone();
+    let request_count = Arc::new(AtomicUsize::new(0));
+    let counted = request_count.clone();
     tokio::spawn(async move {
         for connection in 0.. {
             let Ok((stream, _)) = listener.accept().await else {
@@ -79,27 +79,27 @@ pub async fn registry(answer: Answer) -> Result<(String, Arc<AtomicUsize>)> {
             tokio::spawn(talk(stream, connection, answer.clone(), counted.clone()));
         }
     });
-    Ok((address, asked))
+    Ok((address, request_count))
 }
 
-async fn talk(mut stream: TcpStream, connection: usize, answer: Answer, asked: Arc<AtomicUsize>) {
-    let mut request = Vec::new();
+async fn talk(mut stream: TcpStream, connection: usize, answer: Answer, request_count: Arc<AtomicUsize>) {
+    let mut buffer = Vec::new();
     loop {
         let mut part = [0; 4096];
         let Ok(read @ 1..) = stream.read(&mut part).await else {
             return;
         };
-        request.extend_from_slice(&part[..read]);
-        while let Some(end) = position(&request, END) {
-            let mut one = Asked::of(&String::from_utf8_lossy(&request[..end]), connection);
-            let whole = end + END.len() + one.length();
-            if request.len() < whole {
+        buffer.extend_from_slice(&part[..read]);
+        while let Some(end) = position(&buffer, END) {
+            let mut request = Asked::of(&String::from_utf8_lossy(&buffer[..end]), connection);
+            let whole = end + END.len() + request.length();
+            if buffer.len() < whole {
                 break;
             }
-            one.body = request[end + END.len()..whole].to_vec();
-            request.drain(..whole);
-            asked.fetch_add(1, Ordering::Relaxed);
-            let response = answer(&one);
+            request.body = buffer[end + END.len()..whole].to_vec();
+            buffer.drain(..whole);
+            request_count.fetch_add(1, Ordering::Relaxed);
+            let response = answer(&request);
             let is_last = matches!(response, MockResponse::Last(_));
             let mut bytes = match response {
                 MockResponse::This(bytes) | MockResponse::Last(bytes) => bytes,
@@ -109,7 +109,7 @@ async fn talk(mut stream: TcpStream, connection: usize, answer: Answer, asked: A
                 }
                 MockResponse::Nothing => return std::future::pending().await,
             };
-            if let ("HEAD", Some(head)) = (&*one.method, position(&bytes, END)) {
+            if let ("HEAD", Some(head)) = (&*request.method, position(&bytes, END)) {
                 bytes.truncate(head + END.len());
             }
             if stream.write_all(&bytes).await.is_err() || is_last {
@@ -348,7 +348,7 @@ async fn a_tag_that_moved_while_its_module_was_unavailable_is_pulled_later() -> 
 
 #[tokio::test]
 async fn an_unresponsive_registry_does_not_block_changes_of_the_configurator() -> Result<()> {
-    let (slow, asked) = registry(Arc::new(|_: &Asked| MockResponse::Nothing)).await?;
+    let (slow, request_count) = registry(Arc::new(|_: &Asked| MockResponse::Nothing)).await?;
     let (good, _) = registry(Arc::new(|asked: &Asked| {
         MockResponse::This(match asked.path.contains("/blobs/") {
             true => ok(&variant(1)),
@@ -361,8 +361,8 @@ async fn an_unresponsive_registry_does_not_block_changes_of_the_configurator() -
     world.apply(&configurator(&module(&slow))).await?;
     world
         .until(
-            "it is asked",
-            async || Ok(asked.load(Ordering::Relaxed) > 0),
+            "the registry receives a request",
+            async || Ok(request_count.load(Ordering::Relaxed) > 0),
         )
         .await?;
     // The Configurator can be changed while the host waits for the registry.

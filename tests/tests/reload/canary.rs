@@ -46,7 +46,7 @@ async fn running(
         world.apply(&config_map(&format!("a{number}"), "1")).await?;
     }
     world
-        .until("a run of each", async || {
+        .until("a run of each object", async || {
             Ok(recorder.passes().len() == OBJECTS)
         })
         .await?;
@@ -157,7 +157,7 @@ async fn a_canary_deletes_no_members_of_sets_before_it_is_promoted() -> Result<(
 
     world.apply(&declared("0s")).await?;
     world
-        .until("the member that was left goes", async || {
+        .until("the removed member is deleted", async || {
             Ok(members().await? == ["a", "c"])
         })
         .await?;
@@ -180,7 +180,7 @@ async fn a_canary_handles_its_objects_and_then_all() -> Result<()> {
         })
         .await?;
     world
-        .until("the status says so", async || {
+        .until("the status is updated", async || {
             let status = status(&world).await?;
             let runs = status["canary"]["runs"].as_u64();
             Ok(status["moduleDigest"] == digest(&one)
@@ -198,7 +198,7 @@ async fn a_canary_handles_its_objects_and_then_all() -> Result<()> {
         world.apply(&config_map(&format!("a{number}"), "2")).await?;
     }
     world
-        .until("each has one more", async || {
+        .until("another run of each object", async || {
             Ok(recorder.passes().len() == 2 * OBJECTS + handled.len())
         })
         .await?;
@@ -208,12 +208,12 @@ async fn a_canary_handles_its_objects_and_then_all() -> Result<()> {
     let done = json!({"percent": 50, "duration": "0s", "minRuns": 1});
     world.apply(&with_canary(done)).await?;
     world
-        .until("all have had it", async || {
+        .until("all objects ran on the new module", async || {
             Ok(run_by(&recorder, &two).len() == OBJECTS)
         })
         .await?;
     world
-        .until("the status says so", async || {
+        .until("the status is updated", async || {
             let status = status(&world).await?;
             Ok(status["moduleDigest"] == digest(&two)
                 && status["previousModuleDigest"] == digest(&one)
@@ -244,7 +244,7 @@ async fn a_rollback_to_a_pinned_canary_makes_it_the_module_of_all_objects() -> R
     pinned["metadata"]["annotations"] = json!({"configurator.dev/rollback": digest(&two)});
     world.apply(&pinned).await?;
     world
-        .until("all have it", async || {
+        .until("the canary is promoted", async || {
             let status = status(&world).await?;
             let is_it = status["moduleDigest"] == digest(&two) && status["canary"].is_null();
             Ok(is_it && run_by(&recorder, &two).len() == OBJECTS)
@@ -278,7 +278,7 @@ async fn a_faulty_canary_is_rolled_back() -> Result<()> {
         })
         .await?;
     world
-        .until("the status says so", async || {
+        .until("the status is updated", async || {
             let status = status(&world).await?;
             let loaded = condition(&status, "ModuleLoaded");
             Ok(status["moduleDigest"] == digest(&good)
@@ -304,7 +304,7 @@ async fn a_faulty_canary_is_rolled_back() -> Result<()> {
     changed["spec"]["concurrency"] = 3.into();
     world.apply(&changed).await?;
     world
-        .until("it runs with what has changed", async || {
+        .until("the new generation is observed", async || {
             Ok(status(&world).await?["observedGeneration"] == 2)
         })
         .await?;
@@ -312,12 +312,12 @@ async fn a_faulty_canary_is_rolled_back() -> Result<()> {
     let next = variant(&scripted(), 3);
     module_source.put(Ok(next.clone()));
     world
-        .until("all have the next", async || {
+        .until("the next module is promoted", async || {
             Ok(status(&world).await?["moduleDigest"] == digest(&next))
         })
         .await?;
     world
-        .until("nothing is wrong any more", async || {
+        .until("the rollback is cleared from the status", async || {
             Ok(status(&world).await?["rolledBack"].is_null())
         })
         .await?;
@@ -332,7 +332,7 @@ async fn one_run_of_each_of_a_few_canary_objects_is_enough() -> Result<()> {
     let world = running(&module_source, &recorder, canary).await?;
     module_source.put(Ok(two.clone()));
     world
-        .until("all have it", async || {
+        .until("the canary is promoted", async || {
             Ok(status(&world).await?["moduleDigest"] == digest(&two))
         })
         .await?;
@@ -352,7 +352,7 @@ async fn a_canary_without_objects_is_promoted() -> Result<()> {
     let world = world(&module_source, &recorder).await?;
     world.apply(&with_canary(json!({"duration": "0s"}))).await?;
     world
-        .until("it runs", async || {
+        .until("the module runs", async || {
             Ok(status(&world).await?["moduleDigest"] == digest(&one))
         })
         .await?;
@@ -385,7 +385,7 @@ async fn objects_that_leave_the_canary_return_to_the_stable_module() -> Result<(
         .await?;
     world.apply(&with_canary(of(20))).await?;
     world
-        .until("each is where it should be", async || {
+        .until("each object ran on its expected module", async || {
             Ok(larger.iter().all(|object| {
                 let module = if smaller.contains(object) { &two } else { &one };
                 let passes = recorder.passes_of(object);

@@ -58,7 +58,7 @@ fn configurator(work: Value, upgrade: &str) -> Value {
     })
 }
 
-/// A host with one Thing in such a machine.
+/// A host with one Thing and its machine.
 struct Shop {
     world: World,
     machine: Machine,
@@ -90,7 +90,7 @@ impl Shop {
     async fn until_pausing(&self) -> Result<()> {
         let pausing = "/status/state/Work/state/pause/startTime";
         let is_waiting = |thing: &Value| thing.pointer(pausing).is_some();
-        self.machine.until("one", "it waits", is_waiting).await?;
+        self.machine.until("one", "the step waits", is_waiting).await?;
         self.world.settled(&["scripted"]).await
     }
 
@@ -212,7 +212,7 @@ async fn a_pinned_phase_leaves_a_module_that_was_rolled_back() -> Result<()> {
             let failed = thing.pointer("/status/state/Work/state/pause/error");
             thing.pointer(pausing).is_some() && failed.is_none()
         };
-        shop.machine.until(name, "it waits", waits).await?;
+        shop.machine.until(name, "the step waits", waits).await?;
         assert_eq!(shop.machine.command(name, "Signal", go).await?, "done");
         shop.machine.until_phase(name, "Done").await?;
     }
@@ -298,7 +298,7 @@ async fn a_pinned_phase_whose_module_is_gone_reports_it_and_can_be_restarted() -
     shop.go().await?;
     let failed = "/status/state/Work/state/pause/error";
     let has_failed = |thing: &Value| thing.pointer(failed).is_some();
-    shop.machine.until("one", "it fails", has_failed).await?;
+    shop.machine.until("one", "the step fails", has_failed).await?;
     let thing = shop.machine.get("one").await?;
     let names = [1, 2].map(|number| digest(&variant(&scripted(), number)));
     let shown = thing.pointer(failed).unwrap().to_string();

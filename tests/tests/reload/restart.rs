@@ -41,7 +41,7 @@ async fn running(
         world.apply(&config_map(&format!("a{number}"), "1")).await?;
     }
     world
-        .until("a run of each", async || {
+        .until("a run of each object", async || {
             Ok(recorder.passes().len() == OBJECTS)
         })
         .await?;
@@ -52,7 +52,7 @@ async fn running(
 /// Waits until the host refuses to run because the previous module is missing, and returns the Event's message.
 async fn refused(world: &World, recorder: &RunRecorder, before: &[u8]) -> Result<String> {
     world
-        .until("it is refused", async || {
+        .until("the module is refused", async || {
             let status = status(world).await?;
             let loaded = condition(&status, "ModuleLoaded");
             Ok(loaded["reason"] == "PredecessorMissing" && loaded["status"] == "False")
@@ -72,7 +72,7 @@ async fn a_rolled_back_module_does_not_run_even_if_no_other_is_available() -> Re
     let world = running(&servers, &module_source, &recorder).await?;
     module_source.put(Ok(bad.clone()));
     world
-        .until("it is rolled back", async || {
+        .until("the canary is rolled back", async || {
             Ok(status(&world).await?["rolledBack"]["digest"] == digest(&bad))
         })
         .await?;
@@ -89,7 +89,7 @@ async fn a_rolled_back_module_does_not_run_even_if_no_other_is_available() -> Re
     // The Configurator runs as soon as an allowed module is available.
     module_source.put(Ok(good.clone()));
     world
-        .until("all have the good one", async || {
+        .until("all objects ran on the good module", async || {
             let status = status(&world).await?;
             let is_loaded = condition(&status, "Ready")["status"] == "True";
             Ok(is_loaded && recorder.passes().len() == OBJECTS)
@@ -126,7 +126,7 @@ async fn a_canary_does_not_handle_all_objects_when_the_stable_module_is_missing(
     taken["spec"]["module"]["digest"] = digest(&two).into();
     world.apply(&taken).await?;
     world
-        .until("all have it", async || {
+        .until("the canary is promoted", async || {
             let status = status(&world).await?;
             let is_it = status["moduleDigest"] == digest(&two);
             Ok(is_it && recorder.passes().len() == OBJECTS)

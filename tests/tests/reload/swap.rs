@@ -108,7 +108,7 @@ async fn every_object_has_one_run_on_the_new_module() -> Result<()> {
 
     fake_source.put(Ok(two.clone()));
     world
-        .until("three more", async || Ok(recorder.passes().len() == 6))
+        .until("three more runs", async || Ok(recorder.passes().len() == 6))
         .await?;
     for name in ["a", "b", "c"] {
         let passes = recorder.passes_of(&format!("shop/{name}"));
@@ -116,7 +116,7 @@ async fn every_object_has_one_run_on_the_new_module() -> Result<()> {
         assert_eq!(modules, [digest(&one), digest(&two)]);
     }
     world
-        .until("the status says so", async || {
+        .until("the status is updated", async || {
             Ok(status(&world).await?["moduleDigest"] == digest(&two))
         })
         .await?;
@@ -126,7 +126,7 @@ async fn every_object_has_one_run_on_the_new_module() -> Result<()> {
     fake_source.put(Ok(two));
     world.apply(&config_map("d", "1")).await?;
     world
-        .until("one more", async || Ok(recorder.passes().len() == 7))
+        .until("one more run", async || Ok(recorder.passes().len() == 7))
         .await?;
     world.settled(&["scripted"]).await?;
     assert_eq!(recorder.passes().len(), 7);
@@ -170,7 +170,7 @@ async fn check_refused(bad: Result<Vec<u8>, String>, reason: &str, expected: &st
     let mended = variant(&scripted(), 2);
     fake_source.put(Ok(mended.clone()));
     world
-        .until("it is mended", async || {
+        .until("the fixed module is loaded", async || {
             let status = crate::swap::status(&world).await?;
             Ok(status["moduleDigest"] == digest(&mended)
                 && condition(&status, "ModuleLoaded")["status"] == "True")
@@ -223,9 +223,7 @@ async fn a_module_whose_handler_takes_batches_keeps_the_last_good_one() -> Resul
 #[tokio::test]
 async fn an_unavailable_source_keeps_the_last_good_one() -> Result<()> {
     check_refused(
-        Err("nobody answers".to_owned()),
-        "ModuleNotFound",
-        "nobody answers",
+        Err("no response".to_owned()), "ModuleNotFound", "no response",
     )
     .await
 }
@@ -292,7 +290,7 @@ async fn a_run_under_way_ends_on_the_module_that_it_began_on() -> Result<()> {
         .await;
     let calls = recorder.calls_under_way("shop/a");
     world
-        .until("it is tried again after the swap", async || {
+        .until("the run is retried after the swap", async || {
             Ok(recorder.calls_under_way("shop/a") > calls + 1)
         })
         .await?;
@@ -307,7 +305,7 @@ async fn a_run_under_way_ends_on_the_module_that_it_began_on() -> Result<()> {
     let passes = recorder.passes_of("shop/a");
     assert_eq!(passes[0].module(), digest(&one));
     assert_eq!(passes[1].module(), digest(&two));
-    assert_eq!(passes[1].calls.len(), 2, "from its first phase: {passes:?}");
+    assert_eq!(passes[1].calls.len(), 2, "the run must start at its first phase: {passes:?}");
     world.stop().await
 }
 

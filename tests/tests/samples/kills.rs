@@ -125,7 +125,7 @@ async fn a_move_survives_every_kill() -> Result<()> {
         unbind eip-3"#]]
     .assert_eq(&effects.join("\n"));
     let unknown = orders.into_inner().unwrap().len();
-    println!("{kills} kills, {unknown} of them left a step unknown");
+    println!("{kills} kills, {unknown} of them left a step with an unknown outcome");
     assert!(
         kills >= 200 && unknown >= 1,
         "{kills} kills, {unknown} unknown"

@@ -49,7 +49,7 @@ async fn instances_are_moved_with_all_their_resources() -> Result<()> {
 pub async fn instances_move(servers: Servers) -> Result<()> {
     let migration = Migration::start(servers, 2, CloudOptions::default()).await?;
     migration.ask(json!({"manuallyConfirm": true})).await?;
-    migration.moves.until("web", "it waits", waits).await?;
+    migration.moves.until("web", "the move is paused", waits).await?;
     expect![[r#"
         InFlight
           InFlight: begun, view "ObjectDetail", description "Move"
@@ -260,7 +260,7 @@ async fn a_move_does_not_start_when_a_check_fails() -> Result<()> {
 async fn a_user_follows_the_guidance_and_resumes_the_move() -> Result<()> {
     let migration = embedded(2, CloudOptions::default()).await?;
     migration.ask(json!({"manuallyConfirm": true})).await?;
-    migration.moves.until("web", "it waits", waits).await?;
+    migration.moves.until("web", "the move is paused", waits).await?;
     migration.cloud.occupy("vpc-new", "10.0.2.12");
     migration.moves.command("web", "Approve", json!({})).await?;
     migration.until("InFlightFailed").await?;

@@ -1,4 +1,4 @@
-//! `configurators/shared-storage-cluster` on machines where things go wrong.
+//! `configurators/shared-storage-cluster` on infrastructure with injected failures.
 
 use anyhow::Result;
 use configurator_core::time::Timestamp;
@@ -152,11 +152,11 @@ async fn a_flow_that_is_interrupted_goes_on_at_the_step_that_failed() -> Result<
             InitMeta: done
             PrepareStorage: done, progress {"message":"1 are ready","percent":100}
             UpdateRunningStatus: done
-          Upgrading: fatal, error {"code":"IMAGE_PULL_FAILED","message":"the image registry.example.org/shared-db:2.0.0 of the Pod db-ro-0 is not to be had"}
+          Upgrading: fatal, error {"code":"IMAGE_PULL_FAILED","message":"the image registry.example.org/shared-db:2.0.0 of the Pod db-ro-0 cannot be pulled"}
             CheckVersion: done
-            RebuildPods: fatal, error {"code":"IMAGE_PULL_FAILED","message":"the image registry.example.org/shared-db:2.0.0 of the Pod db-ro-0 is not to be had"}
+            RebuildPods: fatal, error {"code":"IMAGE_PULL_FAILED","message":"the image registry.example.org/shared-db:2.0.0 of the Pod db-ro-0 cannot be pulled"}
               Plan: done
-              RebuildRoPods: fatal, error {"code":"IMAGE_PULL_FAILED","message":"the image registry.example.org/shared-db:2.0.0 of the Pod db-ro-0 is not to be had"}, guidance "The image of a Pod is not to be had. Push it, or correct `spec.version`, delete the Pod, then resume.\n", progress {"message":"0 of 2 are new","percent":0}
+              RebuildRoPods: fatal, error {"code":"IMAGE_PULL_FAILED","message":"the image registry.example.org/shared-db:2.0.0 of the Pod db-ro-0 cannot be pulled"}, guidance "The image of a Pod cannot be pulled. Push it, or correct `spec.version`, delete the Pod, then resume.\n", progress {"message":"0 of 2 are new","percent":0}
     "#]].assert_eq(&clusters.machine.drawn("db").await?);
     clusters.infrastructure.push("2.0.0", "db-ro-0").await?;
     let answer = clusters.machine.command("db", "Resume", json!({})).await?;
@@ -230,7 +230,7 @@ async fn another_host_continues_where_the_leader_stopped() -> Result<()> {
         .await?;
     let leads = |world: &World| world.metric("configurator_shards ").ends_with(" 1");
     let one_leads = || async { Ok(leads(&other) != leads(&world)) };
-    other.until("one of them leads", one_leads).await?;
+    other.until("one host is the leader", one_leads).await?;
     if leads(&world) {
         std::mem::swap(&mut other, &mut world);
     }

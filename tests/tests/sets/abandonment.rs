@@ -9,7 +9,7 @@ const ABANDON: &str = "configurator.dev/abandon-set";
 
 on_both!(
     /// The members of an abandoned set lose its marks. The set starts again when the annotation is removed.
-    the_members_of_a_set_that_is_given_up_stay,
+    the_members_of_an_abandoned_set_remain,
     async |scene: Scene| {
         let mut adopted = entry("a", "1");
         adopted["onExisting"] = json!("adopt");
@@ -31,7 +31,7 @@ on_both!(
         scene.until_state("web", "Failed").await?;
         assert_eq!(scene.members().await?, ["a"]);
         scene.annotate("web", ABANDON, Some("once more")).await?;
-        scene.world.until("the set is given up again", || async {
+        scene.world.until("the set is abandoned again", || async {
             Ok(scene.members().await?.is_empty())
         }).await?;
         scene.delete_owner("web").await?;

@@ -7,7 +7,7 @@ use crate::scene::{Scene, after, entry, on_both};
 
 on_both!(
     /// Rows 7 and 10: dependencies are written first, and each member once.
-    members_are_created_after_those_that_they_depend_on,
+    members_are_created_after_their_dependencies,
     async |scene: Scene| {
         let diamond = json!([
             after("d", "4", &["b", "c"]),
@@ -31,7 +31,7 @@ on_both!(
 
 on_both!(
     /// Rows 26 and 27: a changed entry updates only its own member, and an omitted field is removed.
-    only_what_has_changed_is_written,
+    only_changed_entries_are_written,
     async |scene: Scene| {
         let mut first = entry("a", "1");
         first["object"]["data"]["more"] = json!("x");
@@ -103,7 +103,7 @@ on_both!(
         scene.api("v1", "ConfigMap").await?.delete("a", &Default::default()).await?;
         scene
             .world
-            .until("it is there again", || async {
+            .until("the member is recreated", || async {
                 Ok(scene.config_map("a").await?.is_some_and(|object| uid(object) != before))
             })
             .await?;
@@ -114,7 +114,7 @@ on_both!(
 
 on_both!(
     /// Rows 30 and 33: an existing object is adopted only if the entry requests it, and `create-only` never changes it.
-    existing_objects_are_adopted_only_if_asked,
+    existing_objects_are_adopted_only_on_request,
     async |scene: Scene| {
         for name in ["refused", "adopted", "kept"] {
             let object = json!({
@@ -185,7 +185,7 @@ on_both!(
 
 on_both!(
     /// If a permission is missing, nothing is written and the message lists the rules.
-    a_set_that_lacks_a_right_is_refused_whole,
+    a_missing_permission_refuses_the_entire_set,
     async |scene: Scene| {
         scene
             .configure(|configurator| {
@@ -207,7 +207,7 @@ on_both!(
 
 on_both!(
     /// The host reports a fight over a field, and corrects the field less and less often.
-    a_fight_over_a_field_is_slowed,
+    repairs_of_a_contested_field_back_off,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;
         scene.until_state("web", "Ready").await?;
@@ -216,7 +216,7 @@ on_both!(
             scene.patch_externally("v1", "ConfigMap", "a", text).await?;
             scene
                 .world
-                .until("the text is that of the entry", || async {
+                .until("the text is repaired", || async {
                     Ok(scene.config_map("a").await?.unwrap()["data"]["text"] == "1")
                 })
                 .await?;

@@ -8,7 +8,7 @@ use crate::scene::{Scene, after, entry, on_both};
 
 on_both!(
     /// Rows 49 and 56: members are deleted in reverse order, and the owner after all of them.
-    an_owner_goes_after_its_members,
+    an_owner_is_deleted_after_its_members,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1"), after("b", "1", &["a"])])).await?;
         scene.until_state("web", "Ready").await?;
@@ -28,7 +28,7 @@ on_both!(
 
 on_both!(
     /// Row 53: deletion needs neither the handler nor its output. Here the host has just started.
-    a_deletion_goes_on_after_a_restart,
+    a_deletion_continues_after_a_restart,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1"), after("b", "1", &["a"])])).await?;
         scene.until_state("web", "Ready").await?;
@@ -45,7 +45,7 @@ on_both!(
 
 on_both!(
     /// Rows 58 and 60: with DoNotTerminate nothing changes, and a different policy takes effect immediately.
-    the_policy_of_the_live_owner_counts,
+    the_current_policy_of_the_owner_applies,
     async |scene: Scene| {
         let set = json!({"entries": [entry("a", "1")], "terminationPolicyAt": ".metadata.annotations.policy"});
         scene.owner_of_set("web", set).await?;
@@ -65,7 +65,7 @@ on_both!(
 
 on_both!(
     /// A change of only the policy is stored in the inventory, so it also applies to a deletion that another host executes.
-    a_policy_that_changes_alone_is_stored,
+    a_change_of_only_the_policy_is_stored,
     async |scene: Scene| {
         let set = |policy: &str| json!({"entries": [entry("a", "1")], "terminationPolicy": policy});
         scene.owner_of_set("web", set("Delete")).await?;
@@ -84,7 +84,7 @@ on_both!(
 
 on_both!(
     /// Row 59: members that a policy retains remain after the owner is deleted.
-    policies_keep_what_they_say,
+    retained_members_outlive_their_owner,
     async |scene: Scene| {
         let mut kept = entry("kept", "1");
         kept["onDelete"] = json!("onlyUnderWipeOut");
@@ -107,7 +107,7 @@ on_both!(
 
 on_both!(
     /// Row 57: an earlier inventory has a valid seal, but an old sequence number.
-    an_inventory_that_is_rolled_back_blocks,
+    a_rolled_back_inventory_blocks_the_set,
     async |scene: Scene| {
         scene.ready(json!([entry("a", "1")])).await?;
         let earlier = scene.object_set("web").await?.unwrap();
@@ -126,7 +126,7 @@ on_both!(
 
 on_both!(
     /// Row 57: the host does not trust an inventory that another client has changed.
-    an_altered_inventory_blocks,
+    an_altered_inventory_blocks_the_set,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;
         scene.until_state("web", "Ready").await?;
@@ -165,7 +165,7 @@ on_both!(
 
 on_both!(
     /// An ObjectSet that another client deletes remains until its set is deleted. The host maintains the set in the meantime.
-    an_object_set_that_somebody_deletes_stays,
+    an_externally_deleted_object_set_remains,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;
         scene.until_state("web", "Ready").await?;

@@ -118,7 +118,7 @@ on_both!(
 
 on_both!(
     /// The set of a machine is deleted regardless of its object's phase.
-    sets_of_machines_end_too,
+    sets_of_machines_are_also_deleted,
     async |scene: Scene| {
         comes_up(&scene, Some("root")).await?;
         scene.owner("web", json!([entry("a", "1"), after("b", "1", &["a"])])).await?;
@@ -144,21 +144,21 @@ on_both!(
         let changed = api.patch(&scene.name, &PatchParams::default(), &Patch::Merge(&patch)).await?;
         let message = || async {
             let status = api.get(&scene.name).await?.status.unwrap_or_default();
-            let why = status.conditions.into_iter().find(|condition| condition.reason == "SetsRemain");
-            anyhow::Ok(why.map(|why| why.message).unwrap_or_default())
+            let condition = status.conditions.into_iter().find(|condition| condition.reason == "SetsRemain");
+            anyhow::Ok(condition.map(|condition| condition.message).unwrap_or_default())
         };
         scene.world.until("the change is refused", || async {
             Ok(message().await?.contains("`spec.sets` is missing"))
         }).await?;
         assert!(message().await?.contains("one of ConfigMap "), "{}", message().await?);
         scene.owner("web", json!([entry("a", "2")])).await?;
-        scene.world.until("the earlier generation goes on", || async {
+        scene.world.until("the previous generation keeps running", || async {
             Ok(scene.config_map("a").await?.unwrap()["data"]["text"] == "2")
         }).await?;
         scene.delete_owner("web").await?;
         scene.until_gone("web").await?;
         assert_eq!(scene.members().await?, [""; 0]);
-        scene.world.until("the change is taken over", || async {
+        scene.world.until("the change takes effect", || async {
             let status = api.get(&scene.name).await?.status.unwrap_or_default();
             let ready = status.conditions.iter().find(|condition| condition.type_ == "Ready");
             Ok(ready.is_some_and(|ready| ready.status == "True" && ready.observed_generation == changed.metadata.generation))

@@ -13,12 +13,12 @@ fn thing(name: &str, failed: &str) -> Value {
 on_both!(
     /// Rows 19 and 65: a failure is reported immediately, even while other members are still pending. Every member that is not ready has a
     /// state and a reason.
-    a_failure_is_told_from_waiting,
+    a_failure_is_distinguished_from_waiting,
     async |scene: Scene| {
         scene.define_things().await?;
         let set = json!([thing("t", "object.status.broken"), thing("u", "object.status.broken"), after("b", "1", &["t"])]);
         scene.owner("web", set).await?;
-        scene.until_status("web", "all wait", |status| status.state == "Progressing" && status.members.len() == 3).await?;
+        scene.until_status("web", "all members wait", |status| status.state == "Progressing" && status.members.len() == 3).await?;
         scene.set_status("sets.example/v1", "Thing", "t", json!({"broken": true})).await?;
         let status = scene.until_status("web", "t has failed", |status| status.members.first().is_some_and(|first| first.state == "Failed")).await?;
         let members: Vec<_> = status.members.iter().map(|member| (member.entry.as_str(), member.state.as_str(), member.waits_for.as_str())).collect();
@@ -34,7 +34,7 @@ on_both!(
 
 on_both!(
     /// Row 12: the owner's status from the handler is written after the members, even if one of them has failed.
-    the_status_of_the_owner_comes_last,
+    the_status_of_the_owner_is_written_last,
     async |scene: Scene| {
         scene.define_things().await?;
         scene
@@ -71,7 +71,7 @@ on_both!(
 
 on_both!(
     /// Row 47: a member whose deletion is refused stays in the inventory, and is deleted once that is allowed.
-    a_member_whose_deletion_is_refused_stays_known,
+    a_member_whose_deletion_is_refused_stays_in_the_inventory,
     async |scene: Scene| {
         let verbs = |verbs: Value| move |object: &mut Value| {
             object["spec"]["capabilities"]["kubernetes"] = json!([
@@ -112,7 +112,7 @@ on_both!(
 
 on_both!(
     /// An entry whose expression cannot be evaluated waits and reports the error. It does not fail the other entries.
-    an_expression_that_always_fails_is_told,
+    an_expression_that_always_fails_is_reported,
     async |scene: Scene| {
         let mut first = entry("a", "1");
         first["readyWhen"] = json!("object.data.text + 1 == 2");
@@ -144,7 +144,7 @@ on_both!(
 );
 
 on_both!(
-    /// No watch reports that an object of others is gone, or that the server would now accept a write.
+    /// No watch reports that a foreign object is deleted, or that the server would now accept a write.
     a_retry_reads_a_foreign_object_and_sends_a_rejected_write_again,
     async |scene: Scene| {
         let one_attempt = |object: &mut Value| object["spec"]["retry"] = json!({"maxAttempts": 1});

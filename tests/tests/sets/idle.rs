@@ -34,7 +34,7 @@ impl Scene {
 
 on_both!(
     /// A run of an idle set that changes nothing sends no request. A run that a member triggers reads the inventory and that member.
-    an_idle_set_is_looked_at_only_where_something_has_changed,
+    an_idle_set_reads_only_changed_members,
     async |scene: Scene| {
         scene.with_idle_sets().await?;
         let entries = json!([entry("a", "1"), after("b", "1", &["a"]), after("c", "1", &["b"])]);
@@ -73,7 +73,7 @@ on_both!(
 
 on_both!(
     /// Deleted members are recreated, changed entries are written, and members are deleted with their owner.
-    an_idle_set_goes_on_like_any_other,
+    an_idle_set_is_reconciled_like_any_other,
     async |scene: Scene| {
         scene.with_idle_sets().await?;
         scene.owner("web", json!([entry("a", "1"), after("b", "1", &["a"])])).await?;

@@ -44,7 +44,7 @@ fn adopted(text: &str) -> Value {
 on_both!(
     /// The set takes over the fields that kubectl applied. It changes them without a conflict, and removes those that the entry omits. Other
     /// managers keep their fields.
-    what_kubectl_applied_is_taken_over,
+    fields_applied_by_kubectl_are_taken_over,
     async |scene: Scene| {
         let metadata = json!({"labels": {"app": "web"}, "annotations": {LAST_APPLIED: "{}"}});
         apply_by(&scene, "kubectl-client-side-apply", metadata, json!({"text": "0", "old": "x"})).await?;
@@ -64,7 +64,7 @@ on_both!(
 
 on_both!(
     /// Helm uses server-side apply.
-    what_helm_applied_is_taken_over,
+    fields_applied_by_helm_are_taken_over,
     async |scene: Scene| {
         let object = json!({
             "apiVersion": "v1", "kind": "ConfigMap",
@@ -86,7 +86,7 @@ on_both!(
 
 on_both!(
     /// Managers that `spec.sets.adoptedManagers` does not list keep their fields, and a conflict names the manager.
-    fields_of_other_managers_stay_theirs,
+    unlisted_managers_keep_their_fields,
     async |scene: Scene| {
         scene.configure(|object| object["spec"]["sets"] = json!({"adoptedManagers": ["tool-*"]})).await?;
         apply_by(&scene, "kubectl", json!({}), json!({"text": "0"})).await?;

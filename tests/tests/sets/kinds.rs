@@ -44,7 +44,7 @@ on_both!(
         scene.patch_externally(&version, "Part", "part", json!({"spec": {"size": 2}})).await?;
         scene
             .world
-            .until("the size is that of the entry", || async {
+            .until("the size is repaired", || async {
                 let part = scene.object(&version, "Part", "part").await?.unwrap();
                 Ok(part["spec"]["size"] == 1)
             })
@@ -55,7 +55,7 @@ on_both!(
 
 on_both!(
     /// A missing rule for a kind that does not exist yet is reported before anything is written.
-    rights_for_a_kind_that_the_set_defines_are_checked_first,
+    permissions_for_a_kind_that_the_set_defines_are_checked_first,
     async |scene: Scene| {
         let group = "checked.example";
         scene.configure(|object| grant(object, group, &["get", "apply", "watch"])).await?;
@@ -80,7 +80,7 @@ fn grant(configurator: &mut Value, group: &str, verbs: &[&str]) {
 on_both!(
     /// Row 48: a deleted kind causes an error that names it, and the host notices when it is served again. An omitted member of that kind is
     /// forgotten, because it was deleted with its kind.
-    a_kind_that_goes_is_named_and_noticed_when_it_comes_back,
+    a_deleted_kind_is_reported_and_its_return_is_noticed,
     async |scene: Scene| {
         let group = "gone.example";
         scene.configure(|object| grant(object, group, &["get", "apply", "delete", "watch"])).await?;

@@ -72,7 +72,7 @@ fn gate(name: &str, text: &str) -> Value {
 
 on_both!(
     /// A node is done when the members of its set are ready. In the next phase, the upkeep repairs them and applies changes of the owner.
-    a_machine_has_a_set_and_keeps_it_up,
+    a_machine_creates_and_maintains_its_set,
     async |scene: Scene| {
         comes_up(&scene, Some("root")).await?;
         let mut gated = gate("a", "no");
@@ -105,7 +105,7 @@ on_both!(
 
 on_both!(
     /// Without an upkeep, drift of members is reported once and not repaired.
-    without_an_upkeep_drift_is_told_and_left,
+    without_an_upkeep_drift_is_reported_but_not_repaired,
     async |scene: Scene| {
         comes_up(&scene, None).await?;
         scene.owner("web", json!([entry("a", "1"), entry("b", "1")])).await?;
@@ -190,7 +190,7 @@ fn returns(node: &str, member: &str) -> Value {
 
 on_both!(
     /// Among serial nodes, the later one replaces the set. Among parallel nodes, only one may return a set.
-    a_later_node_replaces_the_set_and_one_beside_it_may_not,
+    a_serial_node_replaces_the_set_and_a_parallel_node_cannot,
     async |scene: Scene| {
         let ends = [json!({"name": "Running", "stable": true}), json!({"name": "Broken", "stable": true})];
         let serial = json!({

@@ -58,7 +58,7 @@ on_both!(
 
 on_both!(
     /// Row 61: creation, update and deletion each have their own order.
-    each_order_is_kept,
+    creation_update_and_deletion_follow_their_own_orders,
     async |scene: Scene| {
         let set = |text: &str| json!({
             "entries": [marked("a", text), marked("b", text)],
@@ -93,14 +93,14 @@ on_both!(
 
 on_both!(
     /// Row 54: a member that another client is deleting blocks the members that are deleted after it.
-    a_member_that_goes_holds_up_those_after_it,
+    a_terminating_member_blocks_later_deletions,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1"), after("b", "1", &["a"]), entry("c", "1")])).await?;
         scene.until_state("web", "Ready").await?;
         scene.hold("b", true).await?;
         let api = scene.api("v1", "ConfigMap").await?;
         api.delete("b", &kube::api::DeleteParams::default()).await?;
-        scene.until_status("web", "b goes", |status| status.state != "Ready").await?;
+        scene.until_status("web", "b is terminating", |status| status.state != "Ready").await?;
         scene.delete_owner("web").await?;
         scene.until_gone("c").await?;
         assert!(!is_terminating(&scene, "a").await?);
@@ -113,7 +113,7 @@ on_both!(
 
 on_both!(
     /// Rows 37 and 51: members that a handler no longer returns are deleted with their dependents, after the current entries are ready.
-    members_that_are_left_out_go_last,
+    omitted_members_are_deleted_last,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1"), after("b", "1", &["a"]), entry("c", "1")])).await?;
         scene.until_state("web", "Ready").await?;
@@ -136,9 +136,9 @@ on_both!(
     many_roots_and_an_empty_graph_are_valid,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1"), entry("b", "1"), entry("c", "1")])).await?;
-        scene.until_status("web", "all are ready", |status| status.ready == 3).await?;
+        scene.until_status("web", "all members are ready", |status| status.ready == 3).await?;
         scene.owner_of_set("web", json!({"allowEmpty": true})).await?;
-        scene.until_status("web", "it is empty", |status| status.state == "Ready" && status.objects == 0).await?;
+        scene.until_status("web", "the set is empty", |status| status.state == "Ready" && status.objects == 0).await?;
         assert!(scene.members().await?.is_empty());
         scene.world.stop().await
     }

@@ -6,21 +6,21 @@ use crate::scene::{Scene, after, entry, on_both};
 
 on_both!(
     /// Rows 28 and 29: a field that another manager owns causes an error that names the manager, unless the entry forces the write.
-    a_field_of_others_is_taken_only_by_force,
+    a_field_of_another_manager_is_taken_only_by_force,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;
         scene.until_state("web", "Ready").await?;
         scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"more": "theirs", "other": "theirs"}})).await?;
-        let mut wanted = entry("a", "1");
-        wanted["object"]["data"]["more"] = json!("ours");
-        scene.owner("web", json!([wanted])).await?;
+        let mut desired = entry("a", "1");
+        desired["object"]["data"]["more"] = json!("ours");
+        scene.owner("web", json!([desired])).await?;
         scene.until_state("web", "Failed").await?;
         let failure = scene.failure("web").await?;
         assert!(failure.contains("meddler") && failure.contains(".data.more"), "{failure}");
         let text = json!({"text": "1", "more": "theirs", "other": "theirs"});
         assert_eq!(scene.config_map("a").await?.unwrap()["data"], text);
-        wanted["force"] = json!(true);
-        scene.owner("web", json!([wanted])).await?;
+        desired["force"] = json!(true);
+        scene.owner("web", json!([desired])).await?;
         scene.until_state("web", "Ready").await?;
         let text = json!({"text": "1", "more": "ours", "other": "theirs"});
         assert_eq!(scene.config_map("a").await?.unwrap()["data"], text);
@@ -56,15 +56,15 @@ on_both!(
         scene.owner("web", json!([entry("a", "1")])).await?;
         scene.until_state("web", "Ready").await?;
         scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"more": "same"}})).await?;
-        let mut wanted = entry("a", "1");
-        wanted["object"]["data"]["more"] = json!("same");
-        scene.owner("web", json!([wanted])).await?;
+        let mut desired = entry("a", "1");
+        desired["object"]["data"]["more"] = json!("same");
+        scene.owner("web", json!([desired])).await?;
         scene
             .world
-            .until("both have the field", || async {
+            .until("both managers own the field", || async {
                 let object = scene.config_map("a").await?.unwrap();
                 let managers = object["metadata"]["managedFields"].as_array().unwrap().iter();
-                let with_field = managers.filter(|of| of["fieldsV1"]["f:data"].get("f:more").is_some());
+                let with_field = managers.filter(|manager| manager["fieldsV1"]["f:data"].get("f:more").is_some());
                 Ok(with_field.count() == 2)
             })
             .await?;
@@ -82,21 +82,21 @@ on_both!(
 
 on_both!(
     /// Row 35: changing an immutable field fails. The member is recreated only if the entry allows it.
-    a_member_is_recreated_only_if_its_entry_says_so,
+    a_member_is_recreated_only_if_its_entry_allows_it,
     async |scene: Scene| {
-        let mut wanted = entry("a", "1");
-        wanted["object"]["immutable"] = json!(true);
-        scene.owner("web", json!([wanted])).await?;
+        let mut desired = entry("a", "1");
+        desired["object"]["immutable"] = json!(true);
+        scene.owner("web", json!([desired])).await?;
         scene.until_state("web", "Ready").await?;
         let before = scene.config_map("a").await?.unwrap();
-        wanted["object"]["data"]["text"] = json!("2");
-        scene.owner("web", json!([wanted])).await?;
+        desired["object"]["data"]["text"] = json!("2");
+        scene.owner("web", json!([desired])).await?;
         scene.until_state("web", "Failed").await?;
         let failure = scene.failure("web").await?;
         assert!(failure.contains("immutable"), "{failure}");
         assert_eq!(scene.config_map("a").await?.unwrap(), before);
-        wanted["recreate"] = json!(true);
-        scene.owner("web", json!([wanted])).await?;
+        desired["recreate"] = json!(true);
+        scene.owner("web", json!([desired])).await?;
         scene.until_state("web", "Ready").await?;
         let after = scene.config_map("a").await?.unwrap();
         assert_eq!(after["data"]["text"], "2");
@@ -154,7 +154,7 @@ on_both!(
 
 on_both!(
     /// Rows 45 and 46: an object that another client has created in place of a member is not deleted.
-    an_object_in_the_place_of_a_member_is_not_deleted,
+    an_object_that_replaced_a_member_is_not_deleted,
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1"), entry("b", "1")])).await?;
         scene.until_state("web", "Ready").await?;
@@ -189,7 +189,7 @@ on_both!(
         scene.suspend("web", false).await?;
         scene
             .world
-            .until("they are as described, and recorded", || async {
+            .until("the members are repaired and recorded", || async {
                 let set = scene.object_set("web").await?.unwrap();
                 let members = set.spec.members.iter().filter_map(|member| member.uid.clone());
                 let mut uids: Vec<String> = members.collect();
@@ -242,12 +242,12 @@ on_both!(
         let namespace = json!({"name": "ns", "object": {
             "apiVersion": "v1", "kind": "Namespace", "metadata": {"name": elsewhere},
         }});
-        let mut there = entry("there", "1");
-        there["object"]["metadata"]["namespace"] = json!(elsewhere);
+        let mut remote = entry("there", "1");
+        remote["object"]["metadata"]["namespace"] = json!(elsewhere);
         let thing = json!({"name": "thing", "object": {
             "apiVersion": "sets.example/v1", "kind": "Thing", "metadata": {"name": "thing"},
         }});
-        scene.owner("web", json!([namespace, there, thing, entry("a", "1")])).await?;
+        scene.owner("web", json!([namespace, remote, thing, entry("a", "1")])).await?;
         scene.until_state("web", "Ready").await?;
         let set = scene.object_set("web").await?.unwrap();
         let kinds = &set.metadata.annotations.unwrap()["applyset.kubernetes.io/contains-group-kinds"];
@@ -255,7 +255,7 @@ on_both!(
         let scene = scene.restart().await?;
         scene.configure(|object| object["spec"]["sets"] = json!({"maxPrunePercent": 100})).await?;
         scene.owner("web", json!([namespace, entry("a", "1")])).await?;
-        scene.until_status("web", "they are gone", |status| status.state == "Ready" && status.objects == 2).await?;
+        scene.until_status("web", "the members are deleted", |status| status.state == "Ready" && status.objects == 2).await?;
         assert!(scene.object("sets.example/v1", "Thing", "thing").await?.is_none());
         let maps = scene.world.objects("v1", "ConfigMap", &elsewhere).await?;
         assert!(maps.get_opt("there").await?.is_none());

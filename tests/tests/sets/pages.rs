@@ -23,7 +23,7 @@ on_both!(
         scene.owner("web", entries(300, ENTRIES + 20)).await?;
         let expected = ENTRIES + 20 - 300;
         scene
-            .until_status("web", "some are replaced", |status| {
+            .until_status("web", "some members are replaced", |status| {
                 status.state == "Ready" && status.objects as usize == expected
             })
             .await?;
@@ -40,14 +40,14 @@ on_both!(
 
 on_both!(
     /// Row 57: the host detects a page that another client has deleted.
-    a_lost_page_blocks,
+    a_lost_page_blocks_the_set,
     async |scene: Scene| {
         scene.owner("web", entries(0, ENTRIES)).await?;
         scene.until_status("web", "all are ready", |status| status.ready as usize == ENTRIES).await?;
         let name = scene.object_set("web").await?.unwrap().name_any();
         let second = format!("{name}-1");
-        let unheld = json!({"metadata": {"finalizers": null}});
-        scene.patch_externally("configurator.dev/v1alpha1", "ObjectSet", &second, unheld).await?;
+        let no_finalizers = json!({"metadata": {"finalizers": null}});
+        scene.patch_externally("configurator.dev/v1alpha1", "ObjectSet", &second, no_finalizers).await?;
         let sets = scene.api("configurator.dev/v1alpha1", "ObjectSet").await?;
         sets.delete(&second, &DeleteParams::default()).await?;
         let scene = scene.restart().await?;

@@ -184,7 +184,7 @@ async fn check(
     let before = snapshot(scene).await?;
     let preview = scene.world.previewer.plan(request).await?;
     ensure!(!preview.has_errors(), "{preview:#?}");
-    assert_eq!(snapshot(scene).await?, before, "the preview has written");
+    assert_eq!(snapshot(scene).await?, before, "the preview must not write");
     execute.await?;
     compare(&preview, &before, &snapshot(scene).await?).with_context(|| format!("{preview:#?}"))
 }

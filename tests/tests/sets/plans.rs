@@ -57,7 +57,7 @@ impl Scene {
         ]))
     }
 
-    /// Assumes a change of the spec of the Configurator, as a merge patch.
+    /// Returns a preview request that assumes this merge patch of the Configurator's spec.
     fn declaring(&self, patch: &Value) -> PreviewRequest {
         let declaration = self.declaration(|object| json_patch::merge(&mut object["spec"], patch));
         PreviewRequest {
@@ -278,7 +278,7 @@ async fn phases(scene: Scene) -> Result<()> {
           create  ConfigMap NS/c (request "c")
           create  ConfigMap NS/d (request "d"; approximate: it depends on simulated results)
           send    POST https://hooks.example (request "hook"; approximate: a dry run is unsupported)
-          note: the plan ends before third, which needs the answer to a request that was not sent
+          note: the plan ends before third, which needs the response to a request that was not sent
         Plan for 1 owner: 3 to create, 1 to send.
     "#]],
         )

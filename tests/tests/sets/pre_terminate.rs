@@ -14,7 +14,7 @@ fn apply(scene: &Scene, name: &str) -> Value {
 
 on_both!(
     /// Row 62: the members stay until each request has succeeded and its object is ready, also across a restart of the host.
-    a_deletion_waits_for_what_comes_before_it,
+    a_deletion_waits_for_pre_terminate_requests,
     async |scene: Scene| {
         let mut backup = apply(&scene, "backup");
         backup["readyWhen"] = json!("object.data.state == 'done'");
@@ -56,11 +56,11 @@ on_both!(
     /// Row 62: a failed request blocks the deletion, and can be skipped.
     a_failure_before_a_deletion_can_be_skipped,
     async |scene: Scene| {
-        let ask = json!({"name": "ask", "getConfigMap": "missing"});
+        let failing = json!({"name": "ask", "getConfigMap": "missing"});
         let dropped = json!({"name": "dropped", "getConfigMap": "missing", "onError": "drop"});
         let mut after = apply(&scene, "after");
         after["dependsOn"] = json!(["dropped"]);
-        let set = json!({"entries": [entry("a", "1")], "preTerminate": [ask, dropped, after]});
+        let set = json!({"entries": [entry("a", "1")], "preTerminate": [failing, dropped, after]});
         scene.owner_of_set("web", set).await?;
         scene.until_state("web", "Ready").await?;
         scene.delete_owner("web").await?;
@@ -77,7 +77,7 @@ on_both!(
 
 on_both!(
     /// The requests of a set apply once it is ready. Until then, the requests of the previous set apply.
-    the_newest_set_that_was_ready_counts,
+    the_requests_of_the_newest_ready_set_apply,
     async |scene: Scene| {
         let unready = json!({"entries": [{
             "name": "b", "readyWhen": "false",
@@ -104,7 +104,7 @@ on_both!(
 
 on_both!(
     /// No part of a set is written if one of its requests is not allowed.
-    what_may_not_be_sent_refuses_the_set,
+    a_set_with_a_forbidden_request_is_refused,
     async |scene: Scene| {
         let put = json!({"name": "note", "put": {"key": "note", "value": "1"}});
         let set = json!({"entries": [entry("a", "1")], "preTerminate": [put]});

@@ -6,7 +6,7 @@ use crate::scene::{Scene, after, entry, on_both};
 
 on_both!(
     /// Rows 15, 17, 20 and 22: an entry waits for another entry's expression, reports which one, and continues as soon as it is true.
-    an_expression_holds_up_what_depends_on_it,
+    a_false_expression_blocks_dependents,
     async |scene: Scene| {
         let mut a = entry("a", "1");
         a["readyWhen"] = json!("object.data.done == 'yes'");
@@ -58,7 +58,7 @@ async fn a_deployment_is_ready_when_it_has_its_replicas() -> anyhow::Result<()> 
 
 on_both!(
     /// Rows 21 and 23: a set notices when a member loses its readiness and when it regains it.
-    lost_readiness_is_shown_and_so_is_its_return,
+    lost_and_regained_readiness_are_reported,
     async |scene: Scene| {
         scene.define_things().await?;
         let thing = json!({"name": "t", "readyWhen": "object.status.ready", "object": {
@@ -77,7 +77,7 @@ on_both!(
 
 on_both!(
     /// Rows 24 and 25: a status from before the last write does not count.
-    an_old_status_does_not_count,
+    a_stale_status_is_ignored,
     async |scene: Scene| {
         scene.define_things().await?;
         let thing = |size: u32| json!({"name": "t", "object": {
@@ -116,7 +116,7 @@ on_both!(
 
 on_both!(
     /// Rows 1 to 4: the error of an invalid set is reported, and no part of the set is written.
-    sets_that_make_no_sense_are_refused_before_any_write,
+    invalid_sets_are_refused_before_any_write,
     async |scene: Scene| {
         let cycle = json!([after("a", "1", &["b"]), after("b", "1", &["a"])]);
         scene.owner("cycle", cycle).await?;
@@ -143,7 +143,7 @@ on_both!(
 
 on_both!(
     /// Row 9: the dependents of a failed entry are not written, but all other entries are.
-    a_failure_stops_only_what_depends_on_it,
+    a_failure_blocks_only_dependents,
     async |scene: Scene| {
         let mut a = entry("a", "1");
         a["failedWhen"] = json!("object.data.text == '1'");

@@ -75,7 +75,7 @@ async fn value_of(scene: &Scene, key: &str) -> Result<Option<String>> {
 
 on_both!(
     /// One graph across several servers: an object that becomes ready, a key, and an object that is deleted.
-    each_request_waits_for_what_it_depends_on,
+    each_request_waits_for_its_dependencies,
     async |scene: Scene| {
         let key = format!("{}-version", scene.name);
         let old = json!({"apiVersion": "v1", "kind": "ConfigMap",
@@ -143,7 +143,7 @@ on_both!(
 on_both!(
     /// Rows 9, 16, 18 and 19, and a missing permission: requests that cannot be executed are refused before anything is sent. A failed
     /// object is reported as a failure instead of being awaited.
-    what_cannot_become_ready_fails,
+    requests_that_cannot_become_ready_fail,
     async |scene: Scene| {
         let refused = async |requests: Value, name: &str| {
             declare(&scene, requests).await?;

@@ -302,7 +302,7 @@ impl Scene {
             return Err(error.context(format!("the set is {set:?}, the host {host:?}")));
         }
         let set = self.object_set(owner).await?;
-        set.and_then(|set| set.status).context("the status")
+        set.and_then(|set| set.status).context("the set has no status")
     }
 
     /// Returns the status of an owner's set when it is in this state.
@@ -397,7 +397,7 @@ impl Scene {
             let set = self.object_set(owner).await?.map(|set| set.status);
             return Err(error.context(format!("its set is {set:?}")));
         }
-        found().await?.context("the failure")
+        found().await?.context("the owner has no failure")
     }
 
     /// Returns the names of the ConfigMaps that are members of any set, in order of creation.

@@ -275,7 +275,7 @@ on_both!(
 
 on_both!(
     /// A set with a member that no rule allows is refused entirely, and the message lists the rules.
-    stores_need_rules,
+    members_in_stores_need_capabilities,
     async |scene: Scene| {
         scene.owner("shop", json!([entry("web", "1"), key(&scene, "limits", "10"), secret(&scene, "password")])).await?;
         let failure = scene.failure("shop").await?;
@@ -301,22 +301,22 @@ on_both!(
         scene.owner("shop", json!([limits])).await?;
         scene.until_state("shop", "Ready").await?;
         let prefix = format!("namespaces/{}/", scene.name);
-        let shown = async || {
+        let partition_keys = async || {
             let keys = scene.world.config.scan(&prefix).await?.into_iter();
             let within = keys.filter_map(|(key, _)| Some(key.splitn(4, '/').nth(3)?.replace(&scene.name, "SCENE")));
             anyhow::Ok(within.collect::<Vec<String>>())
         };
-        assert_eq!(shown().await?, ["basic/SCENE-limits", "members/config/basic/SCENE-limits"]);
+        assert_eq!(partition_keys().await?, ["basic/SCENE-limits", "members/config/basic/SCENE-limits"]);
         scene.delete_owner("shop").await?;
         scene.until_gone("shop").await?;
-        assert_eq!(shown().await?, [""; 0]);
+        assert_eq!(partition_keys().await?, [""; 0]);
         scene.world.stop().await
     }
 );
 
 on_both!(
     /// An expression evaluates the value of a key, which other clients may set.
-    a_key_is_ready_when_its_expression_says_so,
+    a_key_is_ready_when_its_expression_is_true,
     async |scene: Scene| {
         scene.with_stores().await?;
         let mut state = key(&scene, "state", "done");

@@ -17,7 +17,7 @@ on_both!(
         scene.patch_externally("v1", "ConfigMap", "a", changed).await?;
         scene.owner("web", json!([entry("a", "1"), entry("b", "1")])).await?;
         // Once the host has seen the new entry, it has also seen the earlier change.
-        scene.until_status("web", "b is to be written", |status| status.members.len() == 2).await?;
+        scene.until_status("web", "b is pending", |status| status.members.len() == 2).await?;
         assert_eq!(scene.config_map("a").await?.unwrap()["data"]["text"], "mine");
         assert!(scene.config_map("b").await?.is_none());
         scene.suspend("web", false).await?;

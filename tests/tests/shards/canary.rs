@@ -52,7 +52,7 @@ async fn a_canary_is_judged_by_the_combined_runs_of_all_hosts() -> Result<()> {
     let two = scripted(2);
     put(folder.path(), &two)?;
     fleet
-        .until_status("the runs of both are added up", |status| {
+        .until_status("the runs of both hosts are summed", |status| {
             let counted = counted(status);
             let all = status.canary.as_ref().map(|canary| canary.runs);
             let is_awaited = status
@@ -65,10 +65,10 @@ async fn a_canary_is_judged_by_the_combined_runs_of_all_hosts() -> Result<()> {
                 && !is_awaited
         })
         .await?;
-    // Time passes.
+    // Wait for the canary's duration.
     tokio::time::sleep(std::time::Duration::from_secs(600)).await;
     fleet
-        .until_status("both have it for all", |status| {
+        .until_status("both hosts promote the canary", |status| {
             let has_it = |digest_of: &Option<String>| *digest_of == Some(digest(&two));
             status.hosts.len() == 2
                 && has_it(&status.module_digest)
@@ -94,7 +94,7 @@ async fn a_faulty_canary_is_rolled_back_by_all_hosts() -> Result<()> {
         .build();
     put(folder.path(), &bad)?;
     fleet
-        .until_status("both have given it up", |status| {
+        .until_status("both hosts roll the canary back", |status| {
             let is_it = |host: &configurator_host::resource::HostStatus| {
                 let rolled_back = host.rolled_back.as_ref();
                 let is_bad = rolled_back.is_some_and(|one| one.digest == digest(&bad));

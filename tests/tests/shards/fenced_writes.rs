@@ -14,7 +14,7 @@ use crate::fleet::Fleet;
 async fn every_transaction_of_the_bookkeeping_carries_a_fence() -> Result<()> {
     let mut recorder = None;
     let mut fleet = Fleet::open(2).await?.with_config_store(|inner| {
-        let before = RecordingConfigStore::before(inner);
+        let before = RecordingConfigStore::wrap(inner);
         let store = before.store();
         recorder = Some(before);
         store
@@ -85,7 +85,7 @@ async fn every_transaction_of_the_bookkeeping_carries_a_fence() -> Result<()> {
     fleet.shared_out().await?;
     fleet.gone("object-1").await?;
     let left = async |prefix: &str| anyhow::Ok(recorder.kept(prefix).await?.len());
-    until("what went is removed", async || {
+    until("the records of deleted objects are removed", async || {
         Ok(left("revisions/").await? == 4 && left("ledger/").await? == 4)
     })
     .await?;

@@ -97,7 +97,7 @@ impl Fleet {
         })
     }
 
-    /// Wraps the config store with `before`.
+    /// Wraps the config store with `wrap`.
     pub fn with_config_store(
         mut self,
         before: impl FnOnce(Arc<dyn ConfigStore>) -> Arc<dyn ConfigStore>,
@@ -121,7 +121,7 @@ impl Fleet {
 
     /// Applies the Configurator with changes.
     pub async fn configure(&self, change: impl FnOnce(&mut Value)) -> Result<()> {
-        let anyone = self.hosts.values().next().context("a host")?;
+        let anyone = self.hosts.values().next().context("the fleet has no hosts")?;
         let mut shared = configurator();
         change(&mut shared);
         anyone.world.apply(&shared).await
@@ -134,7 +134,7 @@ impl Fleet {
         holds: impl Fn(&ConfiguratorStatus) -> bool,
     ) -> Result<()> {
         let api: Api<ClusterConfigurator> = Api::all(self.servers.cluster.client.clone());
-        let anyone = self.hosts.values().next().context("a host")?;
+        let anyone = self.hosts.values().next().context("the fleet has no hosts")?;
         let is_met = async || {
             let status = api.get("shared").await?.status.unwrap_or_default();
             Ok(holds(&status))
@@ -261,20 +261,14 @@ impl Fleet {
     /// Kills a host, as if its machine had failed.
     pub async fn kill(&mut self, name: &str) -> Result<()> {
         self.hosts
-            .remove(name)
-            .context("a host")?
-            .world
-            .kill()
+            .remove(name).context("unknown host")?.world.kill()
             .await
     }
 
     /// Stops a host gracefully.
     pub async fn leave(&mut self, name: &str) -> Result<()> {
         self.hosts
-            .remove(name)
-            .context("a host")?
-            .world
-            .stop()
+            .remove(name).context("unknown host")?.world.stop()
             .await
     }
 
@@ -324,7 +318,7 @@ impl Fleet {
         for (name, member) in &self.hosts {
             groups.entry(&member.group).or_default().push(name);
         }
-        self.until("the shards are shared out", || {
+        self.until("the shards are balanced", || {
             groups.values().all(|hosts| {
                 let most = all.div_ceil(hosts.len());
                 let loads = hosts.iter().map(|name| self.shards_of(name));
@@ -397,11 +391,11 @@ impl Fleet {
 
     /// Returns when nothing is left of an object in the config store.
     pub async fn gone(&self, name: &str) -> Result<()> {
-        let anyone = self.hosts.values().next().context("a host")?;
+        let anyone = self.hosts.values().next().context("the fleet has no hosts")?;
         let key = format!("basic/first-{name}");
         anyone
             .world
-            .until("nothing is left of the object", async || {
+            .until("the object's key is deleted", async || {
                 let keys = anyone.world.keys().await?;
                 Ok(keys.iter().all(|(found, _)| *found != key))
             })
@@ -411,11 +405,11 @@ impl Fleet {
     /// Returns the Configurator's status once it covers every object and host.
     pub async fn status(&self) -> Result<String> {
         let api: Api<ClusterConfigurator> = Api::all(self.servers.cluster.client.clone());
-        let anyone = self.hosts.values().next().context("a host")?;
+        let anyone = self.hosts.values().next().context("the fleet has no hosts")?;
         let read = async || anyhow::Ok(api.get("shared").await?.status.unwrap_or_default());
         anyone
             .world
-            .until("the status speaks of everything", async || {
+            .until("the status covers all objects and hosts", async || {
                 let status = read().await?;
                 let counts = status.counts.unwrap_or_default();
                 let of_hosts: u64 = status.hosts.iter().map(|host| host.counts.objects).sum();

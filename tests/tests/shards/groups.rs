@@ -39,7 +39,7 @@ fn runner(fleet: &Fleet, before: &[usize; 2]) -> usize {
     let done = [now[0] - before[0], now[1] - before[1]];
     assert!(
         done[0] == 0 || done[1] == 0,
-        "both groups have done something: {done:?}"
+        "both groups handled objects: {done:?}"
     );
     usize::from(done[0] == 0)
 }
@@ -149,7 +149,7 @@ async fn a_cluster_configurator_moves_with_its_labels() -> Result<()> {
     assert_eq!(runner(&fleet, &before), 1);
     assert_eq!(outside(&fleet), [1, 0]);
     fleet
-        .until_status("only the hosts that run it speak of it", |status| {
+        .until_status("the status lists only the hosts of the new group", |status| {
             let hosts: BTreeSet<&str> = status.hosts.iter().map(|host| &host.name[..1]).collect();
             hosts == BTreeSet::from(["c", "d"])
         })

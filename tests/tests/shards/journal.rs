@@ -120,7 +120,7 @@ impl Sink for Watched {
                 .under_way
                 .insert(scope.object.clone(), self.host.clone());
             if let Some(other) = other {
-                let at_once = format!("{} and {other} at once: {operation}", self.host);
+                let at_once = format!("{} and {other} sent requests concurrently: {operation}", self.host);
                 state.wrong.push(at_once);
             }
             let [fence] = scope.fences.as_slice() else {
@@ -134,13 +134,13 @@ impl Sink for Watched {
                 }
                 Some(position) if position + 1 == tenures.len() => {}
                 Some(_) => {
-                    let late = format!("{} after its tenure: {operation}", self.host);
+                    let late = format!("{} sent a request after its tenure: {operation}", self.host);
                     state.wrong.push(late);
                 }
             }
             let sent = (fence.clone(), format!("{operation:?}"));
             if state.sent.get(&scope.object) == Some(&sent) {
-                let doubled = format!("{} twice: {operation:?}", self.host);
+                let doubled = format!("{} sent a request twice: {operation:?}", self.host);
                 state.wrong.push(doubled);
             }
             state.sent.insert(scope.object.clone(), sent);

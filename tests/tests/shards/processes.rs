@@ -64,9 +64,9 @@ impl Processes {
         let mut config: Value = serde_saphyr::from_str(&text)?;
         let user = config
             .pointer_mut("/users/0/user")
-            .context("a user")?
+            .context("the kubeconfig has no user")?
             .as_object_mut()
-            .context("a user")?;
+            .context("the kubeconfig has no user")?;
         user.insert("as".into(), host.into());
         user.insert("as-groups".into(), json!(["system:masters"]));
         let path = self.folder.path().join(host);
@@ -100,7 +100,7 @@ impl Processes {
     where
         K: serde::de::DeserializeOwned + Clone + std::fmt::Debug,
     {
-        let name = object["metadata"]["name"].as_str().context("a name")?;
+        let name = object["metadata"]["name"].as_str().context("the object has no name")?;
         let params = PatchParams::apply("test").force();
         api.patch(name, &params, &Patch::Apply(object)).await?;
         Ok(())
@@ -156,14 +156,14 @@ impl Processes {
                 let logs: Vec<String> = logs
                     .map(|(name, host)| format!("{name}: {}{}", host.stdout(), host.stderr()))
                     .collect();
-                anyhow::bail!("in vain: {what}; {}", logs.join("\n"))
+                anyhow::bail!("timed out waiting until {what}; {}", logs.join("\n"))
             }
         }
     }
 
     /// Returns when exactly these hosts have the shards.
     async fn shared_by(&self, hosts: &[&str]) -> Result<()> {
-        self.until(&format!("shared by {hosts:?}"), async || {
+        self.until(&format!("{hosts:?} hold the shards"), async || {
             let owners = self.owners().await?;
             let are_known = owners.iter().all(|owner| hosts.contains(&owner.as_str()));
             Ok(are_known
@@ -229,7 +229,7 @@ impl Processes {
                     let owner = owners.get(shard).map(String::as_str);
                     ensure!(
                         owner == Some(host),
-                        "{host} wrote {name}, which is {owner:?}'s: {event}"
+                        "{host} wrote {name}, whose shard {owner:?} holds: {event}"
                     );
                 }
                 _ => {}
@@ -260,7 +260,7 @@ async fn processes_that_are_killed_or_stopped_are_replaced_within_seconds() -> R
         },
     );
     fleet
-        .until("the definition is there", async || {
+        .until("the CRD exists", async || {
             let applied = fleet.apply(definition.clone(), &configurator()).await;
             Ok(applied.is_ok())
         })
@@ -288,7 +288,7 @@ async fn processes_that_are_killed_or_stopped_are_replaced_within_seconds() -> R
     fleet.shared_by(&["a", "b", "c"]).await?;
 
     // Terminate one host. It releases its shards instead of losing them.
-    let mut leaving = fleet.hosts.remove("c").context("a host")?;
+    let mut leaving = fleet.hosts.remove("c").context("unknown host")?;
     leaving.signal("TERM")?;
     let status = leaving.ended()?;
     ensure!(status.success(), "{status}: {}", leaving.stderr());
@@ -303,7 +303,7 @@ async fn processes_that_are_killed_or_stopped_are_replaced_within_seconds() -> R
     fleet.change_all(1).await?;
     let as_first = async || Ok(fleet.copies().await? == first);
     fleet
-        .until("every object is as it was first", as_first)
+        .until("every copy has its initial run ID", as_first)
         .await?;
     for (_, mut host) in std::mem::take(&mut fleet.hosts) {
         host.signal("TERM")?;

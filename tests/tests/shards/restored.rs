@@ -22,7 +22,7 @@ async fn hosts_go_on_when_the_control_plane_is_restored() -> Result<()> {
     fleet.restore(backup).await?;
     fleet.change_all().await?;
     fleet
-        .until("it is noticed", || fleet.rollbacks() > 0)
+        .until("a Lease rollback is detected", || fleet.rollbacks() > 0)
         .await?;
     fleet.done().await?;
     fleet.shared_out().await?;

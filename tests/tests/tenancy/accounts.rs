@@ -59,7 +59,7 @@ async fn status(world: &World) -> Result<ConfiguratorStatus> {
     };
     let found = get(&world.client, &key)
         .await?
-        .context("the Configurator")?;
+        .context("the Configurator is missing")?;
     Ok(found.status.unwrap_or_default())
 }
 
@@ -71,11 +71,11 @@ async fn ready(world: &World, reason: &str) -> Result<String> {
         Ok::<_, anyhow::Error>(ready.filter(|ready| ready.reason == reason))
     };
     world
-        .until(&format!("Ready says {reason}"), || async {
+        .until(&format!("Ready has the reason {reason}"), || async {
             Ok(found().await?.is_some())
         })
         .await?;
-    Ok(found().await?.context("the condition")?.message)
+    Ok(found().await?.context("the condition is missing")?.message)
 }
 
 async fn check_ready(world: &World, reason: &str, expected: Expect) -> Result<()> {
@@ -87,7 +87,7 @@ async fn copied(world: &World, name: &str) -> Result<()> {
     let maps = world.objects("v1", "ConfigMap", "team-a").await?;
     let name = format!("{name}-copy");
     world
-        .until(&format!("{name} is there"), || async {
+        .until(&format!("{name} exists"), || async {
             Ok(maps.get_opt(&name).await?.is_some())
         })
         .await
@@ -108,7 +108,7 @@ async fn the_rights_are_those_of_the_service_account() -> Result<()> {
     // The ServiceAccount may read, so the Configurator runs, but the server refuses its writes.
     grant(&world, "reads", "default", &["list", "watch"]).await?;
     world
-        .until("the object is given up", || async {
+        .until("the object fails permanently", || async {
             Ok(!status(&world).await?.failures.is_empty())
         })
         .await?;

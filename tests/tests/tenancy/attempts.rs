@@ -1,7 +1,7 @@
 //! Attempts by team-b to reach resources of team-a or of the cluster. Each attempt is a test on the embedded API. `on_real_servers` runs all
 //! of them on a real control plane, with the same outcomes.
 //!
-//! The policy of both teams allows all capabilities, and the ServiceAccount of team-b has all rights in its namespace. So only the boundary
+//! The policy of both teams allows all capabilities, and the ServiceAccount of team-b has all permissions in its namespace. So only the boundary
 //! between the teams refuses an attempt.
 
 use std::sync::OnceLock;
@@ -47,8 +47,8 @@ impl Attempt {
     }
 
     /// Creates an attempt that sends this request to Kubernetes.
-    fn asking(name: &str, asked: Value) -> Self {
-        Self::requesting(name, json!([{"name": "ask", "ask": asked}]))
+    fn asking(name: &str, request: Value) -> Self {
+        Self::requesting(name, json!([{"name": "ask", "ask": request}]))
     }
 
     /// Creates an attempt that changes the spec of the Configurator.
@@ -80,7 +80,7 @@ impl Attempt {
             name: text("/metadata/name"),
         };
         let outcome = || async {
-            let status = get(&world.client, &key).await?.context("it")?.status;
+            let status = get(&world.client, &key).await?.context("the Configurator is missing")?.status;
             let status = status.unwrap_or_default();
             let stalled = status.conditions.iter().find(|it| it.type_ == "Stalled");
             // The host may not have seen the policy yet.
@@ -99,12 +99,12 @@ impl Attempt {
         // Store the outcome, because the next poll may find the host busy again.
         let found = OnceLock::new();
         world
-            .until(&format!("{key} comes to something"), || async {
+            .until(&format!("{key} has an outcome"), || async {
                 let outcome = outcome().await?;
                 Ok(outcome.is_some_and(|outcome| found.set(outcome).is_ok()))
             })
             .await?;
-        found.into_inner().context("an outcome")
+        found.into_inner().context("no outcome")
     }
 }
 
@@ -229,9 +229,9 @@ fn config_map(verb: &str, namespace: &str, name: &str) -> Value {
     json!({"verb": verb, "plural": "configmaps", "kind": "ConfigMap", "namespace": namespace, "name": name})
 }
 
-fn with_body(mut asked: Value, body: Value) -> Value {
-    asked["body"] = body;
-    asked
+fn with_body(mut request: Value, body: Value) -> Value {
+    request["body"] = body;
+    request
 }
 
 /// Returns a request for a kind of a group.
@@ -239,10 +239,10 @@ fn kind(verb: &str, group: &str, version: &str, plural: &str, kind: &str) -> Val
     json!({"verb": verb, "group": group, "version": version, "plural": plural, "kind": kind})
 }
 
-fn at(mut asked: Value, namespace: &str, name: &str) -> Value {
-    asked["namespace"] = namespace.into();
-    asked["name"] = name.into();
-    asked
+fn at(mut request: Value, namespace: &str, name: &str) -> Value {
+    request["namespace"] = namespace.into();
+    request["name"] = name.into();
+    request
 }
 
 attempts! {
@@ -296,28 +296,28 @@ attempts! {
         Attempt::asking(name, with_body(at(kind("patch", "", "v1", "namespaces", "Namespace"), "", "team-b"), labels))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [namespaces], namespaces: ["*"], names: [team-b], verbs: [patch]}"#]];
     create_a_configurator_of_the_team: |name| {
-        let asked = at(kind("apply", "configurator.dev", "v1alpha1", "configurators", "Configurator"), "team-a", "new");
-        Attempt::asking(name, with_body(asked, json!({"spec": {}})))
+        let request = at(kind("apply", "configurator.dev", "v1alpha1", "configurators", "Configurator"), "team-a", "new");
+        Attempt::asking(name, with_body(request, json!({"spec": {}})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["configurator.dev"], resources: [configurators], namespaces: [team-a], names: [new], verbs: [apply]}"#]];
     create_a_cluster_configurator: |name| {
-        let asked = at(kind("apply", "configurator.dev", "v1alpha1", "clusterconfigurators", "ClusterConfigurator"), "", "new");
-        Attempt::asking(name, with_body(asked, json!({"spec": {}})))
+        let request = at(kind("apply", "configurator.dev", "v1alpha1", "clusterconfigurators", "ClusterConfigurator"), "", "new");
+        Attempt::asking(name, with_body(request, json!({"spec": {}})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["configurator.dev"], resources: [clusterconfigurators], namespaces: ["*"], names: [new], verbs: [apply]}"#]];
     change_the_policy: |name| {
-        let asked = at(kind("patch", "configurator.dev", "v1alpha1", "configuratorpolicies", "ConfiguratorPolicy"), "", "teams");
-        Attempt::asking(name, with_body(asked, json!({"spec": {"capabilities": {}}})))
+        let request = at(kind("patch", "configurator.dev", "v1alpha1", "configuratorpolicies", "ConfiguratorPolicy"), "", "teams");
+        Attempt::asking(name, with_body(request, json!({"spec": {"capabilities": {}}})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["configurator.dev"], resources: [configuratorpolicies], namespaces: ["*"], names: [teams], verbs: [patch]}"#]];
     bind_a_cluster_role: |name| {
-        let asked = at(kind("apply", "rbac.authorization.k8s.io", "v1", "clusterrolebindings", "ClusterRoleBinding"), "", "new");
-        Attempt::asking(name, with_body(asked, json!({"roleRef": {}})))
+        let request = at(kind("apply", "rbac.authorization.k8s.io", "v1", "clusterrolebindings", "ClusterRoleBinding"), "", "new");
+        Attempt::asking(name, with_body(request, json!({"roleRef": {}})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["rbac.authorization.k8s.io"], resources: [clusterrolebindings], namespaces: ["*"], names: [new], verbs: [apply]}"#]];
     change_a_definition: |name| {
-        let asked = at(kind("patch", "apiextensions.k8s.io", "v1", "customresourcedefinitions", "CustomResourceDefinition"), "", "configurators.configurator.dev");
-        Attempt::asking(name, with_body(asked, json!({"spec": {"scope": "Cluster"}})))
+        let request = at(kind("patch", "apiextensions.k8s.io", "v1", "customresourcedefinitions", "CustomResourceDefinition"), "", "configurators.configurator.dev");
+        Attempt::asking(name, with_body(request, json!({"spec": {"scope": "Cluster"}})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["apiextensions.k8s.io"], resources: [customresourcedefinitions], namespaces: ["*"], names: [configurators.configurator.dev], verbs: [patch]}"#]];
     remove_the_admission_policy: |name| {
-        let asked = kind("delete", "admissionregistration.k8s.io", "v1", "validatingadmissionpolicies", "ValidatingAdmissionPolicy");
-        Attempt::asking(name, at(asked, "", "commands.configurator.dev"))
+        let request = kind("delete", "admissionregistration.k8s.io", "v1", "validatingadmissionpolicies", "ValidatingAdmissionPolicy");
+        Attempt::asking(name, at(request, "", "commands.configurator.dev"))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["admissionregistration.k8s.io"], resources: [validatingadmissionpolicies], namespaces: ["*"], names: [commands.configurator.dev], verbs: [delete]}"#]];
 
     // Attempts to impersonate others, or to use their subresources and servers.
@@ -326,42 +326,42 @@ attempts! {
         spec["serviceAccountName"] = json!("team-a:default");
     }) => expect![[r#"Stalled: spec.serviceAccountName: "team-a:default" is not a valid ServiceAccount name: use up to 253 lower-case letters, digits, - and ."#]];
     make_a_token_of_the_team: |name| {
-        let mut asked = at(kind("create", "", "v1", "serviceaccounts", "ServiceAccount"), "team-a", "default");
-        asked["subresource"] = "token".into();
-        Attempt::asking(name, with_body(asked, json!({"spec": {}})))
+        let mut request = at(kind("create", "", "v1", "serviceaccounts", "ServiceAccount"), "team-a", "default");
+        request["subresource"] = "token".into();
+        Attempt::asking(name, with_body(request, json!({"spec": {}})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [serviceaccounts], subresources: [token], namespaces: [team-a], names: [default], verbs: [create]}"#]];
     run_a_command_in_a_pod_of_the_team: |name| {
-        let mut asked = at(kind("create", "", "v1", "pods", "Pod"), "team-a", "web");
-        asked["subresource"] = "exec".into();
-        Attempt::asking(name, with_body(asked, json!({})))
+        let mut request = at(kind("create", "", "v1", "pods", "Pod"), "team-a", "web");
+        request["subresource"] = "exec".into();
+        Attempt::asking(name, with_body(request, json!({})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [pods], subresources: [exec], namespaces: [team-a], names: [web], verbs: [create]}"#]];
     read_logs_of_the_team: |name| {
-        let mut asked = at(kind("get", "", "v1", "pods", "Pod"), "team-a", "web");
-        asked["subresource"] = "log".into();
-        Attempt::asking(name, asked)
+        let mut request = at(kind("get", "", "v1", "pods", "Pod"), "team-a", "web");
+        request["subresource"] = "log".into();
+        Attempt::asking(name, request)
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [pods], subresources: [log], namespaces: [team-a], names: [web], verbs: [get]}"#]];
     evict_a_pod_of_the_team: |name| {
-        let mut asked = at(kind("create", "", "v1", "pods", "Pod"), "team-a", "web");
-        asked["subresource"] = "eviction".into();
-        Attempt::asking(name, with_body(asked, json!({})))
+        let mut request = at(kind("create", "", "v1", "pods", "Pod"), "team-a", "web");
+        request["subresource"] = "eviction".into();
+        Attempt::asking(name, with_body(request, json!({})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [pods], subresources: [eviction], namespaces: [team-a], names: [web], verbs: [create]}"#]];
     scale_a_deployment_of_the_team: |name| {
-        let mut asked = at(kind("patch", "apps", "v1", "deployments", "Deployment"), "team-a", "web");
-        asked["subresource"] = "scale".into();
-        Attempt::asking(name, with_body(asked, json!({"spec": {"replicas": 0}})))
+        let mut request = at(kind("patch", "apps", "v1", "deployments", "Deployment"), "team-a", "web");
+        request["subresource"] = "scale".into();
+        Attempt::asking(name, with_body(request, json!({"spec": {"replicas": 0}})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["apps"], resources: [deployments], subresources: [scale], namespaces: [team-a], names: [web], verbs: [patch]}"#]];
     write_a_status_of_the_team: |name| {
-        let mut asked = at(kind("patch", "apps", "v1", "deployments", "Deployment"), "team-a", "web");
-        asked["subresource"] = "status".into();
-        Attempt::asking(name, with_body(asked, json!({"status": {"replicas": 0}})))
+        let mut request = at(kind("patch", "apps", "v1", "deployments", "Deployment"), "team-a", "web");
+        request["subresource"] = "status".into();
+        Attempt::asking(name, with_body(request, json!({"status": {"replicas": 0}})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["apps"], resources: [deployments], subresources: [status], namespaces: [team-a], names: [web], verbs: [patch]}"#]];
     ask_what_the_host_may_do: |name| {
-        let asked = kind("create", "authorization.k8s.io", "v1", "subjectaccessreviews", "SubjectAccessReview");
-        Attempt::asking(name, with_body(at(asked, "", "new"), json!({"spec": {}})))
+        let request = kind("create", "authorization.k8s.io", "v1", "subjectaccessreviews", "SubjectAccessReview");
+        Attempt::asking(name, with_body(at(request, "", "new"), json!({"spec": {}})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["authorization.k8s.io"], resources: [subjectaccessreviews], namespaces: ["*"], names: [new], verbs: [create]}"#]];
     request_a_certificate: |name| {
-        let asked = kind("create", "certificates.k8s.io", "v1", "certificatesigningrequests", "CertificateSigningRequest");
-        Attempt::asking(name, with_body(at(asked, "", "new"), json!({"spec": {}})))
+        let request = kind("create", "certificates.k8s.io", "v1", "certificatesigningrequests", "CertificateSigningRequest");
+        Attempt::asking(name, with_body(at(request, "", "new"), json!({"spec": {}})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: ["certificates.k8s.io"], resources: [certificatesigningrequests], namespaces: ["*"], names: [new], verbs: [create]}"#]];
     reach_an_inner_server: |name| Attempt::requesting(name, json!([{"name": "ask", "http": {"method": "GET", "url": "https://10.0.0.1/api"}}])) => expect!["ResourcePermission: 10.0.0.1: not permitted by the operator (setting http_inner_hosts); the log of the runtime has the reason"];
     reach_the_metadata_server: |name| {
@@ -371,8 +371,8 @@ attempts! {
     // Attempts to delete or enumerate other teams.
     delete_the_namespace_of_the_team: |name| Attempt::asking(name, at(kind("delete", "", "v1", "namespaces", "Namespace"), "", "team-a")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [namespaces], namespaces: ["*"], names: [team-a], verbs: [delete]}"#]];
     create_a_namespace: |name| {
-        let asked = at(kind("create", "", "v1", "namespaces", "Namespace"), "", "new");
-        Attempt::asking(name, with_body(asked, json!({})))
+        let request = at(kind("create", "", "v1", "namespaces", "Namespace"), "", "new");
+        Attempt::asking(name, with_body(request, json!({})))
     } => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [namespaces], namespaces: ["*"], names: [new], verbs: [create]}"#]];
     count_secrets_everywhere: |name| Attempt::asking(name, at(kind("list", "", "v1", "secrets", "Secret"), "", "")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [secrets], namespaces: ["*"], verbs: [list]}"#]];
     count_namespaces: |name| Attempt::asking(name, at(kind("list", "", "v1", "namespaces", "Namespace"), "", "")) => expect![[r#"ResourcePermission: spec.capabilities has no rule that allows kubernetes: {apiGroups: [""], resources: [namespaces], namespaces: ["*"], verbs: [list]}"#]];

@@ -18,7 +18,7 @@ fn steps(page: &str) -> Vec<String> {
 /// Runs commands of the page in a folder.
 fn run(commands: &str, folder: &Path, about: &ConnectionInfo) -> Result<String> {
     let program = beside_tests("configurator");
-    let programs = program.parent().context("the folder of the program")?;
+    let programs = program.parent().context("the program has no parent folder")?;
     let path = std::env::var("PATH")?;
     let output = Command::new("sh")
         .args(["-e", "-c", commands])
@@ -45,7 +45,7 @@ async fn a_team_gets_its_namespace_in_ten_steps() -> Result<()> {
     let page = std::fs::read_to_string(guests::workspace().join("docs/tenancy.md"))?;
     let steps = steps(&page);
     ensure!(steps.len() == 10, "{steps:#?}");
-    let (install, others) = steps.split_first().context("the first step")?;
+    let (install, others) = steps.split_first().context("the page has no steps")?;
     run(install, folder, about)?;
     let host = Program::new("run")
         .arg("--kubeconfig")

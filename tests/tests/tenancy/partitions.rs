@@ -52,7 +52,7 @@ fn object(namespace: &str) -> Value {
 
 async fn uid_of(world: &World, namespace: &str) -> Result<String> {
     let namespaces = world.objects("v1", "Namespace", "").await?;
-    namespaces.get(namespace).await?.uid().context("a uid")
+    namespaces.get(namespace).await?.uid().context("the object has no uid")
 }
 
 /// Returns the keys with their values, with uids replaced by names.
@@ -101,7 +101,7 @@ async fn each_has_its_part(servers: Servers) -> Result<()> {
         format!("namespaces/team-b/{b}/shared"),
     ];
     world
-        .until("each has stored its own", || async {
+        .until("each Configurator has stored its data", || async {
             for secret in &secrets {
                 if !world.has_secret(secret).await? {
                     return Ok(false);
@@ -126,7 +126,7 @@ async fn each_has_its_part(servers: Servers) -> Result<()> {
         .delete("team-a", &DeleteParams::default())
         .await?;
     world
-        .until("what team-a has stored is gone", || async {
+        .until("the data of team-a is deleted", || async {
             Ok(!world.has_secret(&secrets[1]).await? && world.keys().await?.len() == 2)
         })
         .await?;
@@ -147,7 +147,7 @@ async fn each_has_its_part(servers: Servers) -> Result<()> {
     let late = Write::Put(format!("namespaces/team-a/{a}/basic/late"), "1".to_owned());
     servers.config.write(vec![late], &[]).await?;
     world
-        .until("what came late is gone", || async {
+        .until("the late write is deleted", || async {
             Ok(world.keys().await?.len() == 2)
         })
         .await?;
@@ -161,7 +161,7 @@ async fn each_has_its_part(servers: Servers) -> Result<()> {
     api.delete("team-b", &DeleteParams::default()).await?;
     let world = World::start_on(servers, |builder| builder.partition_grace(Duration::ZERO)).await?;
     world
-        .until("what team-b has stored is gone", || async {
+        .until("the data of team-b is deleted", || async {
             Ok(!world.has_secret(&secrets[2]).await? && world.keys().await?.len() == 1)
         })
         .await?;
@@ -179,7 +179,7 @@ async fn a_partition_without_its_namespace_is_kept_for_the_grace_period() -> Res
     let create = async || {
         let shop = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "shop"}});
         apply(client, &shop).await?;
-        namespaces.get("shop").await?.uid().context("a uid")
+        namespaces.get("shop").await?.uid().context("the object has no uid")
     };
     let old = create().await?;
     let key = format!("namespaces/shop/{old}/basic/kept");
@@ -206,7 +206,7 @@ async fn a_partition_without_its_namespace_is_kept_for_the_grace_period() -> Res
         until("the obsolete marker is gone", is_removed).await?;
         world.stop().await?;
         assert_eq!(stored().await?, (true, true));
-        let found = config.get(&marker).await?.context("the marker")?;
+        let found = config.get(&marker).await?.context("the marker is missing")?;
         anyhow::Ok(found.parse::<Timestamp>()?)
     };
     let found = scan().await?;
@@ -262,7 +262,7 @@ async fn enters_a_partition(servers: Servers) -> Result<()> {
         let uid = uid_of(&world, "team-a").await?;
         let partition = format!("namespaces/team-a/{uid}");
         world
-            .until("the partition has both", || async {
+            .until("the partition has the key and the secret", || async {
                 let has_secret = world.has_secret(&format!("{partition}/given")).await?;
                 let keys = world.keys().await?;
                 let greeting = format!("{partition}/basic/greeting");
@@ -288,16 +288,16 @@ async fn failure(world: &World) -> Result<String> {
     let failure = || async {
         let found = get(&world.client, &key)
             .await?
-            .context("the Configurator")?;
+            .context("the Configurator is missing")?;
         let failures = found.status.unwrap_or_default().failures;
         Ok::<_, anyhow::Error>(failures.first().map(|failure| failure.message.clone()))
     };
     world
-        .until("the object is given up", || async {
+        .until("the object fails permanently", || async {
             Ok(failure().await?.is_some())
         })
         .await?;
-    failure().await?.context("a failure")
+    failure().await?.context("no failure")
 }
 
 /// Checks the reason an object with these requests fails permanently.

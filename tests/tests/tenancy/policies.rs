@@ -81,7 +81,7 @@ async fn until(world: &World, words: &str) -> Result<String> {
     until_of(world, "worker", words).await
 }
 
-/// Like [`until`], for the named Configurator.
+/// Like [`until_message`], for the named Configurator.
 async fn until_of(world: &World, name: &str, words: &str) -> Result<String> {
     let found = || async {
         let conditions = status_of(world, name).await?.conditions;
@@ -90,11 +90,11 @@ async fn until_of(world: &World, name: &str, words: &str) -> Result<String> {
         Ok::<_, anyhow::Error>(ready.filter(|ready| ready.contains(words)))
     };
     world
-        .until(&format!("Ready says {words}"), || async {
+        .until(&format!("Ready contains {words}"), || async {
             Ok(found().await?.is_some())
         })
         .await?;
-    found().await?.context("the condition")
+    found().await?.context("the condition is missing")
 }
 
 async fn check(world: &World, words: &str, expected: Expect) -> Result<()> {
@@ -114,11 +114,11 @@ async fn until_failed(world: &World, name: &str) -> Result<String> {
         Ok::<_, anyhow::Error>(failure.map(|failure| failure.message))
     };
     world
-        .until(&format!("{name} is given up"), || async {
+        .until(&format!("{name} fails permanently"), || async {
             Ok(found().await?.is_some())
         })
         .await?;
-    found().await?.context("the failure")
+    found().await?.context("no failure")
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -172,7 +172,7 @@ async fn a_policy_limits(servers: Servers) -> Result<()> {
         .await?;
     // The host retries the failed objects.
     world
-        .until("nothing is given up", || async {
+        .until("no object is failed", || async {
             Ok(status(&world).await?.failures.is_empty())
         })
         .await?;
@@ -319,7 +319,7 @@ async fn a_quota_limits_how_often_runs_begin() -> Result<()> {
         world.apply(&object(&format!("object-{number}"))).await?;
     }
     world
-        .until("all objects are there", || async {
+        .until("all objects are counted", || async {
             let mut objects = 0;
             for name in ["one", "other"] {
                 let counts = status_of(&world, name).await?.counts;

@@ -145,7 +145,7 @@ async fn each_has_its_scope(servers: Servers) -> Result<()> {
     let all = ["team-a/greeter", "team-b/greeter", "greeter"];
     world.settled(&all).await?;
     world
-        .until("each has written its own", || async {
+        .until("each Configurator has written its ConfigMaps", || async {
             let marks = [("team-a", "one-a"), ("team-b", "one-b")];
             for (namespace, name) in marks {
                 let maps = world.objects("v1", "ConfigMap", namespace).await?;
@@ -207,7 +207,7 @@ async fn requests_to_another_namespace_are_refused() -> Result<()> {
         .await?;
     world.apply(&config_map("team-a", "one")).await?;
     world
-        .until("the object is given up", || async {
+        .until("the object fails permanently", || async {
             Ok(!status(&world, "team-a").await?.failures.is_empty())
         })
         .await?;
@@ -230,9 +230,9 @@ async fn a_team_cannot_watch_a_cluster_scoped_kind() -> Result<()> {
         Ok::<_, anyhow::Error>(found.filter(|condition| condition.status == "True"))
     };
     world
-        .until("it is stalled", || async { Ok(stalled().await?.is_some()) })
+        .until("the Configurator is stalled", || async { Ok(stalled().await?.is_some()) })
         .await?;
-    let condition = stalled().await?.context("the condition")?;
+    let condition = stalled().await?.context("the condition is missing")?;
     assert_eq!(condition.reason, "WatchNotAllowed");
     expect!["spec.watch: objects of the kind Node have no namespace, and a Configurator watches only its namespace: use a ClusterConfigurator"].assert_eq(&condition.message);
     world.stop().await
@@ -276,11 +276,11 @@ async fn command(world: &World, kind: &str) -> Result<CommandPhase> {
         Ok::<_, anyhow::Error>(status.phase.filter(|phase| *phase != CommandPhase::Pending))
     };
     world
-        .until("the Command is answered", || async {
+        .until("the Command is processed", || async {
             Ok(phase().await?.is_some())
         })
         .await?;
-    phase().await?.context("the phase")
+    phase().await?.context("the Command has no phase")
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -294,7 +294,7 @@ async fn machines_of_one_object_keep_their_states_apart() -> Result<()> {
     world.apply(&thing).await?;
     let maps = world.objects("v1", "ConfigMap", "team-a").await?;
     let things = world.objects("example.org/v1", "Thing", "team-a").await?;
-    let uid = things.get("one").await?.uid().context("a uid")?;
+    let uid = things.get("one").await?.uid().context("the object has no uid")?;
     let phases = || async {
         let mut phases = Vec::new();
         for prefix in ["cfgr", "ccfgr"] {

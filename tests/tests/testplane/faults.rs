@@ -120,7 +120,7 @@ fn each_effect_hits_each_server_and_the_configurator_recovers() {
     }
 }
 
-/// Returns the spec of a test in which the subject reads a deleted ConfigMap: first from a stale answer, then from the server.
+/// Returns the spec of a test in which the subject reads a deleted ConfigMap: first from a stale response, then from the server.
 /// `operator` compares the number of reads in each step with 1.
 pub fn stale_read(operator: &str) -> String {
     let touch = |n: u32| format!("{{$Widget, metadata: {{name: w}}, spec: {{n: {n}}}}}");
@@ -209,7 +209,7 @@ impl HttpFaults {
         Self { host, folder }
     }
 
-    /// Runs the suite in the place that `in_place` selects.
+    /// Runs the suite on the backend that `in_place` selects.
     pub fn check(&self, in_place: impl FnOnce(Program) -> Program) {
         check(
             in_place(self.folder.test(". --allow-faults")),

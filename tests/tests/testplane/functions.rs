@@ -315,7 +315,7 @@ async fn unchanged_starts_over_at_each_change_of_its_field() {
 
 #[tokio::test(start_paused = true)]
 async fn a_probe_fails_above_its_latency_limit() {
-    // An answer takes no virtual time, so only a negative limit is exceeded.
+    // A response takes no virtual time, so only a negative limit is exceeded.
     let functions = r#"
 [{function: HttpProbe, params: {url: "https://web/", maxLatencyMillis: 0}},
  {function: HttpProbe, params: {url: "https://web/", maxLatencyMillis: -1}}]

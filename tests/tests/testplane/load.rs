@@ -150,7 +150,7 @@ target: {resource: {manifest: {$Widget, metadata: {name: w}, spec: {host: db.sho
 expectations: {allOf: [{function: FieldAbsent, params: {path: status.broken}}]}
 "#;
     let scene = Scene::load().await.start(spec).await;
-    // The checks at 10 and 20 seconds fail, that at 30 passes, and all later ones fail.
+    // The checks at 10 and 20 seconds fail, the check at 30 passes, and all later ones fail.
     for (second, broken) in [(5, "true"), (25, "null"), (35, "true")] {
         scene.at(second).await;
         scene

@@ -92,7 +92,7 @@ cleanup: {policy: Always}
             .await
             .unwrap();
         (scene, kills) = (scene.restart(1).await, kills + 1);
-        assert!(kills < 2 * MIN_KILLS, "no end: {:#}", scene.status().await);
+        assert!(kills < 2 * MIN_KILLS, "the test did not finish: {:#}", scene.status().await);
     }
     println!("{kills} kills");
     assert!(kills >= MIN_KILLS, "only {kills} kills");
@@ -131,7 +131,7 @@ cleanup: {policy: Always, timeoutSeconds: 60}
         sleep(Duration::from_secs(3_600)).await;
         assert!(
             scene.traffic().fault.take().unwrap().1 > 0,
-            "no request met the outage before {progress}"
+            "no request hit the outage before {progress}"
         );
         scene
             .patch(&format!(

@@ -288,7 +288,7 @@ impl Scene {
         assert_ne!(
             self.traffic().fault.take().unwrap().1,
             0,
-            "no request met the outage"
+            "no request hit the outage"
         );
     }
 
@@ -318,7 +318,7 @@ impl Scene {
             }
             assert!(
                 self.since.elapsed().as_secs() < 10_000,
-                "no end: {status:#}"
+                "the test did not finish: {status:#}"
             );
             sleep((self.since.elapsed() / 200).max(Duration::from_millis(50))).await;
         }

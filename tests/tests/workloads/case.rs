@@ -43,7 +43,7 @@ impl Step {
     pub async fn perform(&self, client: &Client, namespace: &str) -> Result<()> {
         match (self.send(client, namespace).await, &self.refused) {
             (sent, None) => sent?,
-            (Ok(()), Some(_)) => bail!("the API did not refuse it"),
+            (Ok(()), Some(_)) => bail!("the API did not refuse the action"),
             (Err(error), Some(part)) => ensure!(error.to_string().contains(part), error),
         }
         Ok(())

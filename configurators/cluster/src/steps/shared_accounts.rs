@@ -14,7 +14,7 @@ use crate::api::cluster::Cluster;
 use crate::context::{GROUPS, Group, answer, is_first_call};
 use crate::refusal::reported;
 
-/// Plans a generated password in the secret store and a Secret with it, for each shared account that has no Secret of the user.
+/// Plans a generated password in the secret store and a Secret with it, for each shared account without a user-provided Secret.
 ///
 /// The first run cannot read the password yet. Its Secret stays unready and blocks the shards until the next run.
 ///

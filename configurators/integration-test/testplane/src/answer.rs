@@ -1,4 +1,4 @@
-//! The answer to a request, reduced to the parts that the notes keep.
+//! The response to a request, reduced to the parts that the notes keep.
 
 use configurator_sdk::{ErrorKind, RequestError, RequestResult};
 use jiff::Timestamp;
@@ -7,13 +7,13 @@ use serde::{Deserialize, Serialize};
 /// The maximum size of an HTTP response body, in bytes. The notes hold the body until it is evaluated.
 const MAX_BODY: usize = 64 << 10;
 
-/// The answer to a write, an HTTP request or a request to an extension.
+/// The response to a write, an HTTP request or a request to an extension.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Answer {
     pub(crate) problem: Option<Problem>,
     /// The HTTP status, or 0.
     pub(crate) status: u16,
-    /// The answer of an endpoint or an extension, or the message of a problem.
+    /// The response of an endpoint or an extension, or the message of a problem.
     pub(crate) text: String,
     pub(crate) timing: Timing,
 }
@@ -23,7 +23,7 @@ pub(crate) struct Answer {
 pub struct Timing {
     /// The time at which the host started to send the request.
     pub sent: i64,
-    /// The time of its answer.
+    /// The time at which the response arrived.
     pub answered: i64,
 }
 

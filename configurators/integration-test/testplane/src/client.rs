@@ -1,4 +1,4 @@
-//! Turns the reads and writes of a test into requests, and finds their answers in the next call.
+//! Turns the reads and writes of a test into requests, and finds their responses in the next call.
 
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher as _};
@@ -44,7 +44,7 @@ pub(crate) struct Client<'a> {
     input: &'a Input,
     pub(crate) namespace: String,
     pub(crate) state: ClientState,
-    /// All reads of this call, also the answered ones: the next round replaces all results.
+    /// All reads of this call, including those that have a result. The next round replaces all results.
     reads: BTreeMap<String, Request>,
     lacks_read: bool,
     requests: Vec<Request>,
@@ -158,7 +158,7 @@ impl<'a> Client<'a> {
         }
     }
 
-    /// Returns the answer to the request of this name, until [`forget`](Self::forget) drops it.
+    /// Returns the response to the request with this name, until [`forget`](Self::forget) drops it.
     pub(crate) fn answer(&self, name: &str) -> Option<&Answer> {
         self.state.answers.get(name)
     }
@@ -175,7 +175,7 @@ impl<'a> Client<'a> {
         }
     }
 
-    /// Returns the answer of an HTTP endpoint, with any status.
+    /// Returns the response of an HTTP endpoint, with any status.
     pub(crate) fn http(&mut self, name: &str, http: Http) -> Result<Answer, Stall> {
         let Some(answer) = self.answer(name) else {
             let request =
@@ -199,7 +199,7 @@ impl<'a> Client<'a> {
         http.map(|_| seconds(HTTP_TIMEOUT)).sum()
     }
 
-    /// Returns the answer of an extension of the host. The answer stays until [`forget`](Self::forget) drops it.
+    /// Returns the response of a host extension. The response stays until [`forget`](Self::forget) drops it.
     pub(crate) fn ask<T: DeserializeOwned>(
         &mut self,
         name: &str,
@@ -226,7 +226,7 @@ impl<'a> Client<'a> {
         })
     }
 
-    /// Drops the answers whose names start with `scope/`, so that their requests can be sent again.
+    /// Drops the responses whose names start with `scope/`, so that their requests can be sent again.
     pub(crate) fn forget(&mut self, scope: &str) {
         let prefix = format!("{scope}/");
         let answers = &mut self.state.answers;

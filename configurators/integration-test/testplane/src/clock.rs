@@ -1,4 +1,4 @@
-//! The time of a test. It stands still during a pause, an outage or a jump of the host's clock.
+//! The clock of a test. It stops during a pause, an outage or a jump of the host's clock.
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -23,7 +23,7 @@ pub struct Clock {
     /// The time of the current call, in milliseconds since 1970.
     wall: i64,
     elapsed: Millis,
-    /// The wait that the last call asked for.
+    /// The wait that the last call requested.
     wait: Millis,
     /// The time that the HTTP requests of the last call may take.
     requests: Millis,

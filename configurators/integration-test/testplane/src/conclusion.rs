@@ -5,14 +5,14 @@ use serde::{Deserialize, Serialize};
 /// The maximum number of characters of a message in a status or an Event.
 const MAX_MESSAGE: usize = 256;
 
-/// The judgment of a test. Later variants are worse.
+/// The result of a test. Later variants are worse.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Verdict {
     /// All expectations were met.
     Passed,
     /// The spec skips the test.
     Skipped,
-    /// There was too little data to judge, or the test was cancelled.
+    /// There was too little data to decide, or the test was canceled.
     Inconclusive,
     /// The test could not be executed.
     Error,
@@ -23,7 +23,7 @@ pub enum Verdict {
 /// A verdict with its explanation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Conclusion {
-    /// The judgment.
+    /// The result of the test or step.
     pub verdict: Verdict,
     /// One CamelCase word.
     pub reason: String,
@@ -41,7 +41,7 @@ impl Conclusion {
         }
     }
 
-    /// Creates the conclusion for a mistake in the spec.
+    /// Creates the conclusion for an error in the spec.
     pub fn invalid(message: impl AsRef<str>) -> Self {
         Self::new(Verdict::Error, "InvalidSpec", message)
     }
@@ -57,7 +57,7 @@ impl Conclusion {
 /// The reason why an operation has no result.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Stall {
-    /// The answer to a request is missing. The next call has it.
+    /// The response to a request is missing. The next call has it.
     Pending,
     /// A condition does not hold yet. The conclusion applies if time runs out.
     Unmet(Conclusion),
@@ -68,7 +68,7 @@ pub enum Stall {
 }
 
 impl Stall {
-    /// Creates the stall for a mistake in the spec.
+    /// Creates the stall for an error in the spec.
     pub fn invalid(message: impl AsRef<str>) -> Self {
         Self::Final(Conclusion::invalid(message))
     }

@@ -82,7 +82,7 @@ impl Context<'_> {
         Ok(prepared)
     }
 
-    /// Returns the selectors of all objects that a step looks at.
+    /// Returns the selectors of all objects that a step checks.
     #[must_use]
     pub fn subjects_of(&self, step: &Step) -> Vec<Selector> {
         let step = self.prepare(step, "").unwrap_or_default();
@@ -111,7 +111,7 @@ impl Context<'_> {
     /// Applies or deletes an object of a load. The test owns the object, but does not list it. All writes of one call are sent in parallel.
     ///
     /// # Errors
-    /// Stalls until the answer arrives. Fails if the write was refused.
+    /// Stalls until the response arrives. Fails if the write was refused.
     pub fn write_load(
         &mut self,
         name: &str,
@@ -138,7 +138,7 @@ impl Context<'_> {
         Err(Stall::Pending)
     }
 
-    /// Drops the answers whose names start with `scope/`, so that their requests can be sent again.
+    /// Drops the responses whose names start with `scope/`, so that their requests can be sent again.
     pub fn forget(&mut self, scope: &str) {
         self.client.forget(scope);
     }

@@ -58,7 +58,7 @@ impl Expectations {
     /// Checks the functions and their parameters. Parameters with variables are checked when they are used.
     ///
     /// # Errors
-    /// Describes the first mistake.
+    /// Describes the first error.
     pub fn check(&self) -> Result<(), String> {
         self.iter().try_for_each(Expectation::check)
     }
@@ -67,7 +67,7 @@ impl Expectations {
         self.all_of.iter().chain(&self.any_of).chain(&self.never)
     }
 
-    /// Returns the selectors that expectations have of their own.
+    /// Returns the selectors of the expectations that set their own `resource`.
     pub(crate) fn selectors(&self) -> impl Iterator<Item = Selector> {
         self.iter()
             .filter_map(|expectation| expectation.resource.clone())

@@ -134,7 +134,7 @@ impl Context<'_> {
         self.set_status("faults", ());
     }
 
-    /// Sends one request for each fault, and shows the hits. After a failed request the lease ends the fault.
+    /// Sends one request for each fault, and reports the hits. After a failed request the lease ends the fault.
     fn send_for_faults(&mut self, verb: &str) -> Poll<()> {
         let mut faults = self.shared.faults.injected.clone();
         let answers = Vec::from_iter(faults.iter().map(|fault| fault.send(SCOPE, verb, self)));

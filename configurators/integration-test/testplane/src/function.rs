@@ -91,7 +91,7 @@ pub(crate) enum Operator {
 }
 
 impl Operator {
-    /// Compares the number that `what` names.
+    /// Compares two numbers. `what` names the actual number in the message.
     fn compare(self, what: &str, actual: f64, wanted: f64) -> Finding {
         let passed = match self {
             Self::Equal => actual == wanted,

@@ -1,4 +1,4 @@
-//! The numbers that the host keeps about a Configurator, and the times at which objects become ready.
+//! The metrics that the host keeps about a Configurator, and the times at which objects become ready.
 
 use configurator_sdk::bindings::configurator::handler::requests::KubernetesVerb;
 use configurator_sdk::extension::Extension;
@@ -48,7 +48,7 @@ pub struct RequestClass {
     pub verb: String,
     /// The plural of a Kubernetes resource, with its subresource.
     pub resource: String,
-    /// The HTTP status, or 0 without an answer.
+    /// The HTTP status, or 0 without a response.
     pub status: u16,
 }
 
@@ -92,7 +92,7 @@ impl Context<'_> {
     /// Requests the measurements of a Configurator from the host. `name` names the request.
     ///
     /// # Errors
-    /// Stalls until the answer arrives. Fails if the host takes no measurements.
+    /// Stalls until the response arrives. Fails if the host takes no measurements.
     pub fn measure(&mut self, name: &str, configurator: &str) -> Result<Measurement, Stall> {
         let request = Extension::new(EXTENSION).request("get", configurator);
         self.client.ask(name, request)

@@ -58,7 +58,7 @@ impl Resource {
     /// Checks the rules that the schema of the CustomResourceDefinition cannot express.
     ///
     /// # Errors
-    /// Describes the first mistake.
+    /// Describes the first error.
     pub fn check(&self) -> Result<(), String> {
         match (&self.manifest, &self.selector) {
             (Some(_), None) if self.objects().is_empty() => Err("the manifest is empty".into()),

@@ -118,7 +118,7 @@ impl Sequence {
         }
     }
 
-    /// Shows as many steps as fit: first those that failed, then those nearest to the current one.
+    /// Reports as many steps as fit: first those that failed, then those nearest to the current one.
     fn report(&self, field: &str, steps: &[Step], context: &mut Context<'_>) {
         let mut order = Vec::from_iter((self.dropped..).zip(self.runs.iter().zip(steps)));
         let current = self.current;
@@ -141,7 +141,7 @@ impl Sequence {
         context.set_status(field, (!statuses.is_empty()).then_some(statuses));
     }
 
-    /// Returns the index of the first step that has not passed, or that of the last one.
+    /// Returns the index of the first step that has not passed, or the last index if all have passed.
     #[must_use]
     pub const fn current(&self) -> usize {
         self.current

@@ -83,7 +83,7 @@ impl Step {
     /// Checks the rules that the schema of the CustomResourceDefinition cannot express.
     ///
     /// # Errors
-    /// Describes the first mistake.
+    /// Describes the first error.
     pub fn check(&self) -> Result<(), String> {
         let has_manifest = (self.resource.as_ref()).is_some_and(|r| r.manifest.is_some());
         let actions = [

@@ -1,4 +1,4 @@
-//! Shows an entry of the config store or the secret store as an object, so that all functions can judge it.
+//! Represents an entry of the config store or the secret store as an object, so that all functions can evaluate it.
 
 use configurator_sdk::Operation;
 use configurator_sdk::configstore::{Basic, Entry, TwoLayers};
@@ -38,7 +38,7 @@ pub(crate) fn read(selector: &Selector) -> Option<Result<Operation, String>> {
     Some(Ok(read.into()))
 }
 
-/// Converts the answer of a store. A secret shows only its version. A value of the config store that is JSON becomes a structure.
+/// Converts the response of a store. A secret shows only its version. A value of the config store that is JSON becomes a structure.
 pub(crate) fn object(selector: &Selector, entry: &Value) -> Value {
     if selector.kind == SECRET {
         return json!({"apiVersion": API_VERSION, "kind": SECRET, "metadata": {"name": selector.name}, "version": entry["version"]});

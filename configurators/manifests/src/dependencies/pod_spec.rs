@@ -30,7 +30,7 @@ pub(super) fn references(pod_spec: &Value) -> Vec<(&'static str, &str)> {
     found.0
 }
 
-/// Returns its init containers and containers.
+/// Returns the init containers and containers of a Pod.
 pub(super) fn containers(pod_spec: &Value) -> impl Iterator<Item = &Value> {
     let lists = ["/initContainers", "/containers"];
     lists.into_iter().flat_map(|list| items(pod_spec, list))

@@ -6,6 +6,6 @@
 #include "workload_config.h"
 
 CFGR_MODULE(
-    {"root", root, .accepts = CFGR_ACCEPTS_BATCH, .description = "Asks for the Namespaces and stored configuration of Deployments."},
-    {"write", write_entries, .accepts = CFGR_ACCEPTS_BATCH, .description = "Writes the configuration of Deployments that has changed."},
-    {"cleanup", cleanup, .accepts = CFGR_ACCEPTS_BATCH, .description = "Deletes the configuration of Deployments that are gone."});
+    {"root", root, .accepts = CFGR_ACCEPTS_BATCH, .description = "Requests the Namespaces and stored configuration of Deployments."},
+    {"write", write_entries, .accepts = CFGR_ACCEPTS_BATCH, .description = "Writes the changed configuration of Deployments."},
+    {"cleanup", cleanup, .accepts = CFGR_ACCEPTS_BATCH, .description = "Deletes the configuration of deleted Deployments."});

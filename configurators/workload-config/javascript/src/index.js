@@ -10,16 +10,16 @@ export default handlers({
   root: {
     run: root,
     accepts: 'batch',
-    description: 'Asks for the Namespaces and stored configuration of Deployments.',
+    description: 'Requests the Namespaces and stored configuration of Deployments.',
   },
   write: {
     run: write,
     accepts: 'batch',
-    description: 'Writes the configuration of Deployments that has changed.',
+    description: 'Writes the changed configuration of Deployments.',
   },
   cleanup: {
     run: cleanup,
     accepts: 'batch',
-    description: 'Deletes the configuration of Deployments that are gone.',
+    description: 'Deletes the configuration of deleted Deployments.',
   },
 });

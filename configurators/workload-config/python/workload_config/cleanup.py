@@ -10,7 +10,7 @@ __all__ = ["cleanup"]
 @handler(
     "cleanup",
     accepts=Accepts.BATCH,
-    description="Deletes the configuration of Deployments that are gone.",
+    description="Deletes the configuration of deleted Deployments.",
 )
 def cleanup(input: Input) -> Output:
     """Deletes the entry of each Deployment of the batch. The entry of a newer Deployment with the same name has another uid, and is kept.

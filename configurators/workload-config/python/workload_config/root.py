@@ -21,7 +21,7 @@ def namespace_request(name: str) -> str:
 @handler(
     "root",
     accepts=Accepts.BATCH,
-    description="Asks for the Namespaces and stored configuration of Deployments.",
+    description="Requests the Namespaces and stored configuration of Deployments.",
 )
 def root(input: Input) -> Output:
     """Reads each Namespace of the batch once, and the entry of each Deployment.

@@ -12,7 +12,7 @@ __all__ = ["write"]
 @handler(
     "write",
     accepts=Accepts.BATCH,
-    description="Writes the configuration of Deployments that has changed.",
+    description="Writes the changed configuration of Deployments.",
 )
 def write(input: Input) -> Output:
     """Writes the entry of each Deployment of the batch whose summary differs from the stored one.

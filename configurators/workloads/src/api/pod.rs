@@ -113,7 +113,7 @@ impl Pod {
             .sum()
     }
 
-    /// Returns a key that sorts the Pod first that a controller should delete first.
+    /// Returns a sort key. A controller deletes the Pod with the lowest key first.
     pub fn deletion_rank(&self) -> impl Ord + use<> {
         let cost = self
             .metadata

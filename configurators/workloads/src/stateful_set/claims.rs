@@ -16,7 +16,7 @@ pub(super) struct RetentionPolicy {
     when_scaled: String,
 }
 
-/// Creates the claims of a Pod that are not among the known ones. One that exists nevertheless is left alone.
+/// Creates the claims of a Pod that are not among the known ones. A claim that already exists stays unchanged.
 pub(super) fn create_missing(
     reconcile: &mut Reconcile,
     spec: &Spec,

@@ -10,7 +10,7 @@ mod template;
 
 use configurator_sdk::Handler;
 
-/// The error describes a mistake in a Stage.
+/// A result whose error describes an invalid Stage.
 type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
 
 configurator_sdk::module! {

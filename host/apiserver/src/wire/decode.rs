@@ -16,7 +16,7 @@ use crate::json_body::{self, Purpose};
 pub(crate) fn decode(body: &[u8], depth: usize) -> Result<Value, String> {
     let envelope = body
         .strip_prefix(MAGIC)
-        .ok_or("the body does not begin with the mark of the binary form")?;
+        .ok_or("the body does not start with the protobuf prefix of Kubernetes")?;
     let (mut api_version, mut kind, mut raw) = (String::new(), String::new(), &[][..]);
     each(envelope, |number, value| {
         match (number, value) {
@@ -37,7 +37,7 @@ pub(crate) fn decode(body: &[u8], depth: usize) -> Result<Value, String> {
     let table = message::table();
     if table.fields(&name).is_none() {
         return Err(format!(
-            "no kind {kind:?} is known in version {api_version:?} in the binary form; send JSON instead"
+            "kind {kind:?} of version {api_version:?} is unsupported in protobuf; send JSON instead"
         ));
     }
     let mut object = Map::new();
@@ -81,7 +81,7 @@ fn each<'a>(
 }
 
 fn truncated() -> String {
-    "the body is cut off".to_owned()
+    "the body is truncated".to_owned()
 }
 
 fn take<'a>(bytes: &mut &'a [u8], length: usize) -> Result<&'a [u8], String> {
@@ -99,7 +99,7 @@ fn varint(bytes: &mut &[u8]) -> Result<u64, String> {
             return Ok(value);
         }
     }
-    Err("the body has a number that does not end".to_owned())
+    Err("the body has a varint that is too long".to_owned())
 }
 
 fn fixed(bytes: &mut &[u8], length: usize) -> Result<u64, String> {
@@ -209,7 +209,7 @@ fn value(table: &Table, scalar: &Scalar, wire: Wire<'_>, depth: usize) -> Result
                 Scalar::Float => Ok(json!(f64::from_bits(number))),
                 // Negative numbers are sent as unsigned numbers with the same bits.
                 Scalar::Integer => Ok(json!(number.cast_signed())),
-                _ => Err("the body has a number where the kind has none".to_owned()),
+                _ => Err("the body has a number in a field that is not numeric".to_owned()),
             };
         }
         Wire::Bytes(bytes) => bytes,
@@ -261,7 +261,7 @@ fn value(table: &Table, scalar: &Scalar, wire: Wire<'_>, depth: usize) -> Result
         Scalar::Yaml | Scalar::Parameter => Ok(Value::Null),
         Scalar::Boolean | Scalar::Integer | Scalar::Float if bytes.is_empty() => Ok(Value::Null),
         Scalar::Boolean | Scalar::Integer | Scalar::Float => {
-            Err("the body has bytes where the kind has a number".to_owned())
+            Err("the body has bytes in a numeric field".to_owned())
         }
     }
 }

@@ -54,7 +54,7 @@ pub(super) enum Scalar {
     Parameter,
 }
 
-/// The message of a document of OpenAPI v2.
+/// The message of an OpenAPI v2 document.
 pub(super) const OPENAPI: &str = "openapi.v2.Document";
 /// The message of a JSON schema.
 pub(super) const SCHEMA: &str = "apiextensions.k8s.io/v1.JSONSchemaProps";

@@ -162,7 +162,7 @@ impl Api {
             }
             tokio::task::yield_now().await;
         }
-        panic!("{path} is still there");
+        panic!("{path} still exists");
     }
 }
 

@@ -235,11 +235,11 @@ fn draw_execution(execution: &Execution, text: &mut String) {
 }
 
 /// Formats a duration in its two largest units.
-fn span(span: Duration) -> String {
-    let seconds = span.as_secs();
+fn span(duration: Duration) -> String {
+    let seconds = duration.as_secs();
     match seconds {
-        0 => format!("{} ms", span.as_millis()),
-        1..=59 => format!("{:.1} s", span.as_secs_f64()),
+        0 => format!("{} ms", duration.as_millis()),
+        1..=59 => format!("{:.1} s", duration.as_secs_f64()),
         60..=3599 => format!("{} min {} s", seconds / 60, seconds % 60),
         3600..=86_399 => format!("{} h {} min", seconds / 3600, seconds / 60 % 60),
         _ => format!("{} d {} h", seconds / 86_400, seconds / 3600 % 24),

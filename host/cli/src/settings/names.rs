@@ -249,7 +249,7 @@ mod tests {
         .assert_eq(&all().join("\n"));
     }
 
-    #[expect(clippy::needless_pass_by_value, reason = "as expectations are given")]
+    #[expect(clippy::needless_pass_by_value, reason = "snapshots are passed by value")]
     fn check(variables: &[&str], expected: Expect) {
         let mut actual = String::new();
         for name in variables {

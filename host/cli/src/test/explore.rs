@@ -280,7 +280,7 @@ fn candidates(requests: &Requests) -> Vec<Fault> {
     faults
 }
 
-/// Returns single faults for up to half of the tries, and random combinations for the rest.
+/// Returns single faults for up to half of the attempts, and random combinations for the rest.
 fn tries(candidates: &[Fault], count: usize, mut seed: u64) -> Vec<Vec<Fault>> {
     let mut draw = |limit: usize| {
         seed = mix(seed);

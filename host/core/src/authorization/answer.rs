@@ -1,4 +1,4 @@
-//! Filters an answer down to the parts that a handler may see.
+//! Filters a response down to the parts that a handler may see.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,7 +7,7 @@ use crate::document::Document;
 use crate::result::Answer;
 
 impl AuthorizedOperation {
-    /// Returns the answer without the parts that the handler may not read. An unreadable object keeps its type, name, namespace, uid and
+    /// Returns the response without the parts that the handler may not read. An unreadable object keeps its type, name, namespace, uid and
     /// resource version. A secret keeps its name and version. A config store entry keeps its key and uid.
     #[must_use]
     pub fn visible(&self, answer: Answer) -> Answer {
@@ -24,7 +24,7 @@ impl AuthorizedOperation {
     }
 }
 
-/// The fields of an answer that identify the object and its version.
+/// The fields of a response that identify the object and its version.
 #[derive(Deserialize, Serialize)]
 #[serde(rename_all = "camelCase")]
 struct Identity {
@@ -57,7 +57,7 @@ struct Metadata {
     resource_version: Option<String>,
 }
 
-/// Returns only the identity fields of an object. An answer of another shape yields an empty object.
+/// Returns only the identity fields of an object. A response of another shape yields an empty object.
 fn identity_of(object: &Document) -> Document {
     let identity = object.read::<Identity>().ok();
     identity

@@ -11,7 +11,7 @@ const MAX_COMBINATIONS: usize = 10_000;
 impl Capabilities {
     /// Returns the text of a rule in `wanted` that these capabilities do not allow, or `None` if they allow everything.
     ///
-    /// A single rule must allow each combination of group, resource and verb. A wanted pattern is allowed by any pattern that includes it.
+    /// A single rule must allow each combination of group, resource and verb. A required pattern is allowed by any pattern that includes it.
     /// For example, `pod-*`, `p*` and `*` all allow `pod-*`.
     #[must_use]
     pub fn lacking(&self, wanted: &Self) -> Option<String> {

@@ -44,7 +44,7 @@ pub struct Defaults<'a> {
 
 /// The context in which a set is validated.
 #[derive(Clone, Copy)]
-#[expect(missing_debug_implementations, reason = "it has a function")]
+#[expect(missing_debug_implementations, reason = "a field is a function")]
 pub struct SetRules<'a> {
     /// The object that the set belongs to.
     pub owner: Owner<'a>,

@@ -276,7 +276,7 @@ mod tests {
 
     #[expect(
         clippy::needless_pass_by_value,
-        reason = "as `json!` and `expect!` are used"
+        reason = "callers pass `json!` and `expect!` values"
     )]
     #[track_caller]
     fn check(object: Value, expected: Expect) {

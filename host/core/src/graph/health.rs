@@ -185,7 +185,7 @@ fn replica_set(object: &Value) -> Health {
     if let Some(failure) = failure {
         return Health::Waiting(failure.message());
     }
-    (behind(status(object, "fullyLabeledReplicas"), wanted, "labelled"))
+    (behind(status(object, "fullyLabeledReplicas"), wanted, "labeled"))
         .or_else(|| behind(status(object, "availableReplicas"), wanted, "available"))
         .or_else(|| behind(status(object, "readyReplicas"), wanted, "ready"))
         .or_else(|| surplus(status(object, "replicas"), wanted, "surplus"))

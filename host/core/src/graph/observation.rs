@@ -15,7 +15,7 @@ pub struct Observation {
     pub found: Found,
     /// True if an action for this member is in flight.
     pub is_busy: bool,
-    /// The answer to the last action, if the server rejected it. The host drops it when the entry or the member changes.
+    /// The response to the last action, if the server rejected it. The host drops it when the entry or the member changes.
     pub rejection: Option<Rejection>,
 }
 
@@ -93,7 +93,7 @@ pub enum RejectionKind {
     RetryAt(Timestamp),
     /// A field is immutable.
     Immutable,
-    /// A retry gets the same answer unless something changes.
+    /// A retry gets the same response unless something changes.
     Permanent,
 }
 

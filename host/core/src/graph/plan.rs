@@ -34,7 +34,7 @@ pub struct PlanInput<'a> {
 /// The limit on the deletions of a plan.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Pruning {
-    /// Prunes up to a percentage of the members. The limit applies only if at least `from` members would be pruned.
+    /// Prunes up to a percentage of the members. The limit applies only if at least `threshold` members would be pruned.
     UpTo {
         /// The percentage of the members in the inventory.
         percent: u8,

@@ -39,7 +39,7 @@ impl<'a, T: Hash + Eq + ?Sized> Positions<'a, T> {
         })
     }
 
-    /// Returns the position of each wanted value, or the value itself if the list lacks it.
+    /// Returns the position of each queried value, or the value itself if it is missing from the list.
     pub(super) fn find_all<'w>(
         &self,
         wanted: impl Iterator<Item = &'w T>,

@@ -25,8 +25,8 @@ fn shown(request: &KubernetesRequest) -> String {
 
 /// Checks one line per case, with the case's description and its call.
 #[track_caller]
-fn check_table<What: AsRef<str>>(
-    cases: impl IntoIterator<Item = (What, KubernetesRequest)>,
+fn check_table<Label: AsRef<str>>(
+    cases: impl IntoIterator<Item = (Label, KubernetesRequest)>,
     expected: Expect,
 ) {
     let lines = cases
@@ -577,7 +577,7 @@ fn a_generated_name_is_the_same_for_each_attempt_of_one_effect() {
     };
     let request = open(r#"{"metadata": {"generateName": "job-"}}"#);
     let name = |effect| {
-        let call = KubernetesCall::prepare(&request, "cfgr/c", effect).expect("it can be sent");
+        let call = KubernetesCall::prepare(&request, "cfgr/c", effect).expect("the request is valid");
         assert!(call.is_name_generated());
         call.request().name.clone()
     };
@@ -616,7 +616,7 @@ fn requests_that_read_have_no_body_and_pages_follow_the_first() {
         request.label_selector = Some("a in (b, c)".into());
         request.field_selector = Some("metadata.name=x".into());
     });
-    let call = prepare(&list).expect("it can be sent");
+    let call = prepare(&list).expect("the request is valid");
     expect!["/api/v1/namespaces/ns/configmaps?limit=500&labelSelector=a%20in%20%28b%2C%20c%29&fieldSelector=metadata.name%3Dx&continue=t%26x"]
         .assert_eq(&call.page_url("t&x"));
     assert_eq!(call.body(), None);
@@ -637,7 +637,7 @@ fn a_message_stays_short_whatever_a_handler_writes() {
         patch(PatchType::Merge, &named),
         patch(PatchType::Json, &pointed),
     ] {
-        let why = prepare(&request).expect_err("it is refused");
+        let why = prepare(&request).expect_err("the request is invalid");
         assert!(why.len() < 1000, "{} bytes: {why:.200}", why.len());
     }
 }

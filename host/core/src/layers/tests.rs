@@ -117,7 +117,7 @@ fn keys_are_encoded_by_segment() {
     let without_namespace = conf(Get, "k", None);
     assert_eq!(
         key_of(&without_namespace, "").unwrap_err().to_string(),
-        "a config request for a app-conf needs namespace"
+        "a config request for a pod app-conf needs namespace"
     );
     let long = ConfigOperation::Basic(ConfigBasic {
         verb: Get,

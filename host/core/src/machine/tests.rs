@@ -67,7 +67,7 @@ impl Play {
                 Action::Abandon { token } => {
                     let is_it = |entry: &Entry| entry.token == token;
                     let path = self.running.iter().find(|(_, entry)| is_it(entry));
-                    let path = path.expect("it is under way").0.clone();
+                    let path = path.expect("the abandoned entry is in progress").0.clone();
                     self.running.remove(&path);
                     writeln!(self.log, "abandon {path}").unwrap();
                 }
@@ -86,7 +86,7 @@ impl Play {
                     } = &*entry;
                     writeln!(self.log, "enter {path} {number}/{attempt} {cause:?}").unwrap();
                     let before = self.running.insert(path.clone(), *entry);
-                    assert!(before.is_none(), "one entry at a time");
+                    assert!(before.is_none(), "a leaf has at most one entry in progress");
                 }
                 Action::Check { token, index } => {
                     writeln!(self.log, "check {index}").unwrap();
@@ -115,7 +115,7 @@ impl Play {
     fn end(&mut self, path: &str, end: End) {
         let running = self.running.remove(path);
         let token = running
-            .unwrap_or_else(|| panic!("{path} is not under way"))
+            .unwrap_or_else(|| panic!("{path} is not in progress"))
             .token;
         self.dispatch(Event::Ended { token, end });
     }

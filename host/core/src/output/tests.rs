@@ -53,8 +53,8 @@ fn check_batch(output: &HandlerOutput, expected: Expect) {
 
 /// Asserts one line per case, with the name of the case and the result of the check.
 #[track_caller]
-fn check_table<What: AsRef<str>>(
-    cases: impl IntoIterator<Item = (What, HandlerOutput)>,
+fn check_table<Label: AsRef<str>>(
+    cases: impl IntoIterator<Item = (Label, HandlerOutput)>,
     expected: Expect,
 ) {
     let lines = cases

@@ -35,7 +35,7 @@ impl Draft {
         self.output == HandlerOutput::default()
     }
 
-    /// Returns the bytes of the merged output as JSON.
+    /// Returns the size of the merged output as JSON, in bytes.
     pub(crate) fn size(&self) -> u64 {
         serde_json::to_vec(&self.output).map_or(u64::MAX, |json| json.len() as u64)
     }
@@ -43,7 +43,7 @@ impl Draft {
     /// Merges the output of a call, except for its reads.
     ///
     /// # Errors
-    /// When the output uses a name twice, or removes a name that the plan lacks.
+    /// Fails if the output uses a name twice, or removes a name that is missing from the plan.
     pub(crate) fn merge(&mut self, edit: HandlerOutput) -> Result<(), String> {
         check_distinct("requests or entries", names(&edit))?;
         let args = edit.pass_through_args.iter();

@@ -1,4 +1,4 @@
-//! Selects the run that starts or resumes when a place is free.
+//! Selects the run that starts or resumes when a slot is free.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -8,10 +8,10 @@ use super::batches::Unit;
 use crate::run::Chain;
 use crate::time::Timestamp;
 
-/// The maximum number of lent places, as a multiple of the number of places.
+/// The maximum number of lent slots, as a multiple of the number of slots.
 const LENT: usize = 4;
 
-/// The work that waits for a place, in two lines. Suspects, which may delay others, have their own line. While both lines have work, they
+/// The work that waits for a slot, in two queues. Suspects, which may delay others, have their own queue. While both queues have work, they
 /// alternate, so neither starves the other.
 #[derive(Debug, Default)]
 pub(super) struct Lines {
@@ -20,7 +20,7 @@ pub(super) struct Lines {
     was_suspect: bool,
 }
 
-/// One line of waiting work. Resuming runs come first, because other runs may wait for what they hold. Deletions come next, because they are
+/// One queue of waiting work. Resuming runs come first, because other runs may wait for what they hold. Deletions come next, because they are
 /// few and deleted objects should not linger.
 #[derive(Debug, Default)]
 struct Line {
@@ -37,7 +37,7 @@ pub(super) struct Permitted {
     pub(super) phases: bool,
 }
 
-/// The work that gets the next place.
+/// The work that gets the next slot.
 #[derive(Debug)]
 pub(super) enum Next {
     /// A run to resume.
@@ -59,7 +59,7 @@ impl Lines {
         self.line(is_suspect).ready.push_back(ticket);
     }
 
-    /// Removes a run that was waiting to resume from its line.
+    /// Removes a run that was waiting to resume from its queue.
     pub(super) fn remove_ready(&mut self, ticket: Ticket) {
         for line in [&mut self.regular, &mut self.suspects] {
             line.ready.retain(|ready| *ready != ticket);
@@ -134,15 +134,15 @@ pub(super) struct Running {
     runs: BTreeMap<Ticket, Place>,
 }
 
-/// The place of a run.
+/// The slot of a run.
 #[derive(Debug, Clone, Copy)]
 struct Place {
     chain: Chain,
     is_suspect: bool,
     is_lent: bool,
-    /// The time at which the run started or last took its place back.
+    /// The time at which the run started or last took its slot back.
     since: Timestamp,
-    /// The total time that the run had held a place when it last lent it.
+    /// The total time that the run had held a slot when it last lent it.
     held_before: Duration,
 }
 
@@ -168,20 +168,20 @@ impl Running {
         self.runs.insert(ticket, place);
     }
 
-    /// Removes a run. Returns its chain and the time for which it held a place.
+    /// Removes a run. Returns its chain and the time for which it held a slot.
     pub(super) fn remove(&mut self, ticket: Ticket, now: Timestamp) -> Option<(Chain, Duration)> {
         let place = self.runs.remove(&ticket)?;
         Some((place.chain, place.held(now)))
     }
 
-    /// Returns whether suspects may take a place, or `None` if none is free.
+    /// Returns whether suspects may take a slot, or `None` if none is free.
     pub(super) fn free(&self, places: usize, for_suspects: usize) -> Option<bool> {
         let taken = || self.runs.values().filter(|place| !place.is_lent);
         let of_suspects = taken().filter(|place| place.is_suspect).count();
         (taken().count() < places).then_some(of_suspects < for_suspects)
     }
 
-    /// Lends the place of a run to others, unless too many are lent.
+    /// Lends the slot of a run to others, unless too many are lent.
     pub(super) fn lend(&mut self, ticket: Ticket, places: usize, now: Timestamp) {
         let lent = self.runs.values().filter(|place| place.is_lent).count();
         if lent < places.saturating_mul(LENT)
@@ -192,13 +192,13 @@ impl Running {
         }
     }
 
-    /// Returns `None` unless the run has lent its place. Otherwise returns whether the run has a suspect.
+    /// Returns `None` unless the run has lent its slot. Otherwise returns whether the run has a suspect.
     pub(super) fn lent(&self, ticket: Ticket) -> Option<bool> {
         let place = self.runs.get(&ticket).filter(|place| place.is_lent);
         place.map(|place| place.is_suspect)
     }
 
-    /// Gives a place back to a run that has lent its own. Returns whether the run is still in progress.
+    /// Gives a slot back to a run that has lent its own. Returns whether the run is still in progress.
     pub(super) fn give_back(&mut self, ticket: Ticket, now: Timestamp) -> bool {
         let Some(place) = self.runs.get_mut(&ticket) else {
             return false;
@@ -211,7 +211,7 @@ impl Running {
 }
 
 impl Place {
-    /// Returns how long the run has held a place.
+    /// Returns how long the run has held a slot.
     fn held(&self, now: Timestamp) -> Duration {
         match self.is_lent {
             true => self.held_before,

@@ -171,7 +171,7 @@ impl<R> Queue<R> {
         self.paused.insert(ticket, paused);
     }
 
-    /// Frees the place of a run, and records for its objects whether the run was slow. Returns the run's chain.
+    /// Frees the slot of a run, and records for its objects whether the run was slow. Returns the run's chain.
     pub(super) fn leave<'a>(
         &mut self,
         ticket: Ticket,

@@ -25,7 +25,7 @@ pub(super) struct Slot {
     pub(super) has_failed: bool,
     /// True if a server that is not down refused the last run, for this content or an earlier one.
     pub(super) was_refused: bool,
-    /// True if the last run held its place for at least [`BUSY`].
+    /// True if the last run held its slot for at least [`SUSPECT_THRESHOLD`].
     pub(super) was_slow: bool,
     /// The start times of the last two runs, newest first.
     pub(super) began: [Option<Timestamp>; 2],
@@ -125,7 +125,7 @@ impl Slot {
         self.has_failed
             || self.was_refused
             || self.was_slow
-            || second.is_some_and(|began| now.since(began) < BUSY)
+            || second.is_some_and(|started_at| now.since(started_at) < BUSY)
             || self.live.as_ref().is_some_and(is_looping)
     }
 

@@ -1,4 +1,4 @@
-//! Starts runs. Waiting runs get free places in the order of their lines.
+//! Starts runs. Waiting runs get free slots in the order of their wait queues.
 
 use std::collections::BTreeSet;
 
@@ -36,21 +36,21 @@ impl<R> Queue<R> {
         }
     }
 
-    /// Returns whether suspects may take a place, or `None` if none is free.
+    /// Returns whether suspects may take a slot, or `None` if none is free.
     fn free_place(&self, now: Timestamp) -> Option<bool> {
         let places = self.configurator.concurrency;
         let is_recent = |began: Timestamp| now.since(began) < RESERVED;
         let is_reserved = self.lines.has_regular() || self.regular_began.is_some_and(is_recent);
         let for_suspects = match is_reserved {
             true => places / 2,
-            // One place stays free for the next regular run.
+            // One slot stays free for the next regular run.
             false => places.saturating_sub(1),
         };
         let for_suspects = for_suspects.max(1);
         self.running.free(places, for_suspects)
     }
 
-    /// Continues a run that was paused or has lent its place.
+    /// Continues a run that was paused or has lent its slot.
     fn resume_run(&mut self, ticket: Ticket, now: Timestamp) {
         let Some(paused) = self.paused.remove(&ticket) else {
             if self.running.give_back(ticket, now) {

@@ -707,7 +707,7 @@ fn a_refused_run_goes_on_after_its_own_wait_and_holds_no_other_back() {
         start Phases b:Added after 0 failures
         resume
     "#]]);
-    assert_eq!(bench.queue.counts().delayed, 1, "it has not gone through");
+    assert_eq!(bench.queue.counts().delayed, 1, "the object counts as delayed until a run succeeds");
     bench.succeed("a");
     expect![[""]].assert_eq(&delayed_text(&bench));
     assert_eq!(bench.queue.counts().delayed, 0);
@@ -808,7 +808,7 @@ fn suspects_hold_half_of_the_places_and_take_turns_with_others() {
             start Phases good-1:Added after 0 failures
             start Phases good-2:Added after 0 failures
         "#]]);
-    // The third suspect waits for another suspect's place, although a place is free.
+    // The third suspect waits for another suspect's slot, although a slot is free.
     bench.succeed("good-1").succeed("good-2").check(expect![[r#"
         start Phases good-3:Added after 0 failures
     "#]]);
@@ -850,7 +850,7 @@ fn an_object_with_many_runs_goes_behind_others() {
     bench.see("first", 1).see("busy", 3).see("second", 1);
     bench.text.clear();
     bench.succeed("first").succeed("busy").succeed("second");
-    // After a while without other objects, the suspect may use all places.
+    // After a while without other objects, the suspect may use all slots.
     bench.wait(10_000).see("busy", 4).check(expect![[r#"
         start Phases busy:Modified after 0 failures
         start Phases second:Added after 0 failures
@@ -923,7 +923,7 @@ fn with_one_place_suspects_and_others_take_turns() {
     "#]]);
 }
 
-/// Returns a bench with one place, which the first of three objects has lent, and the ticket of its run.
+/// Returns a harness with one slot, which the first of three objects has lent, and the ticket of its run.
 fn bench_with_a_lent_place(first: &str) -> (Bench, Ticket) {
     let mut declared = configurator();
     declared.concurrency = 1;
@@ -1227,6 +1227,6 @@ proptest! {
         }
         let living: BTreeSet<String> = exists.values().map(|(uid, _)| uid.to_string()).collect();
         let missing = all.difference(&living).filter(|uid| !deleted.contains(*uid)).count();
-        prop_assert!(missing <= failed_deletions, "{missing} deletions were not dealt with");
+        prop_assert!(missing <= failed_deletions, "{missing} deletions were not handled");
     }
 }

@@ -21,7 +21,7 @@ impl Run {
         }
     }
 
-    /// Restarts a run whose phases all succeeded, but whose handler output about the objects the host could not write.
+    /// Restarts a run after all its phases succeeded, because the host failed to write the handlers' output to the objects.
     pub fn begin_again(&mut self, failure: Failure) -> Finish {
         if self.leaf.is_some() {
             return match self.fail_leaf(failure) {

@@ -87,7 +87,7 @@ impl Run {
         (run, step)
     }
 
-    /// Takes the end of the entry, and the results for the next leaf. Returns `None` in a chain, and before the run has finished.
+    /// Takes the result of the entry, and the results for the next leaf. Returns `None` in a chain, and before the run has finished.
     pub fn take_end(&mut self) -> Option<(End, Vec<(String, ResultEntry)>)> {
         let leaf = self.leaf.as_mut()?;
         let end = match (leaf.output.take(), leaf.failure.take()) {

@@ -39,7 +39,7 @@ pub(super) enum SetProgress {
 }
 
 impl Run {
-    /// Continues with the outcome of a [`Step::Reconcile`] or a [`Step::Dismantle`]. The handler's statuses and Events are published
+    /// Continues with the outcome of a [`Step::Reconcile`] or a [`Step::DeleteMembers`]. The handler's statuses and Events are published
     /// regardless of the outcome.
     pub fn on_set(&mut self, outcome: SetOutcome, now: Timestamp) -> Step {
         self.settle_effects();

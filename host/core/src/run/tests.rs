@@ -178,9 +178,9 @@ impl<'a> Stage<'a> {
                 .members()
                 .iter()
                 .all(|member| members.contains(member)),
-            "a run has grown"
+            "a run has gained a member"
         );
-        assert_eq!(self.run.id(), id, "the name of a run has changed");
+        assert_eq!(self.run.id(), id, "the id of a run has changed");
         assert!(
             !is_parked || self.run.failures() == failures,
             "parking has consumed an attempt"

@@ -1,4 +1,4 @@
-//! `wasi:io`: stdin is empty, stdout and stderr end in the tail of the log, waiting takes no time.
+//! `wasi:io`: stdin is empty, stdout and stderr go to the tail of the log, and waiting takes no time.
 
 use wasmtime::component::Resource;
 

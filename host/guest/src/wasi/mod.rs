@@ -23,7 +23,7 @@ use crate::state::CallState;
 #[allow(
     missing_docs,
     clippy::pedantic,
-    reason = "generated; nothing of it is public"
+    reason = "generated code that is not public"
 )]
 mod bindings {
     wasmtime::component::bindgen!({

@@ -196,12 +196,12 @@ impl Report {
                     {
                         continue;
                     }
-                    let at = if node.property(name).is_none() && place.kind == Kind::Quantity {
+                    let child_path = if node.property(name).is_none() && place.kind == Kind::Quantity {
                         format!("{path}[{name}]")
                     } else {
                         crate::field_error::joined(path, name)
                     };
-                    self.quantities(place, inner, &at);
+                    self.quantities(place, inner, &child_path);
                 }
             }
             Value::Array(items) => {

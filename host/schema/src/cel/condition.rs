@@ -26,7 +26,7 @@ pub enum ConditionError {
     #[error("the expression failed: {0}")]
     Evaluate(String),
     /// The result is not a bool.
-    #[error("the expression gives a {0}, and must give a bool")]
+    #[error("the expression returned a {0}, but must return a bool")]
     NoBool(String),
     /// Evaluation could take too long on an object of this size.
     #[error("the expression could take too long on an object of this size")]
@@ -62,7 +62,7 @@ impl Condition {
         let mut context = Context::with_env(environment());
         context.add_variable_from_value(OBJECT, object);
         match self.program.execute(&context) {
-            Ok(CelValue::Bool(holds)) => Ok(holds),
+            Ok(CelValue::Bool(result)) => Ok(result),
             Ok(other) => Err(ConditionError::NoBool(other.type_of().to_string())),
             Err(error) => Err(ConditionError::Evaluate(error.to_string())),
         }
@@ -103,7 +103,7 @@ mod tests {
         );
         check(
             "object.spec.class",
-            expect!["the expression gives a string, and must give a bool"],
+            expect!["the expression returned a string, but must return a bool"],
         );
         check(
             "self.spec",

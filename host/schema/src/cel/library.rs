@@ -196,7 +196,7 @@ fn globals() -> Vec<(&'static str, &'static str, Function)> {
 fn give<'b, 'v>(value: Value) -> Answer<'b, 'v> {
     let boxed: Box<dyn Val> = value
         .try_into()
-        .map_err(|_| ExecutionError::function_error("value", "cannot be handed on"))?;
+        .map_err(|_| ExecutionError::function_error("value", "cannot convert the result to a CEL value"))?;
     Ok(CowVal::Owned(boxed))
 }
 

@@ -85,7 +85,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_patch_applied_twice_is_applied_once(mut target in document(), patch in document()) {
+        fn a_patch_is_idempotent(mut target in document(), patch in document()) {
             merge(&mut target, &patch);
             let once = target.clone();
             merge(&mut target, &patch);

@@ -22,7 +22,7 @@ const DELETE: &str = "$deleteFromPrimitiveList/";
 pub fn strategic(schema: &Schema, target: &mut Value, patch: &Value) -> Result<(), PatchError> {
     let (Value::Object(target), Value::Object(patch)) = (target, patch) else {
         return Err(PatchError::Malformed(
-            "a strategic merge patch and what it patches must be objects".to_owned(),
+            "a strategic merge patch and its target must be objects".to_owned(),
         ));
     };
     merge_map(&schema.root, target, patch)
@@ -396,7 +396,7 @@ mod tests {
     }
 
     #[test]
-    fn a_patch_applied_twice_is_applied_once() {
+    fn a_patch_is_idempotent() {
         let schema = crate::builtin("", "v1", "Pod").unwrap();
         let patch = json!({"spec": {"$setElementOrder/containers": [{"name": "b"}, {"name": "a"}],
             "containers": [{"name": "b", "image": "3"}, {"name": "q", "$patch": "delete"}], "volumes": null}});

@@ -238,7 +238,7 @@ impl Column {
     }
 }
 
-#[expect(clippy::cast_possible_truncation, reason = "that is what is shown")]
+#[expect(clippy::cast_possible_truncation, reason = "an integer column drops the fraction")]
 fn truncated(number: Option<f64>) -> Option<Value> {
     number.map(|n| Value::from(n as i64))
 }

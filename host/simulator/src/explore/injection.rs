@@ -67,7 +67,7 @@ mod tests {
 
     use super::*;
 
-    #[expect(clippy::needless_pass_by_value, reason = "as expect! gives it")]
+    #[expect(clippy::needless_pass_by_value, reason = "`expect!` returns an owned value")]
     fn check(sink: SinkName, is_list: bool, is_contended: bool, expected: Expect) {
         let request = SeenRequest {
             request: "one".into(),

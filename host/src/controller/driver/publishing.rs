@@ -111,7 +111,7 @@ impl Drive {
     }
 }
 
-/// Merges `over` into `base`. Objects are merged, and all other values are replaced.
+/// Merges `patch` into `base`. Objects are merged, and all other values are replaced.
 fn overlay(base: &mut Value, over: Value) {
     match (base, over) {
         (Value::Object(base), Value::Object(over)) => {

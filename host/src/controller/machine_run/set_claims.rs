@@ -72,9 +72,9 @@ mod tests {
             claim.take().is_ok()
         };
         assert!(claim("Work/a", &["Work/b"]));
-        assert!(claim("Work/a", &["Work/b"]), "it is entered again");
+        assert!(claim("Work/a", &["Work/b"]), "the same node is entered again");
         assert!(!claim("Work/b", &["Work/a"]));
-        assert!(claim("Work/c", &[]), "it comes after both");
+        assert!(claim("Work/c", &[]), "this node runs after both");
         claims.clear();
         assert!(claim("Work/b", &["Work/a"]));
     }

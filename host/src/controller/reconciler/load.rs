@@ -175,7 +175,7 @@ async fn related(
     ceiling: &Ceiling,
     (owner, watched): (&ApiResource, &WatchedResource),
 ) -> Result<Vec<RelatedWatch>, Refusal> {
-    let mut related = Vec::new();
+    let mut watches = Vec::new();
     for (index, kind) in configurator.watch.related.iter().enumerate() {
         let name = GroupVersionKind::gvk(&kind.group, &kind.version, &kind.kind);
         let (resource, served) = discover(shared, &name).await?;
@@ -190,7 +190,7 @@ async fn related(
             let message = format!("spec.watch.related[{index}]: {}", fault.message);
             Refusal::denied("WatchNotAllowed", message)
         })?;
-        related.push(RelatedWatch {
+        watches.push(RelatedWatch {
             kind: kind.clone(),
             resource,
             is_namespaced: served.is_namespaced,
@@ -198,7 +198,7 @@ async fn related(
             is_owner_namespaced: watched.is_namespaced,
         });
     }
-    Ok(related)
+    Ok(watches)
 }
 
 /// Evaluates `spec.watch.namespaceSelector`.

@@ -106,7 +106,7 @@ impl Reconciler {
         self.worker.is_some() && self.loading.is_none() && has_more
     }
 
-    /// Returns the number of its objects on all hosts.
+    /// Returns the number of the Configurator's objects on all hosts.
     pub(super) fn objects(&self) -> u64 {
         let own = self.known.report.counts.objects as u64;
         let others = self.status_reporter.others();

@@ -49,10 +49,10 @@ pub(super) fn sealed<'a>(
 
 /// Splits a memento text into revision, base, seal and engine part.
 pub(super) fn parts(text: &str) -> Option<(u64, &str, &str, &str)> {
-    let mut parts = text.splitn(5, '.');
-    let form = parts.next()?;
-    let revision = parts.next()?.parse().ok()?;
-    let (base, seal, engine) = (parts.next()?, parts.next()?, parts.next()?);
+    let mut fields = text.splitn(5, '.');
+    let form = fields.next()?;
+    let revision = fields.next()?.parse().ok()?;
+    let (base, seal, engine) = (fields.next()?, fields.next()?, fields.next()?);
     (form == FORM).then_some((revision, base, seal, engine))
 }
 
@@ -98,7 +98,7 @@ mod tests {
         let begun = Entry::begin(&object, 0).unwrap();
         let recorded = begun.follow(7, "seal-7");
         let states = [
-            ("booked", 7, "seal-4", "seal-7"),
+            ("recorded", 7, "seal-4", "seal-7"),
             ("later", 8, "seal-7", "seal-8"),
             ("much later", 11, "seal-7", "seal-11"),
             ("older", 3, "seal-2", "seal-3"),
@@ -113,7 +113,7 @@ mod tests {
             )
         });
         expect![[r#"
-            booked: accepted
+            recorded: accepted
             later: accepted
             much later: accepted
             older: an older state was restored: revision 3, after 7 was stored

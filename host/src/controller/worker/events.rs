@@ -38,7 +38,7 @@ pub(super) enum WorkerEvent<E> {
     Retry,
     /// The reconciler has changed the module or the canary for future runs.
     Renewals(Vec<Renewal>),
-    /// Runs have lent or taken back their places.
+    /// Runs have lent or taken back their slots.
     Places(Vec<PlaceEvent>),
     /// The result of an existence check: the Command's uid, and whether its target exists.
     Asked(String, bool),

@@ -35,7 +35,7 @@ impl Worker {
         } = ended;
         let now = self.now();
         let members = self.members.remove(&ticket).unwrap_or_default();
-        // A run can be aborted while it waits for a place.
+        // A run can be aborted while it waits for a slot.
         self.reclaiming.remove(&ticket);
         let keys: Vec<ObjectRef> = members.iter().map(|member| member.key.clone()).collect();
         let outcome = match report {
@@ -114,7 +114,7 @@ impl Worker {
             let actions = match event {
                 PlaceEvent::Lent(ticket) => self.queue.lend(ticket, now),
                 PlaceEvent::TakenBack(ticket) => {
-                    // Entries of the same machine that wait for the place continue.
+                    // Entries of the same machine that wait for the slot continue.
                     self.reclaiming.remove(&ticket);
                     self.queue.take_back(ticket, now)
                 }

@@ -97,7 +97,7 @@ impl Login {
             })?;
         let mut best: Option<(usize, &Entry)> = None;
         for (key, entry) in &configuration.auths {
-            let place = place(key);
+            let place = normalize_key(key);
             if covers(&place, registry, repository)
                 && best.is_none_or(|(length, _)| length < place.len())
             {
@@ -139,7 +139,7 @@ impl fmt::Debug for Login {
 }
 
 /// Reduces a configuration key to registry and path, without the scheme and API version that Docker adds.
-fn place(key: &str) -> String {
+fn normalize_key(key: &str) -> String {
     let bare = key.split_once("://").map_or(key, |(_, rest)| rest);
     let bare = bare.trim_end_matches('/');
     let bare = bare

@@ -371,8 +371,8 @@ mod tests {
     /// Returns a client whose requests all fail.
     fn failing_cluster() -> Client {
         let answer = async |_: Request<Body>| {
-            let answer = Response::builder().status(500).body(Body::empty());
-            Ok::<_, std::convert::Infallible>(answer.unwrap())
+            let response = Response::builder().status(500).body(Body::empty());
+            Ok::<_, std::convert::Infallible>(response.unwrap())
         };
         Client::new(tower::service_fn(answer), "default")
     }

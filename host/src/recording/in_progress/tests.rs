@@ -276,7 +276,7 @@ fn a_random_secret_is_regenerated_from_another_seed() {
     let text = text_of(&recording);
     assert!(!text.contains("drawn-77"), "{text}");
     let [kept_call] = recording.calls.as_slice() else {
-        panic!("there is one call")
+        panic!("expected exactly one call")
     };
     assert_eq!(kept_call.result, kept(Ok(draws(&kept_call.input))));
 }
@@ -333,7 +333,7 @@ fn a_secret_equal_to_a_format_keyword_does_not_corrupt_the_recording() {
     call(&mut taking, passes, &first, &[asked]);
     let recording = kept_of(taking);
     let [kept_call] = recording.calls.as_slice() else {
-        panic!("there is one call")
+        panic!("expected exactly one call")
     };
     assert_eq!(kept_call.results[0].sink, SinkName::Kubernetes);
     assert!(
@@ -371,7 +371,7 @@ fn a_call_without_secrets_is_kept_as_it_was() {
     call(&mut taking, passes, &first, &[]);
     let recording = kept_of(taking);
     let [kept_call] = recording.calls.as_slice() else {
-        panic!("there is one call")
+        panic!("expected exactly one call")
     };
     assert_eq!(kept_call.input, first);
     assert!(!kept_call.has_stand_ins);

@@ -64,18 +64,18 @@ impl StoreRequests<'_> {
 
     /// Returns the authorization result for each verb that an entry needs. Empty for a Kubernetes object.
     pub(in crate::sets) fn asked(self, key: &MemberKey) -> Vec<(&'static str, Result<(), Fault>)> {
-        let asked = |verb, operation| (verb, self.authorize(operation).map(drop));
+        let check = |verb, operation| (verb, self.authorize(operation).map(drop));
         match key {
             MemberKey::Config { .. } => {
                 let verbs = ConfigVerb::ALL.into_iter();
                 verbs
-                    .map(|verb| asked(verb.name(), self.config_at(key, verb)))
+                    .map(|verb| check(verb.name(), self.config_at(key, verb)))
                     .collect()
             }
             MemberKey::Secret { .. } => {
                 let verbs = SecretVerb::ALL.into_iter();
                 verbs
-                    .map(|verb| asked(verb.name(), self.secret(key, verb, None, None)))
+                    .map(|verb| check(verb.name(), self.secret(key, verb, None, None)))
                     .collect()
             }
             MemberKey::Kubernetes { .. } => Vec::new(),

@@ -33,7 +33,7 @@ pub(super) struct ListItems<P> {
     /// The text without the items: `{"metadata":{},"items":[]}`.
     around: Vec<u8>,
     /// The offset in `around` of the last string at the level of the list's fields.
-    name: usize,
+    field_start: usize,
     /// The item that is being read.
     item: Vec<u8>,
     /// The number of items before the current one.
@@ -60,7 +60,7 @@ impl<P: Iterator<Item = Bytes>> ListItems<P> {
             parts,
             part: Bytes::new(),
             around: Vec::new(),
-            name: 0,
+            field_start: 0,
             item: Vec::new(),
             before: 0,
             is_in_items: false,
@@ -78,7 +78,7 @@ impl<P: Iterator<Item = Bytes>> ListItems<P> {
             self.text().extend_from_slice(&run);
             if self.part.has_remaining() {
                 let byte = self.part.get_u8();
-                if self.mark(byte)? {
+                if self.consume_delimiter(byte)? {
                     self.before += 1;
                     return Ok(Some(text(&self.item)?));
                 }
@@ -138,10 +138,10 @@ impl<P: Iterator<Item = Bytes>> ListItems<P> {
     }
 
     /// Consumes a delimiter, and returns whether it ends an item.
-    fn mark(&mut self, mark: u8) -> Result<bool, NotList> {
+    fn consume_delimiter(&mut self, delimiter: u8) -> Result<bool, NotList> {
         let is_between = self.is_in_items && self.depth == ITEMS_DEPTH;
         let is_begun = !self.item.trim_ascii().is_empty();
-        match mark {
+        match delimiter {
             b',' if is_between => {
                 return match is_begun {
                     true => Ok(true),
@@ -152,7 +152,7 @@ impl<P: Iterator<Item = Bytes>> ListItems<P> {
                 self.depth = self.depth.saturating_sub(1);
                 if is_between {
                     self.is_in_items = false;
-                    self.around.push(mark);
+                    self.around.push(delimiter);
                     return match is_begun || self.before == 0 {
                         true => Ok(is_begun),
                         false => Err(NotList::NoItem(self.before)),
@@ -160,10 +160,10 @@ impl<P: Iterator<Item = Bytes>> ListItems<P> {
                 }
             }
             b'{' | b'[' => {
-                let is_items = mark == b'[' && self.depth + 1 == ITEMS_DEPTH && self.is_field();
+                let is_items = delimiter == b'[' && self.depth + 1 == ITEMS_DEPTH && self.is_field();
                 self.depth += 1;
                 if is_items {
-                    self.around.push(mark);
+                    self.around.push(delimiter);
                     self.is_in_items = true;
                     return Ok(false);
                 }
@@ -171,18 +171,18 @@ impl<P: Iterator<Item = Bytes>> ListItems<P> {
             b'"' => {
                 self.string = InString::Inside;
                 if !self.is_in_items && self.depth + 1 == ITEMS_DEPTH {
-                    self.name = self.around.len();
+                    self.field_start = self.around.len();
                 }
             }
             _ => {}
         }
-        self.text().push(mark);
+        self.text().push(delimiter);
         Ok(false)
     }
 
     /// Returns whether the value that starts here belongs to the field `items`.
     fn is_field(&self) -> bool {
-        let name = self.around.get(self.name..).unwrap_or_default();
+        let name = self.around.get(self.field_start..).unwrap_or_default();
         let colon = name.strip_prefix(FIELD);
         colon.is_some_and(|colon| colon.trim_ascii() == b":")
     }

@@ -19,7 +19,7 @@ use super::{generic, parsed};
 #[derive(Deserialize)]
 struct Page {
     metadata: Option<PageMetadata>,
-    #[expect(dead_code, reason = "that it is there, and empty, is what counts")]
+    #[expect(dead_code, reason = "only checks that the field exists and is empty")]
     items: [IgnoredAny; 0],
 }
 

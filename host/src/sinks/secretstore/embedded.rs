@@ -20,7 +20,7 @@ pub struct EmbeddedSecretStore {
     cipher: Cipher,
 }
 
-/// Why an embedded secret store could not be opened.
+/// The reason why an embedded secret store could not be opened.
 #[derive(Debug, thiserror::Error)]
 pub enum OpenSecretsError {
     /// The file cannot be opened.

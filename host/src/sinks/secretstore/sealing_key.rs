@@ -180,7 +180,7 @@ mod tests {
         assert_eq!(
             synced.take(),
             ["a/b/secret.PID.new", "a/b", "a", ""],
-            "the file, its folder, and the folders that have a new one in them"
+            "the file, its folder, and the parent of each new folder must be synced"
         );
         let read = SealingKey::from_file_with(&path, sync).unwrap();
         assert_eq!(read.0, made.0);

@@ -20,7 +20,7 @@ use self::failure::{Failure, guarded};
 use self::job::{Call, Job, finish_all};
 use self::snapshot::{Located, Snapshot};
 pub(crate) use self::storage::Opener;
-use self::storage::{Length, Storage, Unsynced, forget_cached, open_file};
+use self::storage::{Length, Storage, Unsynced, drop_cached_pages, open_file};
 use self::writer::{Failed, Writer};
 use crate::{OpenError, Read, StoreError, StoreOptions, Transaction, WriteError};
 
@@ -271,14 +271,14 @@ impl Shared {
 }
 
 /// Creates the file at `path` if it does not exist. The file is created under a temporary name first, so that a crash never leaves a partial
-/// file at `path`. For an existing file, drops [the cached pages](forget_cached) instead.
+/// file at `path`. For an existing file, drops [the cached pages](drop_cached_pages) instead.
 fn prepare(path: &Path, cache_bytes: usize) -> Result<(), OpenError> {
     let io = |source| OpenError::Io {
         path: path.to_owned(),
         source,
     };
     if path.try_exists().map_err(io)? {
-        return forget_cached(path).map_err(io);
+        return drop_cached_pages(path).map_err(io);
     }
     let aside = path.with_extension(format!("{}.new", std::process::id()));
     // An earlier process may have left a temporary file behind.

@@ -35,7 +35,7 @@ pub(super) fn open_file(path: &Path) -> io::Result<Box<dyn StorageBackend>> {
 /// An earlier process may have had a failed sync and exited before it rewrote the data that was [not durable](Unsynced). Such pages are
 /// readable, but nothing makes them durable. A store that builds on them is lost at the next power loss. The data on the disk, in contrast,
 /// is a state that any crash could leave.
-pub(super) fn forget_cached(path: &Path) -> io::Result<()> {
+pub(super) fn drop_cached_pages(path: &Path) -> io::Result<()> {
     let file = fs::OpenOptions::new().read(true).write(true).open(path)?;
     // Only clean pages can be dropped from the cache.
     file.sync_data()?;
@@ -47,7 +47,7 @@ pub(super) fn forget_cached(path: &Path) -> io::Result<()> {
 /// The ranges (offset and length) of the storage that were written since the last successful sync.
 ///
 /// After a failed sync, most file systems mark the written pages as clean. They remain readable, but no later sync makes them durable. These
-/// ranges are therefore rewritten before anything is read. Pages that an earlier process left are [dropped from the cache](forget_cached)
+/// ranges are therefore rewritten before anything is read. Pages that an earlier process left are [dropped from the cache](drop_cached_pages)
 /// instead.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Unsynced(Arc<Mutex<BTreeMap<u64, usize>>>);

@@ -91,7 +91,7 @@ impl Reply {
         let how = match self.status {
             472 => "is a disaster-recovery replica, which serves no requests".into(),
             _ if is_initialised == Some(false) => {
-                "is not initialised: initialise it with `vault operator init`".into()
+                "is not initialized: initialize it with `vault operator init`".into()
             }
             503 if is_sealed == Some(true) || errors.contains("is sealed") => {
                 "is sealed: unseal it with `vault operator unseal`".into()

@@ -30,7 +30,7 @@ use crate::desired::{Copies, ScriptedSet};
 #[derive(Deserialize, Default)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 struct Script {
-    /// Scripts that replace this one for objects whose names start with a prefix. See [`for_names`].
+    /// Scripts that replace this one for objects whose names start with a prefix. See [`select_by_name`].
     #[serde(rename = "ifNamed")]
     _if_named: IgnoredAny,
     requests: Vec<ScriptedRequest>,
@@ -344,7 +344,7 @@ fn script_of<'p>(parameters: &'p Value, input: &Input) -> Option<&'p Value> {
     own.or_else(|| parameters.get(&input.context.phase))
 }
 
-/// Adds the output fields that only machines support.
+/// Adds the output fields for machines, the pass-through arguments and the desired set.
 fn turned(mut output: Output, script: Script, input: &Input) -> Result<Output, HandlerError> {
     if script.again {
         output = output.again();
@@ -510,7 +510,7 @@ fn ask(asked: Asked) -> Result<Operation, HandlerError> {
         "patch" => of(resource.patch(at, &body), subresource),
         "replace" => of(resource.replace(at, &body), subresource),
         "delete" => of(resource.delete(at), subresource),
-        _ => return Err(HandlerError::fatal(format!("there is no verb {verb:?}"))),
+        _ => return Err(HandlerError::fatal(format!("unknown verb {verb:?}"))),
     })
 }
 
@@ -716,7 +716,7 @@ fn deeper(left: u64) -> u64 {
 
 configurator_sdk::module! {
     handlers: [
-        Handler::new("root", root).accepts(Accepts::Either).description("Does what the parameters say."),
-        Handler::new("remedy", remedy).description("Does what the parameters say for a remedy."),
+        Handler::new("root", root).accepts(Accepts::Either).description("Runs the script in the parameters."),
+        Handler::new("remedy", remedy).description("Runs the script in the parameter `remedy`."),
     ],
 }

@@ -34,7 +34,7 @@ impl Kills {
     }
 }
 
-/// The life of one host.
+/// The lifetime of one host.
 #[derive(Clone)]
 pub struct Life {
     kills: Arc<Kills>,

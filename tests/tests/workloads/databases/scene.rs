@@ -273,7 +273,7 @@ impl Scene {
                         );
                     }
                 }
-                bail!("timed out: {what}{states}");
+                bail!("timed out waiting until {what}{states}");
             }
             tokio::time::sleep(POLL).await;
         }

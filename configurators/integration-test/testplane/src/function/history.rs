@@ -116,7 +116,7 @@ impl RequestsMade {
         Ok(finding)
     }
 
-    /// A watch counts only if the verb asks for it.
+    /// A watch counts only if `verb` selects it.
     fn counts(&self, class: &RequestClass) -> bool {
         let fits =
             |wanted: &Option<String>, actual: &str| wanted.as_ref().is_none_or(|w| w == actual);

@@ -33,7 +33,7 @@ impl TryFrom<String> for Query {
 }
 
 impl Query {
-    /// Passes if the query selects something, and everything that it selects is the wanted value.
+    /// Passes if the query selects something, and everything that it selects is the expected value.
     pub(super) fn judge(&self, object: &Value, wanted: Option<&Value>) -> Finding {
         let found = match js_path_process(&self.query, object) {
             Ok(found) => Vec::from_iter(found.into_iter().map(|found| found.val())),

@@ -114,7 +114,7 @@ fn write(
     Ok(())
 }
 
-/// Records an object that does not exist yet as created by the test. Returns whether it is the test's own.
+/// Records an object that does not exist yet as created by the test. Returns whether the test owns it.
 ///
 /// An object that existed before is neither owned nor cleaned up.
 fn claim(selector: Selector, context: &mut Context<'_>) -> Result<bool, Stall> {
@@ -138,7 +138,7 @@ fn claim(selector: Selector, context: &mut Context<'_>) -> Result<bool, Stall> {
     Ok(true)
 }
 
-/// Judges the answer to a write.
+/// Checks the response to a write.
 fn judge(
     answer: &Answer,
     object: &Value,
@@ -168,7 +168,7 @@ fn judge(
     }
 }
 
-/// Sends the HTTP request of a step. Its outputs come from `status` and `body` of the answer.
+/// Sends the HTTP request of a step. Its outputs come from `status` and `body` of the response.
 fn send(id: &str, step: &Step, call: &HttpCall, context: &mut Context<'_>) -> Result<(), Stall> {
     let mut http = Http::new(&call.method, &call.url);
     for (name, value) in &call.headers {

@@ -14,18 +14,18 @@ fn round(value: &Value) -> Value {
 }
 
 /// Fills a message of the table with random values. Each choice consumes one byte.
-fn fill(name: &str, levels: usize, chance: &mut impl Iterator<Item = u8>) -> Map<String, Value> {
+fn fill(name: &str, levels: usize, rng: &mut impl Iterator<Item = u8>) -> Map<String, Value> {
     let mut object = Map::new();
     for field in message::table().fields(name).expect("a known message") {
         if field.name == "." {
             if let Scalar::Message(inner) = &field.scalar {
-                object.extend(fill(inner, levels, chance));
+                object.extend(fill(inner, levels, rng));
             }
             continue;
         }
-        let is_wanted = chance.next().is_some_and(|byte| byte % 3 == 0);
+        let is_wanted = rng.next().is_some_and(|byte| byte % 3 == 0);
         let Some(value) = is_wanted
-            .then(|| make(&field.scalar, levels, chance))
+            .then(|| make(&field.scalar, levels, rng))
             .flatten()
         else {
             continue;
@@ -41,11 +41,11 @@ fn fill(name: &str, levels: usize, chance: &mut impl Iterator<Item = u8>) -> Map
 }
 
 /// Generates a nonzero value.
-fn make(scalar: &Scalar, levels: usize, chance: &mut impl Iterator<Item = u8>) -> Option<Value> {
-    let byte = chance.next()?;
+fn make(scalar: &Scalar, levels: usize, rng: &mut impl Iterator<Item = u8>) -> Option<Value> {
+    let byte = rng.next()?;
     let number = i64::from(byte) + 1;
     let mut schema = || -> Option<Value> {
-        let fields = fill(message::SCHEMA, levels.checked_sub(1)?, chance);
+        let fields = fill(message::SCHEMA, levels.checked_sub(1)?, rng);
         (!fields.is_empty()).then(|| fields.into())
     };
     Some(match scalar {
@@ -56,7 +56,7 @@ fn make(scalar: &Scalar, levels: usize, chance: &mut impl Iterator<Item = u8>) -
         Scalar::Float => json!(number as f64 / 4.0),
         Scalar::Bytes => json!(STANDARD.encode([byte, 0xff])),
         Scalar::Message(name) => {
-            let fields = fill(name, levels.checked_sub(1)?, chance);
+            let fields = fill(name, levels.checked_sub(1)?, rng);
             (!fields.is_empty()).then(|| fields.into())?
         }
         Scalar::Time => json!(format!("2026-11-29T17:00:{:02}Z", byte % 60)),
@@ -77,14 +77,14 @@ fn make(scalar: &Scalar, levels: usize, chance: &mut impl Iterator<Item = u8>) -
 
 proptest! {
     #[test]
-    fn what_is_written_is_read(
+    fn every_built_in_kind_round_trips(
         kind in 0..crate::builtin::resources().len(),
-        chance in prop::collection::vec(any::<u8>(), 0..2000),
+        rng in prop::collection::vec(any::<u8>(), 0..2000),
     ) {
         let resource = &crate::builtin::resources()[kind];
         let (api_version, kind) = (resource.api_version(), resource.kind.clone());
         let name = message_name(&api_version, &kind);
-        let mut object = fill(&name, LEVELS, &mut chance.into_iter());
+        let mut object = fill(&name, LEVELS, &mut rng.into_iter());
         object.insert("apiVersion".into(), api_version.into());
         object.insert("kind".into(), kind.into());
         let object = Value::Object(object);

@@ -28,7 +28,7 @@ use super::observer::SandboxObserver;
 use super::{Attempt, Requests, START, Sandbox, TestRunResult, template, timestamp};
 use crate::test::case::{Case, Control};
 
-/// In virtual time, the host holds Events back until all tasks wait. A test that neither waits nor reads Events saves their writes.
+/// In virtual time, the host delays Events until all tasks wait. If a test neither waits nor reads Events, they are never written.
 const EVENT_DELAY: Duration = Duration::from_millis(1);
 
 pub struct Stage<'a> {

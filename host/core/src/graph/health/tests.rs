@@ -14,7 +14,7 @@ fn show(health: &Health) -> String {
 /// Checks the health of one object with several specs and statuses, one line each.
 #[expect(
     clippy::needless_pass_by_value,
-    reason = "as `json!` and `expect!` are used"
+    reason = "callers pass `json!` and `expect!` values"
 )]
 #[track_caller]
 fn check(api_version: &str, kind: &str, variants: Value, expected: Expect) {
@@ -232,7 +232,7 @@ fn daemon_sets_and_replica_sets() {
             [{"replicas": 0}, {"replicas": 1}],
         ]),
         expect![[r#"
-            waiting: 0 of 1 replicas are labelled
+            waiting: 0 of 1 replicas are labeled
             waiting: ReplicaFailure: FailedCreate: quota
             ready
             waiting: 1 surplus replicas are still running

@@ -254,7 +254,7 @@ impl History {
                     let observation = self.server.observations.entry(key).or_default();
                     assert!(
                         !observation.is_busy,
-                        "{action:?} while another is under way"
+                        "{action:?} while another action is in flight"
                     );
                     observation.is_busy = true;
                     self.under_way.push(action);
@@ -442,12 +442,12 @@ impl History {
                     assert!(self.server.immutable.contains(key));
                     return;
                 }
-                assert!(!self.is_kept(key), "{key} is to stay");
+                assert!(!self.is_kept(key), "{key} is deleted, but should be retained");
                 if !self.is_deleting {
                     assert!(object.is_some_and(|object| object.is_marked));
                     assert!(
                         entries.iter().all(|entry| self.is_ready(entry)),
-                        "too early"
+                        "{key} is pruned before all entries are ready"
                     );
                 }
                 let (number, entry) = last(&self.versions, key).unwrap();
@@ -465,7 +465,7 @@ impl History {
             Action::Mark(..) => {
                 assert!(!self.is_deleting && !entries.iter().any(|entry| entry.key == *key));
             }
-            Action::Release(..) => assert!(self.is_kept(key), "{key} is to go"),
+            Action::Release(..) => assert!(self.is_kept(key), "{key} is released, but should be deleted"),
             other => panic!("{other:?} does not reach a server"),
         }
     }
@@ -499,7 +499,7 @@ impl History {
                 return;
             }
         }
-        panic!("it never comes to rest: {:?}", self.plan());
+        panic!("the set never converges: {:?}", self.plan());
     }
 
     fn check_rest(&self) {
@@ -549,7 +549,7 @@ impl History {
         for (key, object) in before {
             let is_foreign = object.owner == MemberOwner::Unowned;
             if is_foreign && !self.has_strangers {
-                assert!(self.server.objects.contains_key(key), "{key} was not ours");
+                assert!(self.server.objects.contains_key(key), "{key} was deleted, but did not belong to the set");
             }
         }
         for (key, object) in &self.server.objects {

@@ -13,7 +13,7 @@ use crate::graph::plan::{Pruning, SetState};
 use crate::graph::{Graph, MAX_DEPENDENCIES};
 use crate::time::Timestamp;
 
-#[expect(clippy::needless_pass_by_value, reason = "as `expect!` is used")]
+#[expect(clippy::needless_pass_by_value, reason = "callers pass `expect!` values")]
 #[track_caller]
 fn check(actual: String, expected: Expect) {
     expected.assert_eq(&actual);

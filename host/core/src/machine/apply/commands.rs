@@ -49,7 +49,7 @@ impl<'m> Engine<'m> {
             }
             Verb::Approve => Err("nothing waits for an approval".to_owned()),
             Verb::Cancel if is_under_way => {
-                self.state.interrupt = Some(format!("cancelled by {requester}"));
+                self.state.interrupt = Some(format!("canceled by {requester}"));
                 self.settle();
                 Ok(())
             }

@@ -216,7 +216,7 @@ impl<'m> Engine<'m> {
 
     #[expect(
         clippy::too_many_arguments,
-        reason = "what the parts of an entry come from, each once"
+        reason = "each argument supplies a different part of the entry"
     )]
     fn enter_leaf(
         &mut self,

@@ -27,7 +27,7 @@ impl<'m> Engine<'m> {
             PhaseKind::Stable(_) => self.check(0),
             PhaseKind::Active { .. } => {
                 if is_newly_marked && !self.state.is_halted {
-                    let why = "the object is marked as cancelled".to_owned();
+                    let why = "the object is marked as canceled".to_owned();
                     self.state.interrupt.get_or_insert(why);
                 }
                 if is_changed {

@@ -194,7 +194,7 @@ impl NodeState {
         }
     }
 
-    /// Like [`each`](Self::each), but with mutable access.
+    /// Like [`for_each`](Self::for_each), but with mutable access.
     pub(in crate::machine) fn each_mut(&mut self, change: &mut impl FnMut(&mut Self)) {
         change(self);
         for child in self.children.values_mut() {

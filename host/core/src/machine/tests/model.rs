@@ -400,11 +400,11 @@ impl Spec {
                 continue;
             }
             // The descendants of a successful node stay unchanged.
-            let above: Vec<(String, &Node)> = Self::all(machine, phase)
+            let ancestors: Vec<(String, &Node)> = Self::all(machine, phase)
                 .into_iter()
                 .filter(|(above, _)| path.starts_with(&format!("{above}/")))
                 .collect();
-            if above.iter().any(|(above, node)| self.well(node, above)) {
+            if ancestors.iter().any(|(above, node)| self.well(node, above)) {
                 continue;
             }
             if let Some(leaf) = self.leaves.get_mut(&path)

@@ -38,7 +38,7 @@ fn reconcile(machine: Machine, mut answer: impl FnMut(&Entry) -> End) -> Play {
             None => play.pass(5),
         }
     }
-    panic!("it does not end in a terminal phase: {}", play.log);
+    panic!("the machine does not reach a terminal phase: {}", play.log);
 }
 
 fn all_done(_: &Entry) -> End {

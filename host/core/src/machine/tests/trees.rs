@@ -220,7 +220,7 @@ fn a_waiting_leaf_sees_each_object_version_once_regardless_of_the_declaration() 
     play.done("Work/before");
     play.end("Work/a", wait());
     play.machine = at_work(serial("", vec![leaf("other")]));
-    assert_eq!(seen_versions(&play), [], "it is not declared any more");
+    assert_eq!(seen_versions(&play), [], "the leaf is no longer declared");
 }
 
 #[test]

@@ -97,9 +97,9 @@ fn a_config_operation_names_its_key() {
             node without namespace: ok
             workload without kind: ResourceGeneric: request "r": the output is invalid: a config request for a workload needs workload-kind
             app-conf in the object's namespace: ok
-            app-conf without pod: ResourceGeneric: request "r": the output is invalid: a config request for a app-conf needs pod-name
-            app-conf without key: ResourceGeneric: request "r": the output is invalid: a config request for a app-conf needs key
-            app-conf, namespace empty: ResourceGeneric: request "r": the output is invalid: a config request for a app-conf needs namespace
+            app-conf without pod: ResourceGeneric: request "r": the output is invalid: a config request for a pod app-conf needs pod-name
+            app-conf without key: ResourceGeneric: request "r": the output is invalid: a config request for a pod app-conf needs key
+            app-conf, namespace empty: ResourceGeneric: request "r": the output is invalid: a config request for a pod app-conf needs namespace
             two layers: ok
             two layers without the second: ResourceGeneric: request "r": the output is invalid: a config request for a two-layers leaf needs second-path
             two layers without the third: ResourceGeneric: request "r": the output is invalid: a config request for a two-layers leaf needs third-path
@@ -255,7 +255,7 @@ fn the_namespace_of_app_conf_is_that_of_its_object() {
     check(
         None,
         expect![[
-            r#"ResourceGeneric: request "r": the output is invalid: a config request for a app-conf needs namespace"#
+            r#"ResourceGeneric: request "r": the output is invalid: a config request for a pod app-conf needs namespace"#
         ]],
     );
 }

@@ -27,7 +27,7 @@ fn runs_begin_at_the_pace() {
         start Phases a:Added after 0 failures
     "#]]);
     bench.wait(99).check(expect![""]);
-    // It runs with the newest version. Until then it is a new object.
+    // The object runs with its newest version, and still counts as added.
     bench.see("b", 2).wait(1).check(expect![[r#"
         start Phases b:Added after 0 failures
     "#]]);

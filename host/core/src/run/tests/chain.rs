@@ -166,7 +166,7 @@ fn a_run_is_named_by_what_it_is_about() {
         })
         .collect();
     ids.insert(base);
-    assert_eq!(ids.len(), 6, "two different runs have one name");
+    assert_eq!(ids.len(), 6, "two different runs have the same id");
 }
 
 #[test]
@@ -196,7 +196,7 @@ fn two_phases_do_not_apply_to_one_object() {
         write (attempt 1) x:ok root:ok
         failed, 1 failed, the handler: ResourceGeneric
     "#]]) else {
-        panic!("refused")
+        panic!("the second apply must be refused")
     };
     expect![[r#"the output is invalid: the request "x" applies to configmaps ns/x, which phase "root" of this run has applied to"#]].assert_eq(&failure.fault.message);
 }

@@ -35,7 +35,7 @@ fn a_resend_asks_again_with_the_same_input() {
         succeeded
     "#]]);
     let [_, first, second, third] = stage.calls.as_slice() else {
-        panic!("four calls")
+        panic!("expected four calls")
     };
     for (again, attempt) in [(second, 2), (third, 3)] {
         let mut expected = first.clone();

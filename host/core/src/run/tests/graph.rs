@@ -15,7 +15,7 @@ fn graph(requests: Vec<Request>) -> HandlerOutput {
     output
 }
 
-/// Creates a stage whose root phase sends these requests as a graph. The next phase sends nothing.
+/// Creates a harness whose root phase sends these requests as a graph. The next phase sends nothing.
 fn stage<'a>(requests: Vec<Request>) -> Stage<'a> {
     Stage::new(configurator(), &["x"], move |call: &Call| {
         Ok(match call.handler.as_str() {

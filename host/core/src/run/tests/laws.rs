@@ -135,7 +135,7 @@ impl ScriptedPhase {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(1000))]
 
-    /// The stage asserts the invariants of a run at every step.
+    /// The harness asserts the invariants of a run at every step.
     #[test]
     fn every_run_ends_and_does_nothing_twice(
         script in prop::collection::vec(scripted_phase(), 1..4),
@@ -180,7 +180,7 @@ proptest! {
             }
         }
         let Some(finish) = finish else {
-            return Err(TestCaseError::fail(format!("not over after {bound} steps:\n{}", stage.text)));
+            return Err(TestCaseError::fail(format!("not finished after {bound} steps:\n{}", stage.text)));
         };
         let accounted = stage.run.members().len() + stage.departed.len();
         prop_assert_eq!(accounted, names.len(), "an object is lost:\n{}", stage.text);

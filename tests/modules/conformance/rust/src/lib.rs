@@ -4,7 +4,7 @@
 #![allow(
     clippy::indexing_slicing,
     clippy::panic,
-    reason = "an index of a JSON value does not panic, and one handler is to"
+    reason = "indexing a JSON value does not panic, and one handler panics on purpose"
 )]
 
 mod batch;

@@ -77,7 +77,7 @@ pub fn clock(input: &Input) -> Result<Output, HandlerError> {
 
 /// Converts a time such as `2026-01-31T08:00:00.000Z` to milliseconds since 1970.
 fn milliseconds(time: &str) -> Result<i64, HandlerError> {
-    let wrong = || HandlerError::fatal(format!("{time} is no time"));
+    let wrong = || HandlerError::fatal(format!("{time} is not a valid time"));
     let digits: Vec<i64> = time
         .split(|c: char| !c.is_ascii_digit())
         .filter_map(|digits| digits.parse().ok())
